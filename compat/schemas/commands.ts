@@ -1,9 +1,10 @@
 /**
  * Runs the same commands with three registries. Each command has to print the same with all of them.
  *
- *   node build/compat/schemas/commands.js KARAPACE
+ *   node build/compat/schemas/commands.js
  *
- * KARAPACE is a Python with Karapace. `REGISTRY_URL` adds another registry, such as one of Confluent.
+ * KARAPACE_URL is the address of a running Karapace.
+ * `REGISTRY_URL` adds another registry, such as one of Confluent.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { runClient } from '../../test/support/client-command.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { startKarapace } from './start-karapace.ts';
+import { karapaceUrl } from './karapace-url.ts';
 
 const ORDER = { type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }] };
 const withFields = (...fields: readonly object[]): string => JSON.stringify({ ...ORDER, fields: [...ORDER.fields, ...fields] });
@@ -70,6 +71,7 @@ const STEPS: readonly Step[] = [
   { args: 'schema delete @money', exitCode: 1, prints: 'blumfeld: ' },
 ];
 
+const karapace = karapaceUrl();
 const checks = new Checks();
 const folder = temporaryFolder('schemas');
 for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text);
@@ -79,7 +81,7 @@ try {
   const registries: Readonly<Record<string, readonly string[]>> = {
     'the cluster': [],
     'its registry': ['--schema-registry', broker.schemaRegistryUrl ?? ''],
-    Karapace: ['--schema-registry', await startKarapace(process.argv[2] ?? '', broker.bootstrapServers)],
+    Karapace: ['--schema-registry', karapace],
     ...(other === undefined ? {} : { 'the other registry': ['--schema-registry', other] }),
   };
   for (const [index, [name, flags]] of Object.entries(registries).entries())

@@ -1,17 +1,18 @@
 /**
  * Compares the schema registry with Karapace: both get the same random histories of requests.
  *
- *   node build/compat/schemas/histories.js KARAPACE
+ *   node build/compat/schemas/histories.js
  *
- * KARAPACE is a Python with Karapace. RUNS sets the number of histories. SEED replays a run, and PATH_OF a single history.
+ * KARAPACE_URL is the address of a running Karapace.
+ * RUNS sets the number of histories. SEED replays a run, and PATH_OF a single history.
  */
 import * as fc from 'fast-check';
 import { Broker } from '../../src/broker/broker.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { type Answer, Comparison, KNOWN } from './differences.ts';
+import { karapaceUrl } from './karapace-url.ts';
 import { histories, type Request } from './requests.ts';
-import { startKarapace } from './start-karapace.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 100);
 const TYPE = 'application/vnd.schemaregistry.v1+json';
@@ -54,11 +55,11 @@ async function play(history: readonly Request[], ours: string, theirs: string): 
   return undefined;
 }
 
+const theirs = karapaceUrl();
 const checks = new Checks();
 const broker = await Broker.start({ port: 0, schemaRegistry: true });
 try {
   const ours = broker.schemaRegistryUrl ?? '';
-  const theirs = process.env['KARAPACE_URL'] ?? (await startKarapace(process.argv[2] ?? '', broker.bootstrapServers));
   console.log(`seed ${SEED}`);
   const property = fc.asyncProperty(histories, async (history) => {
     const difference = await play(history, ours, theirs);
