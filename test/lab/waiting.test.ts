@@ -77,7 +77,7 @@ describe('waitFor', function () {
     await member.until(() => member.received.length === 2);
     await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }]);
     expect(await failure(broker.waitFor({ group: 'billing', lag: 0 }, { timeoutMs: 50 }))).to.match(
-      /it is Stable with 1 member, and its lag is 1, of partitions without a committed offset$/,
+      /it is Stable with 1 member, and its lag is 1, of partitions without a committed offset \(autoOffsetReset: 'latest' in the condition leaves them out\)$/,
     );
     await broker.waitFor({ group: 'billing', lag: 0, autoOffsetReset: 'latest' });
     const waiting = broker.waitFor({ group: 'billing', lag: 0 });

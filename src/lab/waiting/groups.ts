@@ -65,5 +65,6 @@ function described({ state, members }: Group, progress: readonly Progress[]): st
     return `${state} with ${count}, and its lag is unknown, because the leader of ${unknown.join(', ')} does not respond`;
   }
   const isUncommitted = lag > 0 && lag === lagIn(progress.filter((one) => !hasOffset(one)));
-  return `${state} with ${count}, and its lag is ${lag}${isUncommitted ? ', of partitions without a committed offset' : ''}`;
+  const cause = ", of partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)";
+  return `${state} with ${count}, and its lag is ${lag}${isUncommitted ? cause : ''}`;
 }
