@@ -47,8 +47,22 @@ export async function packagedExecutable(executable: Executable, version: string
   const content = readFileSync(path);
   const pieces = piecesOf(content, readFileSync(runtime));
   const [zst, xz] = await Promise.all([archiveOf(pieces, 'zst', cpu), archiveOf(pieces, 'xz', cpu)]);
-  return { platform, zst, xz, facts: `version=${version}\nsha256=${sha256(content)}\nsize=${content.length}\n` };
+  return { platform, zst, xz, facts: factsOf(content, version) };
 }
+
+export const factsOf = (content: Buffer, version: string): string =>
+  `version=${version}\nsha256=${sha256(content)}\nsize=${content.length}\n`;
+
+/** For a package that stays on this machine, the time of the build matters more than the size. */
+export const quickZst = (content: Buffer): Promise<Buffer> =>
+  compressed(content, [nodeForThisMachine(), '-e', 'process.stdout.write(zlib.zstdCompressSync(fs.readFileSync(0)))']);
+
+export const quickXz = (content: Buffer, python: string): Promise<Buffer> =>
+  compressed(content, [
+    python,
+    '-c',
+    'import lzma, sys; sys.stdout.buffer.write(lzma.compress(sys.stdin.buffer.read(), preset=0))',
+  ]);
 
 /** Separates the parts that are the same as in Node.js. They stay the same in the next build, which finds their archives. */
 function piecesOf(content: Buffer, runtime: Buffer): Buffer[] {

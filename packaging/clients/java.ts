@@ -18,7 +18,11 @@ const SYSTEMS: Readonly<Record<string, string>> = {
 };
 
 /** Writes the repository into the folder `destination`. */
-export function buildJavaPackages(destination: string, version: string, executables: readonly PackagedExecutable[]): void {
+export function buildJavaPackages(
+  destination: string,
+  version: string,
+  executables: readonly Omit<PackagedExecutable, 'xz'>[],
+): void {
   const pom = readFileSync(join(SOURCE, 'pom.xml'), 'utf8');
   const [, group = ''] = /<groupId>(.*)<\/groupId>\s*<artifactId>blumfeld</.exec(pom) ?? [];
   const publish = (artifact: string, end: string, content: Uint8Array | string): void => {
@@ -29,12 +33,7 @@ export function buildJavaPackages(destination: string, version: string, executab
     for (const sum of ['md5', 'sha1']) writeFileSync(`${path}.${sum}`, createHash(sum).update(content).digest('hex'));
   };
 
-  // Maven always prints escape codes at its end, so its output is shown only if it fails.
-  const maven = spawnSync('mvn', ['--quiet', '--batch-mode', 'clean', 'package', '-Dmaven.test.skip=true'], {
-    cwd: SOURCE,
-    encoding: 'utf8',
-  });
-  if (maven.status !== 0) throw new Error(`Maven cannot package ${SOURCE}: ${maven.error?.message ?? maven.stdout}`);
+  runMaven(SOURCE, 'clean', 'package', '-Dmaven.test.skip=true');
   for (const end of ['.jar', '-sources.jar', '-javadoc.jar'])
     publish('blumfeld', end, readFileSync(join(SOURCE, `target/blumfeld-${version}${end}`)));
   publish('blumfeld', '.pom', withExecutable(pom, group, version));
@@ -50,6 +49,23 @@ export function buildJavaPackages(destination: string, version: string, executab
     };
     publish(EXECUTABLE, `-${platform}.jar`, zipSync(files, { level: 0, mtime: DATE }));
   }
+}
+
+/** Copies the packages from `repository` to the local repository. Only Maven knows where the user's settings put it. */
+export function installJavaPackages(repository: string, version: string, platform: string): void {
+  const install = (artifact: string, end: string, ...options: string[]): void => {
+    const start = join(repository, 'io/blumfeld', artifact, version, `${artifact}-${version}`);
+    runMaven(repository, 'install:install-file', `-Dfile=${start}${end}`, `-DpomFile=${start}.pom`, ...options);
+  };
+  install(EXECUTABLE, `-${platform}.jar`, `-Dclassifier=${platform}`, '-Dpackaging=jar');
+  install(EXECUTABLE, '.pom');
+  install('blumfeld', '.jar');
+}
+
+/** Maven always prints escape codes at its end, so its output is shown only if it fails. */
+function runMaven(folder: string, ...args: string[]): void {
+  const maven = spawnSync('mvn', ['--quiet', '--batch-mode', ...args], { cwd: folder, encoding: 'utf8' });
+  if (maven.status !== 0) throw new Error(`mvn ${args.join(' ')} failed in ${folder}: ${maven.error?.message ?? maven.stdout}`);
 }
 
 /** Adds the executables to the published dependencies. In a checkout, `BLUMFELD_EXECUTABLE` takes their place. */

@@ -19,8 +19,17 @@ const ANY = 'py3-none-any';
 
 /** Writes the wheels into the folder `destination`. */
 export function buildWheels(destination: string, version: string, executables: readonly PackagedExecutable[]): void {
-  const pip = ['-m', 'pip', 'wheel', '--quiet', '--no-deps', '--wheel-dir', destination, 'clients/python'];
-  execFileSync('python3', pip, { stdio: ['ignore', 'inherit', 'inherit'] });
+  const pip = ['-m', 'pip', 'wheel', '--quiet', '--no-deps', '--config-settings', 'executable=none'];
+  execFileSync('python3', [...pip, '--wheel-dir', destination, 'clients/python'], { stdio: ['ignore', 'inherit', 'inherit'] });
+  completeWheels(destination, version, executables);
+}
+
+/** Adds the licence to the wheel that flit wrote into `destination`, and writes a copy of the wheel with each executable. */
+export function completeWheels(
+  destination: string,
+  version: string,
+  executables: readonly Omit<PackagedExecutable, 'zst'>[],
+): void {
   const path = join(destination, `blumfeld-${version}-${ANY}.whl`);
   const about = `blumfeld-${version}.dist-info`;
   const pure = { ...unzipSync(readFileSync(path)), [`${about}/licenses/LICENSE`]: readFileSync('LICENSE') };

@@ -1,5 +1,5 @@
 /** Runs other programs: in place of this process, with its terminal, or beside it, with their output in a file. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 
@@ -16,18 +16,24 @@ const NOT_RUNNABLE = 126;
 
 /** `fail` gets the operating system's error code if the program cannot be started. */
 export function runProgram(
-  [name = '', ...args]: readonly string[],
+  command: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
   fail: (code: string) => void,
 ): Program {
-  // On Windows, `npm` is a script, which only a shell can run.
-  const isWindows = process.platform === 'win32';
-  const child = spawn(isWindows ? quoted(name) : name, isWindows ? args.map(quoted) : args, {
+  const child = spawnCommand(command, {
     env: environment,
     stdio: 'inherit',
-    shell: isWindows,
   });
   return { status: statusIn(child, fail), signal: (signal) => void child.kill(signal) };
+}
+
+function spawnCommand([name = '', ...args]: readonly string[], options: SpawnOptions): ChildProcess {
+  // This process has read the same NODE_OPTIONS, and holds the debugger's port that is meant for the command.
+  if (options.env?.NODE_OPTIONS?.includes('--inspect') && process.features.inspector)
+    process.getBuiltinModule('node:inspector').close();
+  if (process.platform !== 'win32') return spawn(name, args, options);
+  // On Windows, `npm` is a script, which only a shell can run. Node.js warns if a shell gets separate arguments.
+  return spawn([name, ...args].map(quoted).join(' '), { ...options, shell: true });
 }
 
 function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<number> {
@@ -45,17 +51,16 @@ function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<nu
  * the service behind `npm start`. When the program ends, they are killed.
  */
 export function runBeside(
-  [name = '', ...args]: readonly string[],
+  command: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
   outputPath: string,
   fail: (code: string) => void,
 ): Program {
   const isWindows = process.platform === 'win32';
   const output = openSync(outputPath, 'a');
-  const child = spawn(isWindows ? quoted(name) : name, isWindows ? args.map(quoted) : args, {
+  const child = spawnCommand(command, {
     env: environment,
     stdio: ['ignore', output, output],
-    shell: isWindows,
     detached: !isWindows,
     windowsHide: true,
   });

@@ -37,7 +37,10 @@ const MSG_MORE = 0x8000;
 
 let calls: SystemCalls | null | undefined;
 
-/** Returns null on systems other than Linux, and if the package is not installed. */
+/** The calls are declared with sizes and positions of 64 bits. */
+const ARCHITECTURES = ['x64', 'arm64', 'ppc64', 'riscv64'];
+
+/** Returns null on systems other than 64-bit Linux, and if the package is not installed. */
 export function systemCalls(): SystemCalls | null {
   calls ??= loadSystemCalls({ isOld: false });
   return calls;
@@ -78,7 +81,8 @@ let loaded: Koffi | null | undefined;
 function koffi(): Koffi | null {
   if (loaded !== undefined) return loaded;
   try {
-    loaded = process.platform === 'linux' ? loadKoffi(createRequire(import.meta.url)) : null;
+    loaded =
+      process.platform === 'linux' && ARCHITECTURES.includes(process.arch) ? loadKoffi(createRequire(import.meta.url)) : null;
   } catch {
     loaded = null;
   }

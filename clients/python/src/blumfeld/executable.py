@@ -17,7 +17,7 @@ __tracebackhide__ = True  # pytest shows the line of the caller instead
 VARIABLE = "BLUMFELD_EXECUTABLE"
 CACHE = "LOCALAPPDATA" if sys.platform == "win32" else "XDG_CACHE_HOME"
 SCRIPTS = (".cjs", ".js", ".mjs")
-INSTEAD = f"set {VARIABLE} to the `blumfeld` command of the npm package, which needs Node.js"
+INSTEAD = f"set {VARIABLE} to build/bin/main.cjs of a built checkout, which needs Node.js"
 
 
 def command_of() -> list[str]:

@@ -35,8 +35,8 @@ final class Executable {
     static String remedy() {
         String given = given();
         if (given.isEmpty())
-            return "on Linux, the executable needs glibc 2.28 or newer; on other systems, set BLUMFELD_EXECUTABLE to the "
-                    + "blumfeld command of the npm package, which needs Node.js";
+            return "on Linux, the executable needs glibc 2.28 or newer; on other systems, set BLUMFELD_EXECUTABLE to "
+                    + "build/bin/main.cjs of a built checkout, which needs Node.js";
         return isScript(given)
                 ? "install Node.js, which " + given + " needs"
                 : "correct the variable BLUMFELD_EXECUTABLE, which is " + given;
@@ -59,7 +59,8 @@ final class Executable {
         try (InputStream in = resource(folder + "blumfeld.properties")) {
             if (in == null)
                 throw new BlumfeldException(
-                        "the executable for " + platform() + " is not on the class path; add the dependency "
+                        "the executable for " + platform() + " is not on the class path; run "
+                                + "`node clients/install.mjs java` in Blumfeld's checkout and, with Gradle, add the dependency "
                                 + "io.blumfeld:blumfeld-executable with the classifier " + platform()
                                 + ", or set BLUMFELD_EXECUTABLE to the path of a blumfeld command");
             about.load(in);
