@@ -22,17 +22,17 @@ const SURROUNDINGS: Readonly<Record<string, Surrounding>> = {
     file: 'broker_test.go',
     command: 'go test -v broker_test.go',
     around: (example) => `package broker
-import ("bufio"; "fmt"; "os/exec"; "regexp"; "testing")
-func TestBroker(t *testing.T) {
+import "fmt"
 ${example}
-fmt.Println(bootstrap)
+func TestBroker(t *testing.T) {
+fmt.Println(StartBroker(t).Bootstrap)
 }
 `,
   },
 };
 
 /** Returns true if the example starts a broker itself, and does not need a running one. */
-export const startsBroker = ({ text }: { readonly text: string }): boolean => text.includes('.bin/blumfeld');
+export const startsBroker = ({ text }: { readonly text: string }): boolean => text.includes('--stop-at-eof');
 
 const isServed = (address: string): Promise<boolean> =>
   new Promise((tell) => {
@@ -48,12 +48,18 @@ export async function startFromOtherLanguages(checks: Checks): Promise<void> {
     const surrounding = SURROUNDINGS[language];
     if (surrounding === undefined) continue;
     const folder = temporaryFolder(language);
-    const bin = join(folder, 'node_modules/.bin');
+    const bin = join(folder, 'bin');
     mkdirSync(bin, { recursive: true });
     writeFileSync(join(bin, 'blumfeld'), `#!/bin/sh\nexec node '${resolve('build/bin/main.cjs')}' "$@"\n`);
     chmodSync(join(bin, 'blumfeld'), 0o755);
     writeFileSync(join(folder, surrounding.file), surrounding.around(text));
-    const { stdout, stderr } = spawnSync(surrounding.command, { cwd: folder, shell: true, encoding: 'utf8', timeout: 120_000 });
+    const { stdout, stderr } = spawnSync(surrounding.command, {
+      cwd: folder,
+      env: { ...process.env, PATH: `${bin}:${process.env.PATH}` },
+      shell: true,
+      encoding: 'utf8',
+      timeout: 120_000,
+    });
     const address = /^\S+:\d+$/m.exec(stdout)?.[0];
     const fault =
       address === undefined
