@@ -96,6 +96,38 @@ describe('Streams groups', () => {
     throw new Error('the group is not loaded');
   });
 
+  it('get tasks after a restart, whether they had tasks, waited for a topic, or are new', async () => {
+    const tasksOf = async (first: Request) => {
+      let request = first;
+      for (let tries = 0; tries < 2000; tries++) {
+        const { errorCode, memberEpoch, activeTasks } = await beat(request);
+        if (errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+          expect(errorCode).to.equal(ErrorCode.NONE);
+          if (activeTasks?.length) return activeTasks;
+          request = { groupId: first.groupId, memberId: first.memberId, memberEpoch, endpointInformationEpoch: -1 };
+        }
+        await endOfTurn();
+      }
+      throw new Error(`the group ${first.groupId} gets no tasks`);
+    };
+    const both = [{ subtopologyId: '0', partitions: [0, 1] }];
+    const join = (groupId: string): Request => joining(groupId, 'cleanup.policy', 'compact');
+    expect(await tasksOf(join('running'))).to.deep.equal(both);
+    const topology = { epoch: 0, subtopologies: [subtopology('0', { sourceTopics: ['late'] })] };
+    const { memberEpoch, status } = await beat({ ...join('waiting'), topology });
+    expect(status?.[0]?.statusDetail).to.contain('late');
+    await broker.stop();
+    await start();
+
+    expect(await tasksOf(join('new'))).to.deep.equal(both);
+    const topics = [{ name: 'late', numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }];
+    await ask('createTopics', 7, { topics, timeoutMs: 10_000 });
+    expect(await tasksOf({ groupId: 'waiting', memberId: 'm', memberEpoch, endpointInformationEpoch: -1 })).to.deep.equal(both);
+    expect(await tasksOf(join('running'))).to.deep.equal(both);
+    await beat({ groupId: 'running', memberId: 'm', memberEpoch: -1, endpointInformationEpoch: -1 });
+    expect(await tasksOf({ ...join('running'), memberId: 'successor' })).to.deep.equal(both);
+  });
+
   it('get the reason if an internal topic cannot be created', async () => {
     await beat(joining('wrong', 'cleanup.policy', 'never'));
     const why = await until('wrong', ({ status }) =>

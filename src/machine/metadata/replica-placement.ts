@@ -14,13 +14,19 @@ export function placeReplicas(
   replicationFactor: number,
   around: Surroundings,
 ): readonly (readonly number[])[] | ApiError {
-  const usable = [...around.image.brokers.values()].filter((broker) => !broker.inControlledShutdown && !isCordoned(broker));
+  const usable = [...around.image.brokers.values()].filter((broker) => !isShuttingDown(broker) && !isCordoned(broker));
   const unfenced = usable.filter((broker) => !broker.fenced).length;
   const message = placementProblem(replicationFactor, unfenced, usable.length);
   if (message !== null) return { error: ErrorCode.INVALID_REPLICATION_FACTOR, message };
   const stripes = new ReplicaStripes(usable, (bound) => around.below(bound));
   return Array.from({ length: partitionCount }, () => stripes.next(replicationFactor));
 }
+
+/**
+ * A broker is fenced when its controlled shutdown is over, but its registration keeps the flag until it registers again. Source:
+ * BrokerHeartbeatManager.touch in Apache Kafka.
+ */
+const isShuttingDown = ({ inControlledShutdown, fenced }: BrokerImage): boolean => inControlledShutdown && !fenced;
 
 function placementProblem(replicationFactor: number, unfenced: number, usable: number): string | null {
   if (replicationFactor <= 0) return `Invalid replication factor ${replicationFactor}: the replication factor must be positive.`;

@@ -8,6 +8,7 @@ import { cleanableRange } from '../../../src/log/compaction/cleanable-range.ts';
 import { type CompactedLog, compactLog } from '../../../src/log/compaction/log-compaction.ts';
 import { type CleanerSettings, LogCleaner, type LogCleanerOptions } from '../../../src/log/compaction/log-cleaner.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/log/log-config.ts';
+import type { AppendOptions } from '../../../src/log/log-contract.ts';
 import { DEFAULT_LIVE_SETTINGS } from '../../../src/log/log-directory-options.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
@@ -112,7 +113,7 @@ export async function put(log: Log, records: readonly Entry[], draft: Partial<Ba
   return append(log, bytes);
 }
 
-export async function append(log: Log, bytes: Buffer, origin: 'client' | 'coordinator' = 'client'): Promise<number> {
+export async function append(log: Log, bytes: Buffer, origin: AppendOptions['origin'] = 'client'): Promise<number> {
   const result = log.append(bytes, { leaderEpoch: 0, origin });
   if (!result.ok) throw new Error(`refused with ${result.error}: ${result.message}`);
   await turn();

@@ -117,6 +117,28 @@ describe('A compaction', () => {
     await put(again.log, entries('a=4'), { ...producer, baseSequence: 3 });
   });
 
+  it('keeps the last batch of each producer on a follower, whether it compacts first or its leader does', async () => {
+    const leader = await openCompacted();
+    const producer = { producerId: 5, producerEpoch: 1 };
+    await put(leader.log, entries('a=1'), { ...producer, baseSequence: 0 });
+    await put(leader.log, entries('a=2 b=2'), { ...producer, baseSequence: 1 });
+    await put(leader.log, entries('a=3 b=3'));
+    leader.log.roll();
+    const replicate = async (): Promise<CompactedFixture> => {
+      const follower = await openCompacted();
+      for await (const { bytes } of leader.log.batches()) await append(follower.log, Buffer.from(bytes), 'replication');
+      follower.log.roll();
+      return follower;
+    };
+    const early = await replicate();
+    await clean(leader);
+    for (const follower of [early, await replicate()]) {
+      await clean(follower);
+      expect(await batches(follower.log)).to.deep.equal(['data to 2 of 0', 'data to 4 of 2']);
+      expect(follower.log.producerState.get(5)?.lastSequence).to.equal(2);
+    }
+  });
+
   it('keeps a batch that ends at the high watermark', async () => {
     const fixture = await openCompacted();
     await put(fixture.log, entries('a=1'));
