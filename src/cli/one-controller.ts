@@ -32,6 +32,10 @@ export function withOneController(sources: readonly SettingsSource[]) {
     );
   }
   const part = isFirst ? 'this one' : `node ${id}, and this node is ${isIdle ? 'not needed' : 'a broker only'}`;
-  const warnings = [`controller.quorum.voters names ${others.length + 1} controllers; the cluster has one: ${part}`];
+  const warnings = [
+    `controller.quorum.voters names ${others.length + 1} controllers; the cluster has one: ${part}. ` +
+      `Node ${id} must not stop: no other node takes over. Until it runs again, no leaders are elected, no topics are created, ` +
+      'no broker can start, and writes with acks=all wait if an in-sync replica is down',
+  ];
   return { sources: [...sources, { origin: 'one controller', values, warnings }], isIdle };
 }

@@ -92,10 +92,14 @@ describe('blumfeld start --in-container', function () {
       };
     };
 
+    const mustNotStop =
+      'Node 1 must not stop: no other node takes over. Until it runs again, no leaders are elected, no topics are created, ' +
+      'no broker can start, and writes with acks=all wait if an in-sync replica is down';
+
     it('runs the only controller if this node is the first one', () => {
       expect(placeOf(1, 'broker,controller')).to.deep.equal({
         isIdle: false,
-        said: ['controller.quorum.voters names 3 controllers; the cluster has one: this one'],
+        said: [`controller.quorum.voters names 3 controllers; the cluster has one: this one. ${mustNotStop}`],
         settings: ['broker,controller', '1@one:9093', 'PLAINTEXT://:19092,CONTROLLER://:9093,PLAINTEXT_HOST://:9092'],
       });
     });
@@ -103,7 +107,9 @@ describe('blumfeld start --in-container', function () {
     it('runs a broker of the first controller if this node has both roles', () => {
       expect(placeOf(3, 'broker,controller')).to.deep.equal({
         isIdle: false,
-        said: ['controller.quorum.voters names 3 controllers; the cluster has one: node 1, and this node is a broker only'],
+        said: [
+          `controller.quorum.voters names 3 controllers; the cluster has one: node 1, and this node is a broker only. ${mustNotStop}`,
+        ],
         settings: ['broker', '1@one:9093', 'PLAINTEXT://:19092,PLAINTEXT_HOST://:9092'],
       });
     });
@@ -121,7 +127,7 @@ describe('blumfeld start --in-container', function () {
       const { code, stderr } = await child.ended;
       expect([code, stderr]).to.deep.equal([
         0,
-        'blumfeld: controller.quorum.voters names 2 controllers; the cluster has one: node 1, and this node is not needed\n',
+        `blumfeld: controller.quorum.voters names 2 controllers; the cluster has one: node 1, and this node is not needed. ${mustNotStop}\n`,
       ]);
     });
   });
