@@ -5,6 +5,8 @@ import type { OwnRegistryConfig } from '../broker/registry/own-registry-config.t
 import type { ControlConfig } from '../broker/laboratory/control-config.ts';
 import { LOG_LEVELS } from '../broker/logger.ts';
 import { checkShared, type ClusterSecurityOptions, MOST_BROKERS } from '../broker/clusters/cluster-settings.ts';
+import { Settings } from '../broker/settings/settings.ts';
+import { dataDirSource } from '../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeRandom } from '../world/node-random.ts';
@@ -54,11 +56,7 @@ export function clusterCommandOf(args: readonly string[]): ClusterCommand | unde
   const logLevel = values['log-level'] ?? 'warn';
   if (!(LOG_LEVELS as readonly string[]).includes(logLevel))
     throw new SettingsError(`--log-level ${logLevel} is not one of ${LOG_LEVELS.join(', ')}`);
-  const dataDir = isTemporaryOf(values) ? temporaryDirectory() : resolve(values['data-dir'] ?? DEFAULT_DATA_DIR);
-  if (dataDir.includes(','))
-    throw new SettingsError(
-      `--data-dir ${dataDir} contains a comma, which separates directories in log.dirs; use another directory`,
-    );
+  const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
   const overrides = new Map((values.override ?? []).map(overrideOf));
   checkShared(overrides.keys(), '--override');
   const topics = values.topic ?? [];
@@ -66,6 +64,8 @@ export function clusterCommandOf(args: readonly string[]): ClusterCommand | unde
   for (const text of topics) topicOfText(text, '--topic');
   const host = hostOf(values.host ?? 'localhost');
   const likeProduction = values['like-production'] === true;
+  // Validates the settings here, so that an error is reported once and not by each process.
+  void new Settings([{ origin: '--override', values: overrides }], { likeProduction });
   const people = securityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
@@ -83,6 +83,11 @@ export function clusterCommandOf(args: readonly string[]): ClusterCommand | unde
     ...ownRegistryOf(values, process.env),
     ...people,
   };
+}
+
+function oneDirectory(text: string): string {
+  if (dataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
+  throw new SettingsError(`--data-dir ${text} is a list of directories, but a cluster has one; name only one`);
 }
 
 /** The exit of this process removes the directory, and the folders of its snapshots and forks. */

@@ -1,5 +1,5 @@
 /** The processes of a cluster: a controller and brokers. Each runs `blumfeld start` with a properties file next to its data. */
-import { clusterIn } from '../broker/clusters/cluster-directory.ts';
+import { clusterIn, lockCluster } from '../broker/clusters/cluster-directory.ts';
 import type { ClusterSecurity } from '../broker/clusters/cluster-security.ts';
 import {
   clusterDefaults,
@@ -10,7 +10,6 @@ import {
   nodesOf,
 } from '../broker/clusters/cluster-settings.ts';
 import { formatProperties } from '../broker/settings/properties.ts';
-import { Settings } from '../broker/settings/settings.ts';
 import { shellCommand } from '../config/shell-command.ts';
 import type { Fork } from '../lab/snapshots/forks.ts';
 import type { Restart } from '../lab/snapshots/restorable.ts';
@@ -63,9 +62,15 @@ export class ClusterProcesses {
   readonly ready: Promise<void>;
   /** Resolves when all processes have ended. */
   readonly ended: Promise<void>;
+  readonly #unlock: () => void;
   #isStopping = false;
 
-  private constructor(nodes: readonly Node[], { control, security }: Pick<ClusterProcesses, 'control' | 'security'>) {
+  private constructor(
+    nodes: readonly Node[],
+    { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
+    unlock: () => void,
+  ) {
+    this.#unlock = unlock;
     this.nodes = nodes;
     this.control = control;
     this.security = security;
@@ -130,9 +135,7 @@ export class ClusterProcesses {
     const files = new NodeFiles();
     const clusterId = (await clusterIn(files, dataDir, brokers)) ?? randomUuid(new NodeRandom());
     const addresses = await freeAddresses(command);
-    const security = await securityOf(command, files);
-    const settings = settingsOf(command, addresses, security);
-    files.makeDirectory(dataDir);
+    const unlock = await lockCluster(files, dataDir);
     let processes: ClusterProcesses | undefined;
     const control = new ClusterControl(command, {
       fork: (store, token) => forkOf(command, store, token),
@@ -146,12 +149,15 @@ export class ClusterProcesses {
     const environment = { ...Object.fromEntries(others), ...control.environment, CLUSTER_ID: clusterId };
     const nodes: Node[] = [];
     try {
+      const security = await securityOf(command, files);
       await control.open(
         Array.from({ length: brokers }, (_unused, i) => i + 1),
         security !== undefined,
         security?.certificates?.ca,
       );
-      for (const [id, { address, values }] of settings) {
+      for (const [id, { address, values }] of settingsOf(command, addresses, security)) {
+        // A path with a comma in a properties file counts as one directory only if it exists.
+        files.makeDirectory(`${dataDir}/${folderOf(id)}`);
         const file = await control.write(id, formatProperties(values));
         const flags = [
           ...(command.likeProduction ? ['--like-production'] : []),
@@ -172,11 +178,12 @@ export class ClusterProcesses {
           startChild(args, environment, (line) => void process.stderr.write(`${folderOf(id)}: ${line}\n`));
         nodes.push({ id, address, file, flags, start, child: start() });
       }
-      processes = new ClusterProcesses(nodes, { control, security });
+      processes = new ClusterProcesses(nodes, { control, security }, unlock);
       return processes;
     } catch (error) {
       await control.close();
       await stopAll(nodes);
+      unlock();
       throw error;
     }
   }
@@ -194,6 +201,7 @@ export class ClusterProcesses {
     for (const { endPause } of this.nodes) endPause?.();
     await this.control.close();
     await stopAll(this.nodes);
+    this.#unlock();
   }
 
   kill(): void {
@@ -272,7 +280,7 @@ interface NodeSettings {
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** Returns the settings of each node, controller first. Throws SettingsError for invalid settings. */
+/** Returns the settings of each node, by its id. */
 function settingsOf(
   { brokers, dataDir, overrides, likeProduction }: ClusterCommand,
   addresses: readonly NodeAddress[],
@@ -286,16 +294,8 @@ function settingsOf(
     nodes.map(({ id, listener, address }) => {
       const own = nodeSettings(id, listener, controller);
       const advertised = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
-      const sources = [
-        { origin: 'default', values: defaults },
-        { origin: '--override', values: overrides },
-        { origin: 'cluster', values: new Map([...own, ...advertised, ['log.dirs', `${dataDir}/${folderOf(id)}`]]) },
-      ];
-      const secured = security?.settingsOf(new Map(sources.flatMap(({ values }) => [...values])));
-      if (secured !== undefined) sources.push({ origin: 'cluster', values: new Map(secured) });
-      // Validates the settings here, so that an error is reported once and not by each process.
-      const settings = new Settings(sources, { likeProduction });
-      return [settings.int('node.id'), { address, values: new Map(sources.flatMap(({ values }) => [...values])) }];
+      const plain = new Map([...defaults, ...overrides, ...own, ...advertised, ['log.dirs', `${dataDir}/${folderOf(id)}`]]);
+      return [id, { address, values: new Map([...plain, ...(security?.settingsOf(plain) ?? [])]) }];
     }),
   );
 }

@@ -6,6 +6,7 @@ import { type Finding, Findings } from './findings.ts';
 import { VERIFY_HELP } from './help.ts';
 import { onePath } from './arguments.ts';
 import { verifyDirectory } from './verify-directory.ts';
+import { isInUse } from '../log/directory-lock.ts';
 import { LOCK_FILE } from '../log/log-directory.ts';
 import { isError } from '../wire/thrown.ts';
 
@@ -18,15 +19,8 @@ export async function verifiedDirectory(files: Files, path: string): Promise<Fin
   return findings;
 }
 
-/**
- * Rejects if a broker uses the directory. Every broker creates the lock file, so if the file is missing, no broker is running.
- * Verifying must not create the file.
- */
 export async function refuseInUse(files: Files, path: string): Promise<void> {
-  if (files.stat(`${path}/${LOCK_FILE}`) === undefined) return;
-  const unlock = await files.lock(`${path}/${LOCK_FILE}`);
-  if (unlock === undefined) throw new Error(`${path} is in use by a broker (${LOCK_FILE} is locked); stop it first`);
-  unlock();
+  if (await isInUse(files, path)) throw new Error(`${path} is in use by a broker (${LOCK_FILE} is locked); stop it first`);
 }
 
 const textOf = ({ path, position, what, isHarmless }: Finding): string =>

@@ -1,8 +1,9 @@
 /** `blumfeld cluster`: starting, stopping and invalid options. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { Cluster } from '../../src/broker/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { ask } from '../support/one-question.ts';
@@ -69,6 +70,63 @@ describe('blumfeld cluster', function () {
     );
     child.process.kill('SIGTERM');
     expect((await child.ended).code).to.equal(0);
+  });
+
+  const inUse = (): string =>
+    `blumfeld: ${folder} is in use by a running cluster or one of its nodes; stop it, or name another directory\n`;
+
+  it('runs once if it is started twice in one folder, and leaves the files of the running cluster alone', async () => {
+    const start = () => runCommand(['cluster', '--brokers', '1', '--port', '0', '--data-dir', folder]);
+    const [one, other] = [start(), start()];
+    const [refused, running] = await Promise.race([one.ended.then(() => [one, other]), other.ended.then(() => [other, one])]);
+    expect(await refused?.ended).to.include({ code: 1, stderr: inUse() });
+    const port = await running?.port();
+    const read = () =>
+      ['broker-1.properties', 'broker-1.control', 'controller.properties'].map((name) =>
+        readFileSync(join(folder, name), 'latin1'),
+      );
+    const before = read();
+    expect(before[0]).to.contain(`:${port}\n`);
+    expect(await start().ended).to.include({ code: 1, stderr: inUse() });
+    expect(read()).to.deep.equal(before);
+    running?.process.kill('SIGTERM');
+    expect((await running?.ended)?.code).to.equal(0);
+  });
+
+  it('writes nothing to a folder in which nodes run without the command', async () => {
+    await using _cluster = await Cluster.start({ brokers: 1, dataDir: folder });
+    const before = readdirSync(folder);
+    expect(await runCommand(['cluster', '--port', '0', '--data-dir', folder]).ended).to.include({ code: 1, stderr: inUse() });
+    expect(readdirSync(folder)).to.deep.equal(before);
+  });
+
+  it('runs in a folder with a comma, where a broker also restarts with only its properties file', async () => {
+    const dataDir = join(folder, 'Doe, Jane', 'cluster');
+    const child = runCommand(['cluster', '--brokers', '1', '--port', '0', '--data-dir', dataDir, '--topic', 'orders:1']);
+    const pid = Number(/\b1 is (\d+)/.exec(await child.ready)?.[1]);
+    process.kill(pid, 'SIGTERM');
+    while (isAlive(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
+    const broker = runCommand(['start', join(dataDir, 'broker-1.properties'), '--no-control']);
+    const { results } = await ask(await broker.port(), '127.0.0.1', 'describeLogDirs', 4, { topics: null });
+    expect(results.map(({ logDir, topics }) => [logDir, topics.map(({ name }) => name)])).to.deep.equal([
+      [join(dataDir, 'broker-1'), ['orders']],
+    ]);
+    for (const one of [broker, child]) {
+      one.process.kill('SIGTERM');
+      expect((await one.ended).code).to.equal(0);
+    }
+    expect(readdirSync(folder)).to.deep.equal(['Doe, Jane']);
+  });
+
+  it('refuses a list of directories and an invalid setting, and creates no directory', async () => {
+    const list = `${folder}/a,${folder}/b`;
+    expect(await runCommand(['cluster', '--port', '0', '--data-dir', list]).ended).to.include({
+      code: 1,
+      stderr: `blumfeld: --data-dir ${list} is a list of directories, but a cluster has one; name only one\n`,
+    });
+    const invalid = runCommand(['cluster', '--port', '0', '--data-dir', `${folder}/a`, '--override', 'num.partitions=many']);
+    expect((await invalid.ended).stderr).to.match(/^blumfeld: Invalid value many for configuration num.partitions.*\n$/);
+    expect(readdirSync(folder)).to.deep.equal([]);
   });
 
   it('reports in one sentence that a port is in use, or that the data directory belongs to a single broker', async () => {

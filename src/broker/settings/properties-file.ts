@@ -1,6 +1,7 @@
 /** Reads a properties file as Apache Kafka does: Java decodes it as ISO 8859-1. */
 import { fileText } from '../../config/file-text.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
+import { isOnePathThere } from '../storage/data-dir-option.ts';
 import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -22,7 +23,10 @@ export function sourceOfFile(files: Files, file: string): SettingsSource {
       `${name} (${file}): ${inUtf8.join(', ')} exists and stays in use; Apache Kafka reads the name as ISO 8859-1, so write \\uXXXX for non-ASCII characters`,
     );
   }
-  return { origin: file, values, isFound: true, warnings };
+  // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files for any folder.
+  const dirs = values.get('log.dirs') ?? '';
+  const isOnePath = dirs.includes(',') && isOnePathThere(dirs, files);
+  return { origin: file, values, isFound: true, warnings, ...(isOnePath && { isOnePath }) };
 }
 
 function bytesOf(files: Files, file: string): Buffer {

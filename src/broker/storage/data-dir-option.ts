@@ -27,7 +27,7 @@ function pathsOf(text: string, files: Files): readonly string[] {
  * Whether the whole text is an existing path. The folder whose name contains the first comma must exist as well:
  * `../../c,../../d` resolves to a path without that folder, and that path may exist.
  */
-function isOnePathThere(text: string, files: Files): boolean {
+export function isOnePathThere(text: string, files: Files): boolean {
   const [withComma = text] = /^[^,]*,[^\\/]*/.exec(text) ?? [];
   return [withComma, text].every((path) => files.stat(resolve(path)) !== undefined);
 }
