@@ -1,6 +1,7 @@
 /** The part of the accepted differences that applies only to an older release of Apache Kafka and Blumfeld with `--like`. */
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { MAGIC_AT } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import type { AcceptedDifference } from './accepted-difference.ts';
 import type { Plain } from './differential/plain.ts';
@@ -86,6 +87,19 @@ const isTopicWithoutPartitions = (value: Plain): boolean =>
 const returnNothingElse: AnswersDiffer = (_request, kafka, blumfeld) =>
   isDeepStrictEqual(withoutNothing(kafka), withoutNothing(blumfeld));
 
+/** The hexadecimal records of one partition in a response. */
+const RECORDS = /"records":"0x([0-9a-f]*)"/g;
+
+/** Whether the responses differ only where Apache Kafka returns a part of a batch in format 2 to a client that cannot read it. */
+const tearsNewestFormat: AnswersDiffer = (request, kafka, blumfeld) => {
+  const [theirs, own] = [kafka, blumfeld].map((answer) =>
+    [...JSON.stringify(answer).matchAll(RECORDS)].map(([, hex = '']) => Buffer.from(hex, 'hex')),
+  ) as [Buffer[], Buffer[]];
+  const isTorn = (records: Buffer): boolean => records.length > 0 && (records[MAGIC_AT] ?? 2) === 2;
+  const areAlike = theirs.every((records, index) => isTorn(records) || own[index]?.equals(records) === true);
+  return request.version < 3 && areAlike && alikeWithout(RECORDS)(request, kafka, blumfeld);
+};
+
 const SINCE_0_11: readonly AcceptedDifference[] = [
   { what: 'createTopics', path: 'topics[].errorMessage', how: 'ignore', reason: TEXTS },
   { what: 'createTopics', path: 'topics[].configs', how: { sort: 'name' }, reason: UNORDERED },
@@ -131,6 +145,12 @@ const SINCE_0_11: readonly AcceptedDifference[] = [
     path: 'responses[].partitions[].abortedTransactions',
     how: 'ignore',
     reason: 'older releases return null instead of an empty list if there is an error',
+  },
+  {
+    what: 'fetch',
+    path: '',
+    how: { answers: tearsNewestFormat },
+    reason: 'before 3.0, a batch that exceeds the limit is cut in its stored format; Blumfeld first converts it for the client',
   },
   {
     what: 'listOffsets',

@@ -6,7 +6,7 @@
  * reverted.
  */
 import type { Authorizer } from '../api/authorizer.ts';
-import type { HandlerTable, OlderRelease, Services } from '../api/context.ts';
+import type { HandlerTable, Services } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';
 import { advertisedApis, HANDLERS } from '../api/table.ts';
 import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
@@ -20,7 +20,6 @@ import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { messageOf } from '../wire/thrown.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
-import type { ServedApis } from '../wire/header.ts';
 import { ERROR_NAMES } from '../wire/generated/errors.ts';
 import type { Guarded } from './security/authorization.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
@@ -83,7 +82,9 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   const authorizer =
     settings.string('authorizer.class.name') === ''
       ? undefined
-      : (await import('./security/authorization.ts')).authorizerOf(settings, loggers);
+      : (await import('./security/authorization.ts')).authorizerOf(settings, loggers, olderRelease?.hasZooKeeper === true);
+  const hasPeers = isMember(settings) || configured.controller.length > 0;
+  const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
   const undo: Undo[] = [];
   try {
     const listeners = new Listeners({
@@ -91,7 +92,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       clock: world.clock,
       settings,
       log: loggers.of('kafka.network.SocketServer'),
-      apis: olderRelease && (await olderApis(olderRelease, configured, settings)),
+      apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
     });
     undo.push(() => listeners.stop());
     await listeners.configure(settings);
@@ -111,7 +112,8 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     followConfigs(services, options, listeners, securities);
     const stores = await checkOfStores(services, securities);
     const latest = stores === undefined ? HANDLERS : stores.handlers;
-    const served = olderRelease === undefined ? latest : olderRelease.handlers(latest);
+    const imitating = olderRelease?.handlers(latest) ?? latest;
+    const served = olderCluster?.advertisingToPeers(imitating, latest) ?? imitating;
     const handlers =
       services.authorizer === undefined ? served : (await import('../api/access/table.ts')).guardedHandlers(served);
     const around = server === undefined ? services : { ...services, quorum: server };
@@ -157,11 +159,6 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     await undoAll(undo);
     throw error;
   }
-}
-
-async function olderApis({ apis }: OlderRelease, { controller }: ListenerConfigs, settings: Settings): Promise<ServedApis> {
-  const hasPeers = isMember(settings) || controller.length > 0;
-  return hasPeers ? (await import('./clusters/older-cluster.ts')).withVersionsOfPeers(apis) : apis;
 }
 
 /** Returns the check that reads a changed key store before the new config is stored; undefined without TLS listeners. */
@@ -347,6 +344,7 @@ function coordinatorsOver(
     threads: world.threads,
     elsewhere,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
+    hasSyncDeadline: olderRelease?.behaviour.hasSyncDeadline,
     onRefusedProtocol: refusedProtocols(image, loggers.of(COORDINATORS)),
     onFenced: (transactionalId, topic, index, error) =>
       markers.error(`${topic}-${index} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`),

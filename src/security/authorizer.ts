@@ -254,13 +254,13 @@ export interface AuthorizerSettings {
   readonly allowsWithoutAcl: boolean;
 }
 
-/** Throws SettingsError. */
-export function authorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>): AuthorizerSettings {
+/** `hasZooKeeper` is true if the broker imitates a release with ZooKeeper. Throws SettingsError. */
+export function authorizerSettings(settings: Pick<BrokerConfigs, 'explicit'>, hasZooKeeper: boolean): AuthorizerSettings {
   const given = settings.explicit();
   const name = given.get('authorizer.class.name')?.trim() ?? '';
-  if (name !== STANDARD) {
+  if (name !== STANDARD && !(hasZooKeeper && OLDER.has(name))) {
     const why = OLDER.has(name)
-      ? 'kept its ACLs in ZooKeeper, which Apache Kafka 4 no longer has'
+      ? 'kept its ACLs in ZooKeeper, which Apache Kafka 4 no longer has, and works only with a release such as --like kafka:2.8'
       : 'cannot be loaded, since Blumfeld runs no Java';
     throw new SettingsError(`authorizer.class.name=${name} ${why}; set it to ${STANDARD}, or remove it to allow all requests`);
   }

@@ -2,7 +2,8 @@
  * Fetch, versions 0 to 3: the records are converted to message format 0 (versions 0 and 1) or 1.
  *
  * In versions 0 to 2, a partition whose first batch exceeds its limit gets no records, or the beginning of this batch. From it,
- * old clients see that they have to increase the limit.
+ * old clients see that they have to increase the limit. The batch is converted before it is cut, as if the topic had an older
+ * `message.format.version`, because these clients misread the beginning of a batch in format 2.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { olderRecords } from '../../wire/record/down-conversion.ts';
@@ -48,13 +49,13 @@ async function converted(answer: Answer, wanted: Wanted | undefined, context: Co
   if (stored.length === 0 && mayBeTorn && maxBytes > 0 && fetchOffset < answer.highWatermark)
     stored = await bytesOf((await readAlone(wanted))?.records ?? NOTHING);
   if (stored.length === 0) return answer;
-  if (apiVersion < WHOLE_BATCH_FROM_VERSION && stored.length > maxBytes)
-    return { ...answer, records: mayBeTorn ? stored.subarray(0, Math.max(0, maxBytes)) : NOTHING };
+  const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && stored.length > maxBytes;
+  if (isTooLarge && !mayBeTorn) return { ...answer, records: NOTHING };
   const magic = apiVersion < TIMESTAMPS_FROM_VERSION ? 0 : 1;
   const { error, records } = olderRecords(stored, magic, Number(fetchOffset), olderRelease?.behaviour);
   if (error !== ErrorCode.NONE)
     return { partitionIndex: answer.partitionIndex, errorCode: error, highWatermark: -1, records: NOTHING };
-  return { ...answer, records };
+  return { ...answer, records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records };
 }
 
 async function bytesOf(records: Bytes): Promise<Buffer> {

@@ -1,6 +1,7 @@
 /** Handlers for the versions that only older releases serve. Newer versions go on to the usual handlers unchanged. */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import type { Handler, HandlerTable, OlderRelease } from '../context.ts';
+import { caughtUp } from '../shared/caught-up.ts';
 import { olderFetch } from './fetch.ts';
 import {
   deletingEmptyGroups,
@@ -11,13 +12,14 @@ import {
   withRebalanceFirst,
 } from './groups.ts';
 import { olderListOffsets } from './list-offsets.ts';
+import { lowerCaseText, nullOnSuccess, withMessages, zooKeeperText } from './messages.ts';
 import { olderOffsetHandlers } from './offsets.ts';
 import { olderProduce, withoutInvalidRecord } from './produce.ts';
 import { withoutWaiting } from './timeouts.ts';
 import { olderAlterConfigs, olderCreateTopics, olderDescribeConfigs } from './topic-configs.ts';
 
 export function olderHandlers(current: HandlerTable, release: OlderRelease): HandlerTable {
-  const handlers = release.hasZooKeeper ? withZooKeeper(current) : current;
+  const handlers = release.hasZooKeeper ? withZooKeeper(current, release) : current;
   const { alterConfigs, createTopics, describeConfigs, describeGroups, incrementalAlterConfigs, offsetDelete } = handlers;
   const offsets = olderOffsetHandlers(release);
   const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } = release.behaviour;
@@ -51,12 +53,32 @@ export function olderHandlers(current: HandlerTable, release: OlderRelease): Han
   };
 }
 
-function withZooKeeper(handlers: HandlerTable): HandlerTable {
+function withZooKeeper(handlers: HandlerTable, { behaviour }: OlderRelease): HandlerTable {
+  const createTopics = withMessages(zooKeeperText, withoutWaiting('createTopics', handlers.createTopics));
+  const describeAcls = afterCatchingUp(handlers.describeAcls);
+  const describeConfigs = afterCatchingUp(handlers.describeConfigs);
   return {
     ...handlers,
-    createPartitions: withoutWaiting('createPartitions', handlers.createPartitions),
-    createTopics: withoutWaiting('createTopics', handlers.createTopics),
+    createPartitions: withMessages(zooKeeperText, withoutWaiting('createPartitions', handlers.createPartitions)),
+    createTopics: behaviour.hasLowerCaseMessages ? withMessages(lowerCaseText, createTopics) : createTopics,
     deleteTopics: withoutWaiting('deleteTopics', handlers.deleteTopics),
+    describeAcls,
+    describeClientQuotas: afterCatchingUp(handlers.describeClientQuotas),
+    describeConfigs: behaviour.hasNullConfigMessages ? withMessages(nullOnSuccess, describeConfigs) : describeConfigs,
+    describeUserScramCredentials: afterCatchingUp(handlers.describeUserScramCredentials),
+    ...(behaviour.hasNullAclMessages && {
+      createAcls: withMessages(nullOnSuccess, handlers.createAcls),
+      deleteAcls: withMessages(nullOnSuccess, handlers.deleteAcls),
+      describeAcls: withMessages(nullOnSuccess, describeAcls),
+    }),
+  };
+}
+
+function afterCatchingUp<N extends ApiName>(handler: Handler<N> | null): Handler<N> | null {
+  if (handler === null) return null;
+  return async (request, context) => {
+    await caughtUp(context);
+    return handler(request, context);
   };
 }
 

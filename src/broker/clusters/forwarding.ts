@@ -7,6 +7,7 @@
  */
 import type { Services } from '../../api/context.ts';
 import { refusalOf } from '../../api/refusals/table.ts';
+import { caughtUp } from '../../api/shared/caught-up.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy } from '../../host/metadata/controller.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -40,7 +41,9 @@ export function forwardTo(services: Services, settings: BrokerConfigs, stores?: 
     const by =
       requester.isNode === true ? 'this node' : { principal: principalBytes(requester), address: addressBytes(requester.host) };
     try {
-      return await forwarded(head, connection, { services, settings, stores }, (requestData) => forward(requestData, by));
+      const answer = await forwarded(head, connection, { services, settings, stores }, (requestData) => forward(requestData, by));
+      if (services.olderRelease?.hasZooKeeper === true) await caughtUp(services);
+      return answer;
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
       return refused(head, error.error);

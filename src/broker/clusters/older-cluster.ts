@@ -1,5 +1,8 @@
 /** The versions that a broker of a cluster serves while it imitates an older release. */
+import type { Handler, HandlerTable } from '../../api/context.ts';
+import { advertisedApis } from '../../api/table.ts';
 import { PEER_APIS } from '../../peer/peer-apis.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { servedApi, type ServedApis } from '../../wire/header.ts';
 
 /** Adds the newest versions of the requests that brokers send to each other, often to the same listener as clients. */
@@ -10,4 +13,19 @@ export function withVersionsOfPeers(older: ServedApis): ServedApis {
     if (newest !== undefined) served.set(key, { ...newest, ...older.get(key), maxVersion: newest.maxVersion });
   }
   return served;
+}
+
+/**
+ * Advertises the newest versions to the other brokers, which choose the versions of their requests from this list. A broker names
+ * Blumfeld as its software, and its node id as its client id.
+ */
+export function advertisingToPeers(older: HandlerTable, latest: HandlerTable): HandlerTable {
+  const { apiVersions: toClients } = older;
+  if (toClients === null) return older;
+  const apiKeys = advertisedApis(latest);
+  const apiVersions: Handler<'apiVersions'> = (request, context) => {
+    const isPeer = request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
+    return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : toClients(request, context);
+  };
+  return { ...older, apiVersions };
 }

@@ -42,8 +42,8 @@ export async function peersOf(
   const fetching = brokers.withSeparateConnections();
   const shareStates = brokers.withSeparateConnections();
   const letters = brokers.withSeparateConnections();
-  const markers = new RemoteMarkers(clock, brokers);
   const log = loggers.of('kafka.server.BrokerServer');
+  const markers = new RemoteMarkers(clock, brokers, (message) => log.warn(message));
   const replication = new Replication({
     clock,
     nodeId,

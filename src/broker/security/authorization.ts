@@ -20,8 +20,8 @@ export interface Guarded {
 }
 
 /** Checks the settings, and returns a function that creates the authorizer once the metadata is loaded. Throws SettingsError. */
-export function authorizerOf(settings: BrokerConfigs, loggers: Loggers): (guarded: Guarded) => Authorizer {
-  const own = authorizerSettings(settings);
+export function authorizerOf(settings: BrokerConfigs, loggers: Loggers, hasZooKeeper: boolean): (guarded: Guarded) => Authorizer {
+  const own = authorizerSettings(settings, hasZooKeeper);
   const log = { ...loggers.of(LOGGER), isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isAt(LOGGER, level) };
   const authorizer = new StandardAuthorizer({ ...own, log });
   return (guarded) => {

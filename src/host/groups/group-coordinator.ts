@@ -59,6 +59,8 @@ export interface GroupCoordinatorOptions {
   readonly settings: Pick<ConfigReader, 'int' | 'long'>;
   /** The current values, including dynamic configs. */
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
+  /** False if the broker imitates a release without a deadline for SyncGroup. */
+  readonly hasSyncDeadline?: boolean | undefined;
   readonly image: MetadataImage;
   /** Needed for the offsets of share groups. */
   readonly partitions?: Pick<Partitions, 'nodeId' | 'find'> | undefined;
@@ -114,7 +116,11 @@ export class GroupCoordinator {
     this.#options = options;
     const { image, threads, clock } = options;
     this.#thread = new GroupThread(threads, clock);
-    this.#settings = groupSettingsOf(options.settings, consumerSettingsOf(options.configs, image, threads !== undefined));
+    this.#settings = groupSettingsOf(
+      options.settings,
+      consumerSettingsOf(options.configs, image, threads !== undefined),
+      options.hasSyncDeadline,
+    );
     this.#topics = topicsOf(image);
     this.#later = new LaterGroups({
       ...options,

@@ -8,7 +8,11 @@ export type GroupSettings = ReturnType<typeof groupSettingsOf>;
 
 const MS_PER_MINUTE = 60_000;
 
-export function groupSettingsOf(settings: Pick<ConfigReader, 'int' | 'long'>, consumer: ConsumerGroupConfig) {
+export function groupSettingsOf(
+  settings: Pick<ConfigReader, 'int' | 'long'>,
+  consumer: ConsumerGroupConfig,
+  hasSyncDeadline = true,
+) {
   return {
     machine: {
       groupMaxSize: settings.int('group.max.size'),
@@ -16,6 +20,7 @@ export function groupSettingsOf(settings: Pick<ConfigReader, 'int' | 'long'>, co
       offsetMetadataMaxBytes: settings.int('offset.metadata.max.bytes'),
       offsetsRetentionMs: settings.int('offsets.retention.minutes') * MS_PER_MINUTE,
       offsetsRetentionCheckIntervalMs: settings.long('offsets.retention.check.interval.ms'),
+      hasSyncDeadline,
       consumer,
     },
     groupMinSessionTimeoutMs: settings.int('group.min.session.timeout.ms'),

@@ -1,7 +1,7 @@
 /** Writes markers to partitions of other brokers. All markers of one turn for a broker share a WriteTxnMarkers request. */
 import type { TransactionEnd } from '../../partition/transaction-end.ts';
 import { PeerGone } from '../../peer/peer-connection.ts';
-import { ErrorCode } from '../../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { OtherBrokers } from '../other-brokers.ts';
@@ -13,12 +13,27 @@ interface Marker {
   readonly written: (error: ErrorCode) => void;
 }
 
+/** A change of leaders takes less time. */
+const WARNS_AFTER_MS = 10_000;
+/** Retries follow each other faster, even if each waits for its timeout. A later failure has a new cause. */
+const FORGETS_AFTER_MS = 120_000;
+
+/** An unbroken series of failed requests to one broker. */
+interface Failures {
+  readonly firstMs: number;
+  lastMs: number;
+  isLogged: boolean;
+}
+
 export class RemoteMarkers {
   readonly #clock: Clock;
-  readonly #brokers: OtherBrokers;
+  readonly #brokers: Pick<OtherBrokers, 'peer'>;
+  readonly #warn: (message: string) => void;
+  readonly #failures = new Map<number, Failures>();
   readonly #waiting = new Map<number, Marker[]>();
 
-  constructor(clock: Clock, brokers: OtherBrokers) {
+  constructor(clock: Clock, brokers: Pick<OtherBrokers, 'peer'>, warn: (message: string) => void) {
+    this.#warn = warn;
     this.#clock = clock;
     this.#brokers = brokers;
   }
@@ -68,10 +83,29 @@ export class RemoteMarkers {
             errors.set(`${producerId} ${name} ${partitionIndex}`, errorCode as ErrorCode);
         }
       }
+      const refusal = [...errors.values()].find((error) => error !== ErrorCode.NONE);
+      if (answer === undefined) this.#failed(brokerId, 'it has no address for the listener between brokers');
+      else if (refusal === undefined) this.#failures.delete(brokerId);
+      else this.#failed(brokerId, `it returns ${ERROR_NAMES.get(refusal) ?? refusal}`);
     } catch (error) {
       // The coordinator retries until every partition has its marker.
       if (!(error instanceof PeerGone)) throw error;
+      this.#failed(brokerId, error.message);
     }
     return errors;
+  }
+
+  #failed(brokerId: number, reason: string): void {
+    const nowMs = this.#clock.monotonic();
+    const known = this.#failures.get(brokerId);
+    if (known === undefined || nowMs - known.lastMs > FORGETS_AFTER_MS) {
+      this.#failures.set(brokerId, { firstMs: nowMs, lastMs: nowMs, isLogged: false });
+      return;
+    }
+    known.lastMs = nowMs;
+    if (known.isLogged || nowMs - known.firstMs < WARNS_AFTER_MS) return;
+    known.isLogged = true;
+    const seconds = Math.round((nowMs - known.firstMs) / 1000);
+    this.#warn(`transactions cannot end, because broker ${brokerId} has not stored their markers for ${seconds} s: ${reason}`);
   }
 }

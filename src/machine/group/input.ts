@@ -187,6 +187,8 @@ export type MemberAlarm = Extract<GroupAlarm, { readonly memberId: string }>;
 export interface GroupConfig {
   readonly groupMaxSize: number;
   readonly groupInitialRebalanceDelayMs: number;
+  /** Not a config: false in older releases, whose groups wait for SyncGroup as long as the sessions last. */
+  readonly hasSyncDeadline?: boolean | undefined;
   readonly offsetMetadataMaxBytes: number;
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;

@@ -116,7 +116,8 @@ function beginSync(turn: Turn, group: ClassicGroup): void {
     member.isNew = false;
   }
   const { groupId, generation } = group;
-  startDeadline(turn, rebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
+  if (turn.config.hasSyncDeadline !== false)
+    startDeadline(turn, rebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
 }
 
 export function membersForLeader(group: ClassicGroup): { memberId: string; groupInstanceId: string | null; metadata: Buffer }[] {

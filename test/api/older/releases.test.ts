@@ -10,6 +10,7 @@ import { ConfigResourceType, ConfigSource } from '../../../src/wire/config-resou
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { OLDER_APIS } from '../../../src/wire/generated/older/older-apis.ts';
 import { buildMessageSet } from '../../../src/wire/record/message-set-builder.ts';
+import { MAGIC_AT } from '../../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { address, NoAnswer, PlainClient } from '../../support/plain-client.ts';
 import { batchOf } from '../../support/small-broker.ts';
@@ -164,6 +165,47 @@ describe('A broker like an older release', () => {
     const [whole = 0] = sizes.splice(1, 1);
     expect(whole).to.be.greaterThan(60);
     expect(sizes).to.deep.equal([20, 0, whole]);
+  });
+
+  it('returns the beginning of a batch only in the format of the request', async () => {
+    await start('kafka:2.0');
+    const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records: batchOf(['x'.repeat(500)]) }] }];
+    await call('produce', 3, { acks: 1, timeoutMs: 1000, topicData });
+    const topics = [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 100 }] }];
+    const found = [];
+    for (const version of [0, 2]) {
+      const { responses } = await call('fetch', version, { maxWaitMs: 0, minBytes: 0, topics });
+      const records = responses[0]?.partitions[0]?.records as Buffer;
+      found.push({ size: records.length, magic: records[MAGIC_AT] });
+    }
+    expect(found).to.deep.equal([0, 1].map((magic) => ({ size: 100, magic })));
+  });
+
+  it('has no deadline for SyncGroup before release 2.8', async () => {
+    await start('kafka:2.4');
+    await call('findCoordinator', 0, { key: 'billing' });
+    const protocols = [{ name: 'range', metadata: NOTHING }];
+    const joining = { groupId: 'billing', sessionTimeoutMs: 30_000, memberId: '', protocolType: 'consumer', protocols };
+    const { memberId, generationId } = await call('joinGroup', 1, { ...joining, rebalanceTimeoutMs: 0 });
+    await broker.time.advance('1s');
+    const { errorCode } = await call('syncGroup', 0, { groupId: 'billing', memberId, generationId, assignments: [] });
+    expect(errorCode).to.equal(ErrorCode.NONE);
+  });
+
+  it('has the error messages of ZooKeeper clusters for wrong numbers of replicas and partitions', async () => {
+    await start('kafka:2.4');
+    const topics = [
+      { name: 'a', numPartitions: 1, replicationFactor: 2, assignments: [], configs: [] },
+      { name: 'b', numPartitions: 0, replicationFactor: 1, assignments: [], configs: [] },
+    ];
+    const created = await call('createTopics', 2, { topics, timeoutMs: 1000 });
+    const growing = { topics: [{ name: TOPIC, count: 1, assignments: null }], timeoutMs: 1000, validateOnly: false };
+    const grown = await call('createPartitions', 0, growing);
+    expect([...created.topics, ...grown.results].map(({ errorMessage }) => errorMessage)).to.have.members([
+      'Replication factor: 2 larger than available brokers: 1.',
+      'Number of partitions must be larger than 0.',
+      'Topic already has 1 partitions.',
+    ]);
   });
 
   it('answers each partition of a request of which some cannot be stored', async () => {

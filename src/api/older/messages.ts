@@ -1,0 +1,50 @@
+/** The error messages of releases with ZooKeeper, where the test suites of their clients compare them. */
+import type { ApiName } from '../../wire/generated/apis.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { type Handler, NO_REPLY, type Reply } from '../context.ts';
+
+/** Receives today's message of a result, and returns that of the older release. */
+type Rewording = (message: string, errorCode: number) => string | null;
+
+/** Today's messages, and those of ZooKeeper clusters from 1.0 on. */
+const TEXTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^Unable to replicate the partition .* factor of (\d+) cannot be reached because only (\d+) broker.*$/,
+    'Replication factor: $1 larger than available brokers: $2.',
+  ],
+  [/^Replication factor must be larger than 0, .*$/, 'Replication factor must be larger than 0.'],
+  [/^Number of partitions was set to an invalid .*$/, 'Number of partitions must be larger than 0.'],
+  [/^Topic already has (\d+) partition\(s\)\.$/, 'Topic already has $1 partitions.'],
+  [
+    /^The topic \S+ currently has (\d+) partition\(s\); (-?\d+) would not be an increase\.$/,
+    'Topic currently has $1 partitions, which is higher than the requested $2.',
+  ],
+];
+
+export const zooKeeperText: Rewording = (message) => TEXTS.reduce((text, [today, older]) => text.replace(today, older), message);
+
+/** Release 0.11 has the messages about counts in lower case and without a full stop. */
+export const lowerCaseText: Rewording = (message) =>
+  /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message) ? message.slice(0, -1).toLowerCase() : message;
+
+export const nullOnSuccess: Rewording = (message, errorCode) => (errorCode === ErrorCode.NONE ? null : message);
+
+/** Rewords every error message in the responses of a handler. */
+export function withMessages<N extends ApiName>(reword: Rewording, handler: Handler<N> | null): Handler<N> | null {
+  if (handler === null) return null;
+  return async (request, context) => {
+    const reply = await handler(request, context);
+    return reply === NO_REPLY ? reply : (reworded(reply, reword) as Reply<N>);
+  };
+}
+
+function reworded(value: unknown, reword: Rewording): unknown {
+  if (Array.isArray(value)) return value.map((element) => reworded(element, reword));
+  if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
+  const fields = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, reworded(field, reword)]));
+  // A missing message is encoded as empty text.
+  const { errorCode, errorMessage = '' } = fields;
+  if (typeof errorCode !== 'number' || typeof errorMessage !== 'string') return fields;
+  const older = reword(errorMessage, errorCode);
+  return older === errorMessage ? fields : { ...fields, errorMessage: older };
+}
