@@ -2,6 +2,7 @@
 import type { Services } from '../api/context.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { Clock } from '../world/clock.ts';
+import { ListMemory, memoryOf } from './messages/answer-memory.ts';
 import { type Message, messageOf } from './messages/message.ts';
 import { endOf, type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './messages/records.ts';
 import { slices } from './messages/pace.ts';
@@ -31,12 +32,18 @@ export interface TailOptions extends Pick<MessagesOptions, 'partition' | 'isolat
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Returns messages sorted by timestamp, newest last. Messages of one partition stay in the order of their offsets. */
-export async function messagesOf(services: Services, topic: string, options: MessagesOptions = {}): Promise<readonly Message[]> {
-  return (await foundIn(services, topic, options)).map(messageOf);
+/** A message with its estimated memory, and the time by which it is sorted. */
+interface Listed {
+  readonly message: Message;
+  readonly bytes: number;
+  timeMs: number;
 }
 
-async function foundIn(services: Services, topic: string, options: MessagesOptions): Promise<readonly Found[]> {
+/**
+ * Returns messages sorted by timestamp, newest last. Messages of one partition stay in the order of their offsets. Throws a
+ * Refusal if they need too much memory.
+ */
+export async function messagesOf(services: Services, topic: string, options: MessagesOptions = {}): Promise<readonly Message[]> {
   const { limit = Number.POSITIVE_INFINITY, isolation = 'read_committed', from, to = Number.POSITIVE_INFINITY } = options;
   if (!(limit >= 0)) throw new Refusal('invalid', `limit takes a number of messages, not ${String(limit)}`);
   if (isolation !== 'read_committed' && isolation !== 'read_uncommitted')
@@ -44,20 +51,42 @@ async function foundIn(services: Services, topic: string, options: MessagesOptio
   if (from instanceof Date ? Number.isNaN(from.getTime()) : !((from ?? 0) >= 0))
     throw new Refusal('invalid', `from is an offset or a Date, not ${String(from)}`);
   const pace = slices(services.clock);
-  const lists = await Promise.all(
-    partitionsOf(services, topic, options.partition).map(async (partition) => {
-      if (from === undefined && limit !== Number.POSITIVE_INFINITY)
-        return newestIn(partition, { to, limit }, isolation, pace, (one) => one);
-      const found: Found[] = [];
-      const range = { from: await offsetOf(partition, from), to };
-      if (limit === 0) return found;
-      for await (const one of recordsIn(partition, range, isolation, pace)) if (found.push(one) >= limit) break;
-      return found;
-    }),
-  );
-  const all = merged(lists, ({ record }) => record.timestamp);
-  if (limit === Number.POSITIVE_INFINITY) return all;
-  return from === undefined ? all.slice(Math.max(0, all.length - limit)) : all.slice(0, limit);
+  const memory = new ListMemory(topic);
+  const listed = (found: Found): Listed => {
+    const bytes = memoryOf(found.record, options.decoded);
+    memory.add(bytes);
+    return { message: messageOf(found), bytes, timeMs: found.record.timestamp };
+  };
+  const listOf = async (partition: Partition): Promise<readonly Listed[]> => {
+    if (limit === 0) return [];
+    if (from === undefined && limit !== Number.POSITIVE_INFINITY)
+      return newestIn(partition, { to, limit }, isolation, pace, listed);
+    const list: Listed[] = [];
+    const range = { from: await offsetOf(partition, from), to };
+    for await (const one of recordsIn(partition, range, isolation, pace)) if (list.push(listed(one)) >= limit) break;
+    return list;
+  };
+  let all: Listed[] = [];
+  const sortAndLimit = (): void => {
+    all.sort((a, b) => a.timeMs - b.timeMs);
+    all = from === undefined ? all.slice(Math.max(0, all.length - limit)) : all.slice(0, limit);
+    memory.shrinkTo(all.reduce((sum, { bytes }) => sum + bytes, 0));
+  };
+  try {
+    // Reads one partition at a time, so that the memory depends on `limit` and not on the number of partitions.
+    for (const partition of partitionsOf(services, topic, options.partition)) {
+      let latestMs = Number.NEGATIVE_INFINITY;
+      for (const one of await listOf(partition)) {
+        one.timeMs = latestMs = Math.max(latestMs, one.timeMs);
+        all.push(one);
+      }
+      if (all.length > limit) sortAndLimit();
+    }
+    sortAndLimit();
+    return all.map(({ message }) => message);
+  } finally {
+    memory.shrinkTo(0);
+  }
 }
 
 async function offsetOf({ log }: Partition, from: number | Date | undefined): Promise<number> {
@@ -127,6 +156,9 @@ export function sharesOf(wanted: readonly number[], most: number): readonly numb
   return shares;
 }
 
+/** A batch of `foundLater` ends when its records need this much memory. */
+const MAX_FOUND_BYTES = 8 * 1024 * 1024;
+
 export interface FoundBatch {
   readonly found: readonly Found[];
   readonly skipped: number;
@@ -158,7 +190,8 @@ export function followedHere(services: Services, topic: string, indexes: number 
 
 /**
  * Yields new records. The first batch is empty, and shows that all records written from now on will follow. `most` is the maximum
- * number of records in a batch. If there are more new records, the batch contains the newest ones.
+ * number of records in a batch. If there are more new records, the batch contains the newest ones. Records that exceed the
+ * memory of a batch follow in the next one.
  */
 export async function* foundLater(
   { clock, partitions, watch }: Followed,
@@ -177,6 +210,7 @@ export async function* foundLater(
       changes.reset();
       const found: Found[] = [];
       let skipped = 0;
+      let bytes = 0;
       const startedMs = clock.monotonic();
       const fresh = [...nextOffsets].flatMap(([partition, offset]) => {
         const to = partition.isLeader ? endOf(partition, isolation) : offset;
@@ -189,8 +223,17 @@ export async function* foundLater(
       for (const [index, { partition, offset, to }] of fresh.entries()) {
         const first = to - (shares[index] ?? 0);
         skipped += first - offset;
-        for await (const one of recordsIn(partition, { from: first, to }, isolation, pace)) found.push(one);
         nextOffsets.set(partition, to);
+        for await (const one of recordsIn(partition, { from: first, to }, isolation, pace)) {
+          found.push(one);
+          bytes += memoryOf(one.record);
+          if (bytes < MAX_FOUND_BYTES) continue;
+          // Moves the partition to the end, so that it does not starve the others.
+          nextOffsets.delete(partition);
+          nextOffsets.set(partition, one.record.offset + 1);
+          break;
+        }
+        if (bytes >= MAX_FOUND_BYTES) break;
       }
       if (found.length > 0 || skipped > 0) yield { found, skipped, workMs: clock.monotonic() - startedMs };
       else await changes.changed();

@@ -127,7 +127,8 @@ export const MESSAGE_OPERATIONS = [
     description:
       'Without `from`, returns the latest messages, newest last. `from=newest` returns them newest first, and `next` continues backward. ' +
       '`from=earliest`, an offset or `fromTimeMs` reads forward from there, to the end that the topic had at the first page. ' +
-      'With a filter, a page ends after 50,000 examined records, even if it has few messages or none: continue with `next`.',
+      'With a filter, a page ends after 50,000 examined records, even if it has few messages or none: continue with `next`. ' +
+      'A page also ends when its messages have a 32nd of the size of the heap, or 256 MiB.',
     changes: false,
     parameters: {
       ...FILTERS,

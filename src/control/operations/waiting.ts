@@ -1,6 +1,7 @@
 /** Waits for a condition, so that tests need no sleep. */
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
+import { checkJsonLength } from '../../lab/messages/answer-memory.ts';
 import { Failure, failureOf } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
@@ -107,7 +108,8 @@ export const WAITING_OPERATIONS = [
     path: 'wait',
     summary: 'Wait for messages, a group or a request',
     description:
-      'Responds as soon as the condition is met. After `timeoutMs`, responds with status 409 and describes the current state.',
+      'Responds as soon as the condition is met. After `timeoutMs`, responds with status 409 and describes the current state. ' +
+      'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
     changes: false,
     parameters: PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
@@ -115,7 +117,7 @@ export const WAITING_OPERATIONS = [
     run: async (laboratory, { parameters, signal }) => {
       const condition = faultCondition(parameters, laboratory.faults.list()) ?? conditionOf(parameters);
       const met = await laboratory.waitFor(condition, { timeoutMs: parameters.timeoutMs, signal });
-      if ('messages' in condition) return { messages: met } as Static<typeof Met>;
+      if ('messages' in condition) return withMessages(condition.topic, met as readonly unknown[]);
       if ('fault' in condition) return { fault: shownHit(met as Hit) };
       return ('group' in condition ? { group: met } : { request: met }) as Static<typeof Met>;
     },
@@ -131,6 +133,11 @@ export const WAITING_OPERATIONS = [
     },
   }),
 ];
+
+function withMessages(topic: string, messages: readonly unknown[]): Static<typeof Met> {
+  checkJsonLength(topic, messages);
+  return { messages } as Static<typeof Met>;
+}
 
 /** Waits for messages in all partitions. Each broker returns only the messages of partitions that it leads. */
 async function messagesOfAll(
@@ -148,7 +155,7 @@ async function messagesOfAll(
     const isLast = isOver();
     const lists = await Promise.all(brokers.map((act) => ledBy(act, given, signal)));
     const messages = lists.flat().sort((a, b) => a.timestamp - b.timestamp);
-    if (messages.length >= count) return { messages };
+    if (messages.length >= count) return withMessages(topic ?? '', messages);
     if (isLast) {
       const wanted = `${count} ${count === 1 ? 'message' : 'messages'} in ${topic}`;
       throw new Failure('timeout', `waited ${timeoutMs} ms for ${wanted}; there ${amountOf(messages)}`);

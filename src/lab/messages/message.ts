@@ -26,11 +26,6 @@ const copied = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(byt
 
 export function messageOf({ partition, record }: Found): Message {
   const { offset, timestamp } = record;
-  const hidden = {
-    keyBytes: copied(record.key),
-    valueBytes: copied(record.value),
-    headerBytes: record.headers.map(({ key, value }) => ({ key, value: copied(value) })),
-  };
   const shown = {
     partition,
     offset,
@@ -39,8 +34,11 @@ export function messageOf({ partition, record }: Found): Message {
     value: textOf(record.value),
     headers: headersOf(record.headers),
   };
-  const properties = Object.entries(hidden).map(([name, value]) => [name, { value, enumerable: false }]);
-  return Object.defineProperties(shown, Object.fromEntries(properties) as PropertyDescriptorMap) as Message;
+  return Object.defineProperties(shown, {
+    keyBytes: { value: copied(record.key) },
+    valueBytes: { value: copied(record.value) },
+    headerBytes: { value: record.headers.map(({ key, value }) => ({ key, value: copied(value) })) },
+  }) as Message;
 }
 
 function headersOf(headers: readonly RecordHeader[]): Message['headers'] {

@@ -4,6 +4,7 @@
  * producers may write faster than pages are read.
  */
 import { Refusal } from '../../wire/refusal.ts';
+import { contentBytesOf, MAX_PAGE_BYTES } from './answer-memory.ts';
 import type { Pace } from './pace.ts';
 import { endOf, type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './records.ts';
 
@@ -15,7 +16,7 @@ export interface PageOptions {
   /** The cursor that the previous page returned. */
   readonly next?: string | undefined;
   readonly limit: number;
-  /** Ends the page after this number of bytes in keys and values. Default: no limit. */
+  /** Ends the page after this number of bytes in keys and values. MAX_PAGE_BYTES always applies, and includes headers. */
   readonly maxBytes?: number | undefined;
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
@@ -69,15 +70,23 @@ export async function pageOf(o: PageOptions): Promise<Page> {
   // A cursor leaves out the partitions that have no more messages.
   const remaining = o.partitions.filter(({ index }) => places?.has(index) ?? true);
   const readers = await Promise.all(remaining.map(open));
+  const aheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
   const examined = (found: Found): Examined => {
     const { offset, timestamp } = found.record;
     return { offset, timestamp, found: (matches?.(found) ?? true) ? found : undefined };
   };
   const nextOf = async ({ partition, offset, end, size }: PartitionReader): Promise<readonly Examined[]> => {
-    if (isNewestFirst) return (await newestIn(partition, { to: offset, limit: size }, isolation, pace, examined)).toReversed();
+    if (isNewestFirst)
+      return (
+        await newestIn(partition, { to: offset, limit: size, maxBytes: aheadBytes }, isolation, pace, examined)
+      ).toReversed();
     const records: Examined[] = [];
     const range = { from: offset, to: end };
-    for await (const one of recordsIn(partition, range, isolation, pace)) if (records.push(examined(one)) >= size) break;
+    let readBytes = 0;
+    for await (const one of recordsIn(partition, range, isolation, pace)) {
+      readBytes += contentBytesOf(one.record);
+      if (records.push(examined(one)) >= size || readBytes >= aheadBytes) break;
+    }
     return records;
   };
   const refill = async (reader: PartitionReader): Promise<void> => {
@@ -85,13 +94,16 @@ export async function pageOf(o: PageOptions): Promise<Page> {
     reader.index = 0;
     reader.isOver = reader.ahead.length === 0;
     const matching = reader.ahead.reduce((sum, one) => sum + (one.found === undefined ? 0 : 1), 0);
-    reader.size = matching * 8 < reader.size ? Math.min(reader.size * 2, MOST_AT_ONCE, mostAtOnce) : firstSize;
+    const size = matching * 8 < reader.size ? Math.min(reader.size * 2, MOST_AT_ONCE, mostAtOnce) : firstSize;
+    // If the records were too large to keep them all, reading backward would read most of them again.
+    reader.size = Math.min(size, 2 * reader.ahead.length);
   };
   const found: Found[] = [];
   let searched = 0;
   let bytes = 0;
+  let contentBytes = 0;
   await Promise.all(readers.map(refill));
-  while (found.length < limit && searched < MOST_SEARCHED && bytes < maxBytes) {
+  while (found.length < limit && searched < MOST_SEARCHED && bytes < maxBytes && contentBytes < MAX_PAGE_BYTES) {
     const reader = nextReader(readers, isNewestFirst);
     const one = reader?.ahead[reader.index];
     if (reader === undefined || one === undefined) break;
@@ -100,6 +112,7 @@ export async function pageOf(o: PageOptions): Promise<Page> {
     searched++;
     if (one.found !== undefined) {
       found.push(one.found);
+      contentBytes += contentBytesOf(one.found.record);
       bytes += (one.found.record.key?.length ?? 0) + (one.found.record.value?.length ?? 0);
     }
     if (reader.index === reader.ahead.length && found.length < limit) await refill(reader);

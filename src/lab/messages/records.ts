@@ -2,6 +2,7 @@
 import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
+import { contentBytesOf } from './answer-memory.ts';
 import type { Pace } from './pace.ts';
 
 export type Isolation = 'read_committed' | 'read_uncommitted';
@@ -70,23 +71,40 @@ function transactionsIn({ log }: Partition, from: number, to: number): (batch: R
   };
 }
 
+interface Newest {
+  readonly to: number;
+  readonly limit: number;
+  /** Leaves out older records once the newer ones have this number of bytes. Default: no limit. */
+  readonly maxBytes?: number;
+}
+
 /** Returns the last `limit` records before `to`, in order, as `take` returns them. Reads only the end of the log. */
 export async function newestIn<T>(
   partition: ReadablePartition,
-  { from = 0, to, limit }: { readonly from?: number; readonly to: number; readonly limit: number },
+  { to, limit, maxBytes = Number.POSITIVE_INFINITY }: Newest,
   isolation: Isolation,
   pace: Pace,
   take: (found: Found) => T,
 ): Promise<readonly T[]> {
-  const first = Math.max(from, partition.log.logStartOffset);
+  const first = partition.log.logStartOffset;
   let end = Math.min(to, endOf(partition, isolation));
   let found: T[] = [];
+  let bytes = 0;
   // Control records, aborted records and compaction leave gaps, so a range may have too few records.
-  for (let span = limit; found.length < limit && end > first; span *= 4) {
+  for (let span = limit; found.length < limit && bytes < maxBytes && end > first; span *= 4) {
     const start = Math.max(first, end - span);
-    const earlier: T[] = [];
-    for await (const one of recordsIn(partition, { from: start, to: end }, isolation, pace)) earlier.push(take(one));
-    found = [...earlier, ...found];
+    const earlier: ({ readonly taken: T; readonly bytes: number } | undefined)[] = [];
+    let oldest = 0;
+    for await (const one of recordsIn(partition, { from: start, to: end }, isolation, pace)) {
+      const entry = { taken: take(one), bytes: contentBytesOf(one.record) };
+      earlier.push(entry);
+      bytes += entry.bytes;
+      for (let dropped = earlier[oldest]; dropped !== undefined && bytes - dropped.bytes >= maxBytes; dropped = earlier[oldest]) {
+        bytes -= dropped.bytes;
+        earlier[oldest++] = undefined;
+      }
+    }
+    found = [...earlier.flatMap((entry) => (entry === undefined ? [] : [entry.taken])), ...found];
     end = start;
   }
   return found.slice(-limit);

@@ -101,7 +101,8 @@ export class RequestWatch {
       one.answered(answer, services.clock.monotonic() - startedMs);
       this.#kept.add(one);
       for (const { requests, changes } of this.#watchers) {
-        requests.push(one);
+        // Other watchers go on while one of them does not read its stream.
+        if (requests.push(one) > MOST_KEPT) requests.shift();
         changes.wake();
       }
     });

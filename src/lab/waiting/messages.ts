@@ -1,7 +1,8 @@
 /** Waits for a number of messages in a topic. */
 import type { Services } from '../../api/context.ts';
 import { ledPartitions, merged, type Message, messagesOf, partitionsOf } from '../messages.ts';
-import { endOf } from '../messages/records.ts';
+import { slices } from '../messages/pace.ts';
+import { endOf, recordsIn } from '../messages/records.ts';
 import type { MessagesCondition, Watched } from './condition.ts';
 import { Events } from './events.ts';
 
@@ -10,7 +11,7 @@ const SHOWN_LENGTH = 80;
 
 /** `brokers` contains all brokers that may lead a partition of the topic. */
 export function messagesCondition(brokers: readonly Services[], condition: MessagesCondition): Watched {
-  const { topic, messages: count, partition, isolation } = condition;
+  const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
   const events = brokers.map((services) => ({ services, events: new Events(services) }));
   // With a single broker, `partitionsOf` throws an error that names the partition's leader.
   const ledBy = (services: Services) => (brokers.length === 1 ? partitionsOf : ledPartitions)(services, topic, partition);
@@ -22,16 +23,27 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
       if (known.length === 0) return { instead: 'there is no such topic' };
       const leaders = known.filter((services) => ledBy(services).length > 0);
       const partitions = leaders.flatMap(ledBy);
-      // The offsets show whether there can be enough messages. If not, the messages are read only for the last check's error
+      const read = async (limit?: number): Promise<readonly Message[]> => {
+        const lists = await Promise.all(
+          leaders.map((services) => messagesOf(services, topic, { partition, isolation, decoded, limit })),
+        );
+        return merged(lists, ({ timestamp }) => timestamp);
+      };
+      // The offsets show whether there can be enough messages. If not, the messages are counted only for the last check's error
       // message.
-      const most = partitions.reduce(
-        (sum, each) => sum + endOf(each, isolation ?? 'read_committed') - each.log.logStartOffset,
-        0,
-      );
-      if (most < count && !isLast) return { instead: '' };
-      const lists = await Promise.all(leaders.map((services) => messagesOf(services, topic, { partition, isolation })));
-      const found = merged(lists, ({ timestamp }) => timestamp);
-      return found.length >= count ? { met: found } : { instead: `there ${amount(found)}` };
+      const most = partitions.reduce((sum, each) => sum + endOf(each, isolation) - each.log.logStartOffset, 0);
+      if (most >= count) {
+        const found = await read();
+        return found.length >= count ? { met: found } : { instead: `there ${amount(found.length, found)}` };
+      }
+      if (!isLast) return { instead: '' };
+      let total = 0;
+      for (const services of leaders) {
+        const pace = slices(services.clock);
+        for (const each of ledBy(services))
+          for await (const _ of recordsIn(each, { from: 0, to: Number.POSITIVE_INFINITY }, isolation, pace)) total++;
+      }
+      return { instead: `there ${amount(total, await read(SHOWN))}` };
     },
     watch: (changes) => {
       for (const { services, events: own } of events)
@@ -41,8 +53,8 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
   };
 }
 
-function amount(found: readonly Message[]): string {
-  if (found.length === 0) return 'is none';
-  const values = found.slice(-SHOWN).map(({ value }) => JSON.stringify(value?.slice(0, SHOWN_LENGTH) ?? null));
-  return `${found.length === 1 ? 'is 1' : `are ${found.length}`}, the newest: ${values.join(', ')}`;
+function amount(total: number, newest: readonly Message[]): string {
+  if (total === 0) return 'is none';
+  const values = newest.slice(-SHOWN).map(({ value }) => JSON.stringify(value?.slice(0, SHOWN_LENGTH) ?? null));
+  return `${total === 1 ? 'is 1' : `are ${total}`}, the newest: ${values.join(', ')}`;
 }

@@ -1,0 +1,80 @@
+/**
+ * Limits the memory of answers that contain messages. The limits follow the size of the heap, so that only answers are refused
+ * that would endanger the process.
+ */
+import { constants } from 'node:buffer';
+import { getHeapStatistics } from 'node:v8';
+import type { KafkaRecord } from '../../wire/record.ts';
+import { Refusal } from '../../wire/refusal.ts';
+
+const MIB = 1024 * 1024;
+const HEAP_BYTES = getHeapStatistics().heap_size_limit;
+const MAX_LIST_BYTES = HEAP_BYTES / 2;
+/** A character may take two bytes, and the text is copied once before it is sent. */
+const MAX_JSON_LENGTH = Math.min(HEAP_BYTES / 12, constants.MAX_STRING_LENGTH - MIB);
+/** As JSON, one byte may become six characters. */
+export const MAX_PAGE_BYTES = Math.min(HEAP_BYTES / 32, 256 * MIB);
+
+/** The objects of a message and of a header, without their contents. */
+const [MESSAGE_BYTES, HEADER_BYTES] = [600, 300];
+/** Objects that a schema decodes are several times as large as their bytes. */
+const DECODED_FACTOR = 4;
+
+export function contentBytesOf({ key, value, headers }: KafkaRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
+  return bytes;
+}
+
+/** Estimates the memory of a record as a message, which has its contents both as text and as bytes. */
+export function memoryOf(record: KafkaRecord, isDecoded = false): number {
+  return MESSAGE_BYTES + HEADER_BYTES * record.headers.length + 2 * contentBytesOf(record) * (isDecoded ? DECODED_FACTOR : 1);
+}
+
+/** The memory of all lists that are being read. All brokers of a process share its heap. */
+let bytesOfAllLists = 0;
+
+/** Counts the memory of one list of messages while it is read. */
+export class ListMemory {
+  readonly #topic: string;
+  #bytes = 0;
+
+  constructor(topic: string) {
+    this.#topic = topic;
+  }
+
+  /** Throws a Refusal if the lists become too large. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    bytesOfAllLists += bytes;
+    if (bytesOfAllLists > MAX_LIST_BYTES)
+      throw tooLarge(
+        this.#topic,
+        `${Math.floor(MAX_LIST_BYTES / MIB)} MiB of memory, the limit for messages that are read at once`,
+      );
+  }
+
+  /** Counts only `bytes` from now on. */
+  shrinkTo(bytes: number): void {
+    bytesOfAllLists += bytes - this.#bytes;
+    this.#bytes = bytes;
+  }
+}
+
+/** Throws a Refusal if the messages are too large for one response. */
+export function checkJsonLength(topic: string, messages: readonly unknown[]): void {
+  let length = 0;
+  for (const message of messages) {
+    length += JSON.stringify(message).length + 1;
+    if (length > MAX_JSON_LENGTH)
+      throw tooLarge(topic, `${Math.floor(MAX_JSON_LENGTH / MIB)} MiB as JSON, the limit for one response`);
+  }
+}
+
+function tooLarge(topic: string, limit: string): Refusal {
+  return new Refusal(
+    'conflict',
+    `the messages of ${topic} need more than ${limit}; read them in parts with partition, from and limit, ` +
+      'or raise the limit with a larger heap: NODE_OPTIONS=--max-old-space-size=MEGABYTES',
+  );
+}
