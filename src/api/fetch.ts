@@ -108,6 +108,7 @@ function openSession(request: Request<'fetch'>, replicaId: number, context: Cont
     return topic.partitions.map((index) => ({ ...named, index }));
   });
   const { sessionId, sessionEpoch } = request;
+  if (sessionEpoch === 0) context.fetchSessions.evictAbandoned((topic) => context.image.topicsByName.has(topic));
   return context.fetchSessions.open({
     sessionId,
     sessionEpoch,

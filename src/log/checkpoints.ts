@@ -37,8 +37,11 @@ export class Checkpoints {
   private readonly o: CheckpointsOptions;
   private readonly written = new Map<string, string>();
   private saving: Promise<void> = Promise.resolve();
-  /** Deleted partitions that the files may still list. */
-  private readonly gone = new Set<string>();
+  /** Deleted partitions that the files may still list, each with the value of `deletions` after its deletion. */
+  private readonly gone = new Map<string, number>();
+  private deletions = 0;
+  /** The number of deletions that each file reflects. */
+  private readonly savedDeletions = new Map([RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE].map((name) => [name, 0]));
   /** True while the offsets that were read on startup may include deleted partitions. */
   private foundIsStale = true;
 
@@ -68,16 +71,14 @@ export class Checkpoints {
   }
 
   async saveAll(): Promise<void> {
-    const gone = [...this.gone];
     await this.saveRecoveryPoints();
     await this.saveLogStarts();
     await this.saveHighWatermarks();
-    for (const key of gone) this.gone.delete(key);
     this.foundIsStale = false;
   }
 
   noteGone(key: string): void {
-    this.gone.add(key);
+    this.gone.set(key, ++this.deletions);
   }
 
   /**
@@ -110,10 +111,19 @@ export class Checkpoints {
     return this.saving;
   }
 
+  /** Forgets the deleted partitions that no file lists any more. */
+  private noteSaved(name: string, deletions: number): void {
+    if (!this.savedDeletions.has(name)) return;
+    this.savedDeletions.set(name, deletions);
+    const inAllFiles = Math.min(...this.savedDeletions.values());
+    for (const [key, deletion] of this.gone) if (deletion <= inAllFiles) this.gone.delete(key);
+  }
+
   /** Lists the logs that have an offset. Saves one file at a time, since the temporary files have fixed names. */
   private save(name: string, offsetOf: (log: Log) => number | undefined): Promise<void> {
     const next = this.saving.then(() =>
       this.o.guarded(async () => {
+        const { deletions } = this;
         const offsets: PartitionOffset[] = [];
         for (const log of this.o.logs()) {
           const offset = offsetOf(log);
@@ -122,9 +132,9 @@ export class Checkpoints {
         const text = formatOffsetCheckpoint(offsets);
         const path = `${this.o.path}/${name}`;
         // The `stat` detects a failed disk even if nothing else is written.
-        if (this.written.get(name) === text && this.o.files.stat(path) !== undefined) return;
-        await this.o.files.replaceFile(path, text);
+        if (this.written.get(name) !== text || this.o.files.stat(path) === undefined) await this.o.files.replaceFile(path, text);
         this.written.set(name, text);
+        this.noteSaved(name, deletions);
       }),
     );
     this.saving = next.catch(() => undefined);

@@ -108,6 +108,7 @@ export class FetchSessions {
   readonly #movesEmpty: boolean;
   /** By session id, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
+  #nextSearchMs = 0;
 
   constructor(options: FetchSessionsOptions) {
     this.#clock = options.clock;
@@ -159,6 +160,21 @@ export class FetchSessions {
   answerNothing(context: FetchContext): SessionAnswer {
     const error = hasMovedOn(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
     return { error, sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION, results: [] };
+  }
+
+  /**
+   * Evicts the sessions that contain a deleted topic and were idle for EVICTION_MS. Their clients have probably ended without
+   * closing them. Active sessions remain, because their clients must get the error of the deleted partition. Searches at most
+   * once in EVICTION_MS.
+   */
+  evictAbandoned(exists: (topic: string) => boolean): void {
+    const now = this.#clock.monotonic();
+    if (now < this.#nextSearchMs) return;
+    this.#nextSearchMs = now + EVICTION_MS;
+    for (const { id, usedMs, partitions } of this.#sessions.values()) {
+      if (now - usedMs <= EVICTION_MS) return;
+      if ([...partitions.values()].some(({ topic }) => topic === undefined || !exists(topic))) this.#sessions.delete(id);
+    }
   }
 
   #openIncremental(request: SessionRequest): FetchContext {

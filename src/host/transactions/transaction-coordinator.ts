@@ -117,8 +117,10 @@ export class TransactionCoordinator {
       writeTimeoutMs: this.#settings.requestTimeoutMs,
       carryOut: (effect) => {
         if (effect.kind === 'writeMarkers') this.#writeMarkers(host, partition, effect, cancelMarkers);
-        else if (effect.kind === 'completed') this.#notifyCompleted(effect.transactionalId);
-        else void this.#abortTimedOut(host, effect.transactionalId);
+        else if (effect.kind === 'completed') {
+          cancelMarkers.delete(effect.transactionalId);
+          this.#notifyCompleted(effect.transactionalId);
+        } else void this.#abortTimedOut(host, effect.transactionalId);
       },
       onDropped: () => {
         for (const cancel of cancelMarkers.values()) cancel();
