@@ -4,6 +4,7 @@
  * Apart from `src/wire`, handlers import only this file. It declares what they need from other folders, and
  * `src/broker/composition.ts` provides the implementations.
  */
+import type { LoggerName } from '../config/logger-names.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { GroupCoordinator } from '../host/groups/group-coordinator.ts';
@@ -94,6 +95,7 @@ export interface Endpoint {
 
 /** The levels of the broker's loggers. Changes are lost when the process ends (KIP-412). */
 export interface LoggerLevels {
+  of(name: LoggerName): { warn(sentence: string): void };
   levels(): ReadonlyMap<string, string>;
   /** Changes a level. Null restores the level of the parent logger. The controller has already validated names and levels. */
   change(name: string, level: string | null): void;

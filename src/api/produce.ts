@@ -205,6 +205,12 @@ function produceTo(
     verificationGuard: verification?.guard,
     recordCheck: context.schemas.validation?.checkOf(partition.topic),
   });
+  if (!result.ok && result.isOverOwnLimit === true) {
+    context.loggers
+      .of('org.apache.kafka.storage.internals.log.LogManager')
+      .warn(`refused records of client ${context.clientId}: ${result.message}`);
+    return refused(data.index, result.error, result.message);
+  }
   if (!result.ok) return refusedByLog(data.index, partition, result);
   const answer: Answer = {
     index: data.index,

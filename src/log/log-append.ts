@@ -30,6 +30,7 @@ export function append(log: LogParts, records: Buffer, o: AppendOptions): Append
     partitionLeaderEpoch: o.leaderEpoch,
     recordCheck: o.recordCheck,
   });
+  if (!validated.ok && validated.isOverOwnLimit === true) return validated;
   if (!validated.ok) return refuse(validated.error, validated.message, validated.recordErrors);
   const { firstOffset, lastOffset, logAppendTimeMs } = validated;
   const appended = {

@@ -60,6 +60,8 @@ export type AppendResult =
       readonly error: ErrorCode;
       readonly message: string | null;
       readonly recordErrors: readonly RecordError[];
+      /** Set if the records exceed a limit that Apache Kafka does not have. */
+      readonly isOverOwnLimit?: true;
     };
 
 export interface AppendOptions {

@@ -6,13 +6,13 @@
  * Source: Apache Kafka's LogValidator; KIP-32, KIP-467 (record errors), KIP-937 (timestamp bounds).
  */
 import { decompress } from '../wire/compression/codec.ts';
-import { DecodeError } from '../wire/decode-error.ts';
+import { DecodeError, ExpansionError } from '../wire/decode-error.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT, NO_TIMESTAMP, RECORDS_AT, type RecordBatch } from '../wire/record-batch.ts';
 import { DEFAULT_MAX_UNPACKED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
 import { newestOfOrdinary } from './ordinary-records.ts';
-import { type RecordError, Rejected, type ValidationOptions } from './validator-contract.ts';
+import { OverOwnLimit, type RecordError, Rejected, type ValidationOptions } from './validator-contract.ts';
 
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 const RECORD_ERRORS_IN_MESSAGE = 3;
@@ -28,7 +28,7 @@ export type CheckedRecords = ReturnType<typeof walk>;
 /** Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are returned. */
 export function checkRecords(batch: RecordBatch, inPlace: boolean, o: ValidationOptions): CheckedRecords {
   const compressed = batch.codec !== 0;
-  const plain = compressed ? unpack(batch, inPlace) : batch.buffer;
+  const plain = compressed ? unpack(batch, inPlace, o) : batch.buffer;
   const from = compressed ? 0 : batch.position + RECORDS_AT;
   const to = compressed ? plain.length : batch.position + batch.sizeInBytes;
   const maxRecordBytes = compressed ? o.config.maxDecompressedMessageBytes : to - from;
@@ -66,11 +66,18 @@ function ordinaryRecords(
 }
 
 /** Decompresses the records. Set `transient` if they are only validated: the next call may reuse the memory. */
-function unpack(batch: RecordBatch, transient: boolean): Buffer {
+function unpack(batch: RecordBatch, transient: boolean, { topicPartition }: ValidationOptions): Buffer {
   try {
     const packed = batch.buffer.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes);
     return decompress(batch.codec, packed, DEFAULT_MAX_UNPACKED_BYTES, { transient });
   } catch (e) {
+    if (e instanceof ExpansionError) {
+      throw new OverOwnLimit(
+        ErrorCode.MESSAGE_TOO_LARGE,
+        `The record batch for ${topicPartition} has more than ${DEFAULT_MAX_UNPACKED_BYTES} bytes after decompression, ` +
+          'which is the limit of this broker. Send smaller batches or records.',
+      );
+    }
     if (e instanceof DecodeError)
       throw new Rejected(ErrorCode.UNKNOWN_SERVER_ERROR, `Failed to decompress record stream: ${e.message}`);
     throw e;

@@ -16,7 +16,7 @@ import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
 import { recordsOfPlain } from '../wire/record.ts';
 import { type CheckedRecords, checkRecords, rejectedRecords } from './record-check.ts';
 import { readRecordSet, type RecordSet } from './record-set.ts';
-import { type Invalid, Rejected, type Validated, type ValidationOptions } from './validator-contract.ts';
+import { type Invalid, OverOwnLimit, Rejected, type Validated, type ValidationOptions } from './validator-contract.ts';
 
 const int64At = (batch: RecordBatch, at: number): bigint => batch.buffer.readBigInt64BE(batch.position + at);
 
@@ -29,6 +29,8 @@ export function validateRecords(records: Buffer, o: ValidationOptions): Validate
     return withAssignedOffsets(records, set, set.first, o);
   } catch (e) {
     if (!(e instanceof Rejected)) throw e;
+    if (e instanceof OverOwnLimit)
+      return { ok: false, error: e.error, message: e.message, recordErrors: [], reason: e.message, isOverOwnLimit: true };
     const told = e.recordErrors.length > 0 ? e.message : null;
     return { ok: false, error: e.error, message: told, recordErrors: e.recordErrors, reason: e.message };
   }

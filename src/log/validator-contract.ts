@@ -47,6 +47,8 @@ export interface Invalid {
   readonly recordErrors: readonly RecordError[];
   /** For the broker's log; never empty. */
   readonly reason: string;
+  /** Set if the records exceed a limit that Apache Kafka does not have. */
+  readonly isOverOwnLimit?: true;
 }
 
 export interface ValidationOptions {
@@ -72,3 +74,6 @@ export class Rejected extends Error {
     this.recordErrors = recordErrors;
   }
 }
+
+/** Apache Kafka would store these records, so the client and the broker's log get the message. */
+export class OverOwnLimit extends Rejected {}

@@ -8,3 +8,6 @@ export class DecodeError extends Error {
     this.position = position;
   }
 }
+
+/** Compressed bytes expand beyond the limit that the caller has given. They may be valid. */
+export class ExpansionError extends DecodeError {}

@@ -192,7 +192,8 @@ describe('a broker that receives invalid record batches', function () {
   for (const [what, [codec, section]] of Object.entries(BOMBS)) {
     it(`rejects ${what}`, async () => {
       const { errorCode } = await victim.produce('wrong', bomb(codec, section()), client);
-      expect(errorCode).to.be.oneOf([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
+      if (what.includes('gigabyte')) expect(errorCode).to.equal(ErrorCode.MESSAGE_TOO_LARGE);
+      else expect(errorCode).to.be.oneOf([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
       expect((await victim.fetch('wrong')).length).to.equal(0);
     });
   }

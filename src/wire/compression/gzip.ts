@@ -1,5 +1,5 @@
 /** gzip for record batches, with node:zlib. As in Java, concatenated members are one stream. */
-import { DecodeError } from '../decode-error.ts';
+import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { nodeZlib } from './node-zlib.ts';
 import { messageOf } from '../thrown.ts';
 
@@ -14,6 +14,8 @@ export function gzip(data: Buffer, level = -1): Buffer {
   return nodeZlib().gzipSync(data, { level });
 }
 
+const tooLarge = (maxBytes: number): Error => new ExpansionError(`gzip: unpacks to more than ${maxBytes} bytes`, 0);
+
 export function gunzip(data: Buffer, maxBytes: number): Buffer {
   const chunkSize = Math.min(MAX_PIECE_BYTES, Math.max(MIN_PIECE_BYTES, data.length * 4));
   let decompressed: Buffer;
@@ -21,8 +23,9 @@ export function gunzip(data: Buffer, maxBytes: number): Buffer {
     // Node does not accept a limit of 0.
     decompressed = nodeZlib().gunzipSync(data, { maxOutputLength: Math.max(1, maxBytes), chunkSize });
   } catch (cause) {
+    if ((cause as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(maxBytes);
     throw new DecodeError(`gzip: ${messageOf(cause)}`, 0);
   }
-  if (decompressed.length > maxBytes) throw new DecodeError(`gzip: unpacks to more than ${maxBytes} bytes`, 0);
+  if (decompressed.length > maxBytes) throw tooLarge(maxBytes);
   return decompressed;
 }

@@ -10,7 +10,7 @@
  *
  * Source: LZ4 frame format 1.6.
  */
-import { DecodeError } from '../decode-error.ts';
+import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { LZ4_BLOCK } from '../generated/lz4-block.ts';
 import { type BlockReader, memoryOf, readerOf, SLACK_BYTES } from './block-reader.ts';
 import { compressBlockHc, HC_BLOCK_BYTES } from './lz4-hc.ts';
@@ -117,7 +117,7 @@ function decompressBlocks(reader: Lz4Reader, frame: ReturnType<typeof readFrameH
       out = reader.unpackBlock(0, length, out, limit);
       if (out === 0) corrupt('block is damaged', at + reader.position.value);
     }
-    if (out - target > maxBytes) corrupt(`unpacks to more than ${maxBytes} bytes`, at);
+    if (out - target > maxBytes) throw new ExpansionError(`lz4: unpacks to more than ${maxBytes} bytes`, at);
     if (blockChecksums) checkBlock(data, at, end);
     at = end + (blockChecksums ? 4 : 0);
   }

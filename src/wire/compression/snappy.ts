@@ -5,7 +5,7 @@
  * Invariants: a block's declared size is checked against the limit, and against the largest size that its bytes can decompress
  * to, before native code allocates it.
  */
-import { DecodeError } from '../decode-error.ts';
+import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { messageOf } from '../thrown.ts';
 import { nativeModule } from './native-module.ts';
 
@@ -59,7 +59,7 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
 
 function decompressBlock(block: Buffer, maxBytes: number): Buffer {
   const size = declaredSize(block);
-  if (size > maxBytes) throw new DecodeError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
+  if (size > maxBytes) throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
   if (size > block.length * MAX_RATIO) throw new DecodeError(`snappy: ${block.length} bytes cannot unpack to ${size}`, 0);
   try {
     return native().uncompressSync(block, { asBuffer: true });

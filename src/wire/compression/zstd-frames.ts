@@ -6,7 +6,7 @@
  *
  * Source: RFC 8878.
  */
-import { DecodeError } from '../decode-error.ts';
+import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { ZSTD_BLOCK } from '../generated/zstd-block.ts';
 import { type BlockReader, memoryOf, readerOf, SLACK_BYTES } from './block-reader.ts';
 
@@ -53,7 +53,7 @@ function decompressFrames(reader: ZstdReader, data: Buffer, maxBytes: number): B
       if (magic !== FRAME_MAGIC) corrupt('not a frame of zstd', at);
       const header = readHeader(data, at);
       const left = maxBytes - (out - target);
-      if ((header.contentBytes ?? 0) > left) corrupt(`unpacks to more than ${maxBytes} bytes`, at);
+      if ((header.contentBytes ?? 0) > left) throw new ExpansionError(`zstd: unpacks to more than ${maxBytes} bytes`, at);
       const end = decompressBlocks(reader, header, data, out, left);
       if (header.contentBytes !== undefined && end.out - out !== header.contentBytes)
         corrupt(`declares ${header.contentBytes} bytes, unpacks to ${end.out - out}`, at);
@@ -124,7 +124,7 @@ function decompressBlocks(
       else data.copy(memory, out, at, end);
       out += size;
     }
-    if (out - frame > maxBytes) corrupt('unpacks to more bytes than it may', at);
+    if (out - frame > maxBytes) throw new ExpansionError('zstd: unpacks to more bytes than it may', at);
     at = end;
     if ((word & 1) === 1) return { at, out };
   }

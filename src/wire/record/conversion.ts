@@ -1,5 +1,5 @@
 /** The result of converting the records of one partition between message formats. */
-import { DecodeError } from '../decode-error.ts';
+import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { ErrorCode } from '../generated/errors.ts';
 
 export interface Conversion {
@@ -54,6 +54,7 @@ export function orRefuse<T>(error: ErrorCode, decode: () => T): T {
   try {
     return decode();
   } catch (e) {
+    if (e instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
     if (e instanceof DecodeError) throw new Refused(error);
     throw e;
   }
