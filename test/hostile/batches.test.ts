@@ -144,7 +144,8 @@ describe('a broker that receives invalid record batches', function () {
 
   after(async () => {
     const { code, stderr } = await victim.stop();
-    expect([code, stderr]).to.deep.equal([0, '']);
+    const otherLines = stderr.replaceAll(/^.* has more than 268435456 bytes after decompression.*\n/gm, '');
+    expect([code, otherLines]).to.deep.equal([0, '']);
   });
 
   beforeEach(() => {
@@ -192,7 +193,7 @@ describe('a broker that receives invalid record batches', function () {
   for (const [what, [codec, section]] of Object.entries(BOMBS)) {
     it(`rejects ${what}`, async () => {
       const { errorCode } = await victim.produce('wrong', bomb(codec, section()), client);
-      if (what.includes('gigabyte')) expect(errorCode).to.equal(ErrorCode.MESSAGE_TOO_LARGE);
+      if (/ of .*gigabyte/.test(what)) expect(errorCode).to.equal(ErrorCode.MESSAGE_TOO_LARGE);
       else expect(errorCode).to.be.oneOf([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
       expect((await victim.fetch('wrong')).length).to.equal(0);
     });

@@ -59,8 +59,8 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
 
 function decompressBlock(block: Buffer, maxBytes: number): Buffer {
   const size = declaredSize(block);
-  if (size > maxBytes) throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
   if (size > block.length * MAX_RATIO) throw new DecodeError(`snappy: ${block.length} bytes cannot unpack to ${size}`, 0);
+  if (size > maxBytes) throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
   try {
     return native().uncompressSync(block, { asBuffer: true });
   } catch (cause) {

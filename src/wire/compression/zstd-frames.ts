@@ -53,6 +53,9 @@ function decompressFrames(reader: ZstdReader, data: Buffer, maxBytes: number): B
       if (magic !== FRAME_MAGIC) corrupt('not a frame of zstd', at);
       const header = readHeader(data, at);
       const left = maxBytes - (out - target);
+      // The smallest block that has contents takes four bytes.
+      if ((header.contentBytes ?? 0) > Math.max(left, (data.length / 4) * MAX_BLOCK_BYTES))
+        corrupt(`${data.length} bytes cannot unpack to ${header.contentBytes}`, at);
       if ((header.contentBytes ?? 0) > left) throw new ExpansionError(`zstd: unpacks to more than ${maxBytes} bytes`, at);
       const end = decompressBlocks(reader, header, data, out, left);
       if (header.contentBytes !== undefined && end.out - out !== header.contentBytes)
