@@ -2,10 +2,10 @@
  * Verifies a data directory: its meta.properties, the metadata log, every partition, and whether the checkpoint files match the
  * logs.
  */
-import { readCheckpoint } from '../log/checkpoint-file.ts';
+import { readCheckpoint, readOffsetCheckpoint } from '../log/checkpoint-file.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
-import { parseDirectoryName } from '../log/partition-directory-name.ts';
+import { directoryName, parseDirectoryName } from '../log/partition-directory-name.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { Files } from '../world/files.ts';
 import type { Findings } from './findings.ts';
@@ -34,10 +34,11 @@ export function verifyDirectory(files: Files, path: string, findings: Findings):
   const image = hasMetadata ? verifyMetadata(files, `${path}/${METADATA_DIRECTORY}`, isClean, findings) : undefined;
   if (!hasMetadata) findings.note(path, `no ${METADATA_DIRECTORY}: cannot check whether the topics still exist`);
   const partitions = new Map<string, VerifiedPartition>();
+  const recoveryPoints = readOffsetCheckpoint(files, `${path}/${RECOVERY_POINT_FILE}`);
   for (const { name, directory } of entries) {
     if (name === METADATA_DIRECTORY) continue;
     if (!directory) verifyName(`${path}/${name}`, name, findings);
-    else verifyFolder(files, `${path}/${name}`, name, { isClean, image, partitions }, findings);
+    else verifyFolder(files, `${path}/${name}`, name, { isClean, image, partitions, recoveryPoints }, findings);
   }
   for (const [name, what] of Object.entries(CHECKPOINTS))
     verifyCheckpoint(files, `${path}/${name}`, what, partitions, isClean, findings);
@@ -74,13 +75,14 @@ interface DirectoryState {
   readonly isClean: boolean;
   readonly image: MetadataImage | undefined;
   readonly partitions: Map<string, VerifiedPartition>;
+  readonly recoveryPoints: ReadonlyMap<string, number>;
 }
 
 function verifyFolder(
   files: Files,
   path: string,
   name: string,
-  { isClean, image, partitions }: DirectoryState,
+  { isClean, image, partitions, recoveryPoints }: DirectoryState,
   findings: Findings,
 ): void {
   if (name === 'remote-log-index-cache') return;
@@ -90,7 +92,8 @@ function verifyFolder(
   if (parsed.state === 'delete') return findings.note(path, 'a deleted partition: the next start removes it');
   if (parsed.state === 'stray') return findings.note(path, 'a stray partition: its topic did not exist at an earlier start');
   const { topic, partition } = parsed;
-  const verified = verifyPartition(files, { path, isClean, isMetadata: false }, findings);
+  const recoveryPoint = recoveryPoints.get(directoryName(topic, partition));
+  const verified = verifyPartition(files, { path, isClean, isMetadata: false, recoveryPoint }, findings);
   // While a replica moves between log directories, the checkpoints of this directory refer to the future log of the partition.
   const key = `${topic} ${partition}`;
   if (parsed.state === 'live' || !partitions.has(key)) partitions.set(key, verified);

@@ -25,6 +25,8 @@ export interface PartitionOptions {
   /** Whether the data directory was shut down cleanly. */
   readonly isClean: boolean;
   readonly isMetadata: boolean;
+  /** The offset in the checkpoint file, if there is one. */
+  readonly recoveryPoint?: number | undefined;
   /** Called with each valid batch. */
   each?(batch: RecordBatch): void;
 }
@@ -37,7 +39,7 @@ export interface VerifiedPartition {
 export function verifyPartition(files: Files, o: PartitionOptions, findings: Findings): VerifiedPartition {
   const { path } = o;
   const names = namesIn(files, o, findings);
-  const segments = segmentsOf(path, names, o.isClean);
+  const segments = segmentsOf(o, names);
   const replay = new Replay(files, path, segments, findings);
   let endOffset = segments[0]?.baseOffset ?? 0;
   for (const segment of segments) {
@@ -71,13 +73,15 @@ function namesIn(files: Files, { path, isMetadata }: PartitionOptions, findings:
   return names;
 }
 
-function segmentsOf(path: string, names: readonly string[], isClean: boolean): SegmentFile[] {
+function segmentsOf({ path, isClean, recoveryPoint = 0 }: PartitionOptions, names: readonly string[]): SegmentFile[] {
   const logs = names.filter((name) => name.endsWith('.log')).toSorted();
+  const endOf = (i: number): number => offsetOfName(logs[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
   return logs.map((name, i) => ({
     prefix: `${path}/${name.slice(0, -'.log'.length)}`,
     baseOffset: offsetOfName(name) ?? 0,
-    endOffset: offsetOfName(logs[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER,
+    endOffset: endOf(i),
     mayBeTorn: !isClean && i === logs.length - 1,
+    willBeRecovered: !isClean && endOf(i) > recoveryPoint,
   }));
 }
 

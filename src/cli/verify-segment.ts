@@ -18,6 +18,8 @@ export interface SegmentFile {
   readonly endOffset: number;
   /** After an unclean shutdown the last segment may end in an incomplete batch. */
   readonly mayBeTorn: boolean;
+  /** After an unclean shutdown, the next start recovers the segments from the recovery point on. */
+  readonly willBeRecovered: boolean;
 }
 
 interface Seen {
@@ -163,10 +165,14 @@ export function verifyTransactionIndex(
 ): void {
   const path = `${segment.prefix}.txnindex`;
   const bytes = files.stat(path) === undefined ? Buffer.alloc(0) : files.readFile(path);
+  const report = (what: string, position?: number): void => {
+    if (segment.willBeRecovered) findings.note(path, `${what}: the next start rebuilds this index`, position);
+    else findings.wrong(path, what, position);
+  };
   const entries = parseTransactionIndex(bytes, segment.baseOffset);
-  if (entries === undefined) return findings.wrong(path, 'an entry has an unknown version, or ends before the segment starts');
+  if (entries === undefined) return report('an entry has an unknown version, or ends before the segment starts');
   const torn = bytes.length % TRANSACTION_ENTRY_SIZE;
-  if (torn > 0) findings.wrong(path, 'a truncated entry', bytes.length - torn);
+  if (torn > 0) report('a truncated entry', bytes.length - torn);
   if (expected === undefined) return;
   const text = (each: AbortedTransaction | undefined): string =>
     each === undefined
@@ -174,8 +180,7 @@ export function verifyTransactionIndex(
       : `producer ${each.producerId}, offsets ${each.firstOffset} to ${each.lastOffset}, stable before ${each.lastStableOffset}`;
   for (let i = 0; i < Math.max(entries.length, expected.length); i++) {
     if (text(entries[i]) === text(expected[i])) continue;
-    findings.wrong(
-      path,
+    report(
       `the entry is ${text(entries[i])}, but the aborted transaction in the log is ${text(expected[i])}`,
       i * TRANSACTION_ENTRY_SIZE,
     );

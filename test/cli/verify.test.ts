@@ -32,6 +32,9 @@ async function wrongIn(files: FakeFiles): Promise<Finding[]> {
   return (await verifiedDirectory(watched, DATA)).all.filter(({ isHarmless }) => !isHarmless);
 }
 
+const rebuiltIn = async (files: FakeFiles): Promise<Finding[]> =>
+  (await verifiedDirectory(files, DATA)).all.filter(({ what }) => what.endsWith('the next start rebuilds this index'));
+
 /**
  * Returns whether a changed time index entry is still correct. An entry covers all batches up to its offset, so other offsets can
  * be correct as well.
@@ -97,7 +100,8 @@ describe('blumfeld verify', function () {
         const files = disk.copy();
         doDamage(files, damage);
         const wrong = await wrongIn(files);
-        const told = wrong.some(({ path, position }) => {
+        const rebuilt = name === 'killed' && damage.path.endsWith('.txnindex') ? await rebuiltIn(files) : [];
+        const told = [...wrong, ...rebuilt].some(({ path, position }) => {
           if (damage.kind === 'missing') return true;
           const isThere = `${DATA}/${path}` === damage.path || damage.path.startsWith(`${DATA}/${path}/`);
           return isThere && (position === undefined || damage.kind !== 'flipped' || position <= damage.at);
@@ -114,6 +118,19 @@ describe('blumfeld verify', function () {
     expect(unused).to.not.deep.equal([]);
     for (const path of unused) files.writeFile(path, '');
     expect(await wrongIn(files)).to.deep.equal([]);
+  });
+
+  it('only notes a transaction index that the start after a kill rebuilds', async () => {
+    const files = await goldenDisk('before-cleaning', DATA);
+    const index = filesBelow(files, `${DATA}/txn-0`).find((path) => path.endsWith('.txnindex')) ?? '';
+    files.writeFile(index, '');
+    const wrongPaths = async (): Promise<string[]> => (await wrongIn(files)).map(({ path }) => `${DATA}/${path}`);
+    expect(await wrongPaths(), 'after a clean shutdown').to.deep.equal([index]);
+    files.remove(`${DATA}/.kafka_cleanshutdown`);
+    expect(await wrongPaths(), 'before the recovery point').to.deep.equal([index]);
+    files.writeFile(`${DATA}/recovery-point-offset-checkpoint`, '0\n1\ntxn 0 0\n');
+    expect(await wrongPaths(), 'after the recovery point').to.deep.equal([]);
+    expect((await rebuiltIn(files)).map(({ path }) => `${DATA}/${path}`)).to.deep.equal([index]);
   });
 
   it('finds an incomplete batch, a deleted topic, and unknown files', async () => {
