@@ -56,8 +56,14 @@ export class MetadataChanges {
   readonly #created = new Set<TopicImage>();
   readonly #added = new Map<TopicImage, PartitionImage[]>();
   readonly #configs = new Map<string, string[]>();
+  /** Deleted topics whose earlier changes are still listed. One pass removes them all, since a batch may delete thousands. */
+  readonly #deleted = new Set<TopicImage>();
 
   get list(): readonly MetadataChange[] {
+    if (this.#deleted.size > 0) {
+      this.#changes = this.#changes.filter((c) => !('topic' in c) || c.kind === 'topicDeleted' || !this.#deleted.has(c.topic));
+      this.#deleted.clear();
+    }
     return this.#changes;
   }
 
@@ -73,7 +79,7 @@ export class MetadataChanges {
   topicDeleted(topic: TopicImage): void {
     const createdHere = this.#created.delete(topic);
     this.#added.delete(topic);
-    this.#changes = this.#changes.filter((c) => !('topic' in c) || c.topic !== topic);
+    this.#deleted.add(topic);
     if (!createdHere) this.add({ kind: 'topicDeleted', topic });
   }
 
