@@ -4,6 +4,7 @@ import type { Files } from '../world/files.ts';
 import { givenFiles } from '../world/given-files.ts';
 import { inlineThreads } from '../world/inline-threads.ts';
 import { NodeClock } from '../world/node-clock.ts';
+import { onDescriptorShortage } from '../world/node-descriptors.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeNetwork } from '../world/node-network.ts';
 import { NodeRandom } from '../world/node-random.ts';
@@ -36,7 +37,9 @@ export async function securedBy(
 
 export function loggersOf({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
   const lines = log ?? createLogger(clock, (line) => void process.stderr.write(line));
-  return new Loggers(lines, logLevel ?? (log === undefined ? 'warn' : 'debug'));
+  const loggers = new Loggers(lines, logLevel ?? (log === undefined ? 'warn' : 'debug'));
+  onDescriptorShortage((sentence) => loggers.of('kafka.server.BrokerServer').warn(sentence));
+  return loggers;
 }
 
 /** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */

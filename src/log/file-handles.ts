@@ -54,7 +54,7 @@ export class FileHandles {
       if (handle.users > 0 || path === except) continue;
       this.open.delete(path);
       handle.file.close();
-      return;
+      if (this.open.size <= this.capacity) return;
     }
   }
 

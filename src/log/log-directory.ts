@@ -205,11 +205,16 @@ export class LogDirectory {
   /** Renames the directory of an adopted log to `<topic>-<n>`. Does nothing if the log was released meanwhile. */
   settle(log: Log): Promise<void> {
     return this.guarded(async () => {
-      while (log.leaderEpochs.isSaving) await log.leaderEpochs.saved();
+      for (let busy = this.busy(log); busy !== undefined; busy = this.busy(log)) await busy;
       if (this.get(log.topic, log.partition) !== log) return;
       log.rename(`${this.path}/${directoryName(log.topic, log.partition)}`);
       await this.o.files.syncDirectory(this.path);
     });
+  }
+
+  /** Returns a promise if the directory of the log cannot be renamed now. */
+  private busy(log: Log): Promise<void> | undefined {
+    return log.leaderEpochs.isSaving ? log.leaderEpochs.saved() : this.o.files.busy?.(log.directory);
   }
 
   /** The log is no longer the partition's current or future log. Its files stay: see `retire`. */
@@ -248,6 +253,7 @@ export class LogDirectory {
     await this.inTurn(async () => {
       if (this.get(log.topic, log.partition) === undefined) await this.checkpoints.setCleanedOffset(log, undefined);
       if (!isMade) return;
+      for (let busy = this.busy(log); busy !== undefined; busy = this.busy(log)) await busy;
       await this.guarded(async () => {
         this.o.files.rename(log.directory, path);
         for (const segment of log.segmentList()) segment.retire(path);

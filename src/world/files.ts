@@ -27,6 +27,8 @@ export interface Files {
    */
   makeDirectory(path: string): boolean | void;
   rename(from: string, to: string): void;
+  /** Returns a promise if running reads or syncs prevent the renaming of this directory. Ask again when it has resolved. */
+  busy?(directory: string): Promise<void> | undefined;
   /**
    * Creates a hard link. Returns false if the file system does not support the link. If this method is absent, files are copied.
    */

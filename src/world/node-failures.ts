@@ -1,5 +1,6 @@
 /** Turns errors of node:fs into StorageFailures that name the path. */
 import { StorageFailure } from './files.ts';
+import { relieve } from './node-descriptors.ts';
 
 /** In the realm of a test runner, system errors are not `instanceof Error`. */
 export function codeOf(error: unknown): string | undefined {
@@ -11,11 +12,15 @@ export function failure(operation: string, path: string, error: unknown): Storag
   return new StorageFailure(operation, path, codeOf(error) ?? String(error));
 }
 
+/** A lack of file descriptors is no failure of the disk: `run` is repeated when one has been freed. */
 export function attempt<T>(operation: string, path: string, run: () => T): T {
-  try {
-    return run();
-  } catch (error) {
-    throw failure(operation, path, error);
+  for (;;) {
+    try {
+      return run();
+    } catch (error) {
+      if (error instanceof StorageFailure) throw error;
+      if (!relieve(codeOf(error))) throw failure(operation, path, error);
+    }
   }
 }
 
@@ -27,6 +32,7 @@ export function later<T>(
   return new Promise((resolve, reject) => {
     start((error, value) => {
       if (error === null || error === undefined) resolve(value);
+      else if (relieve(codeOf(error))) resolve(later(operation, path, start));
       else reject(failure(operation, path, error));
     });
   });

@@ -6,7 +6,8 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import type { FileStat, Files, OpenFile, OpenMode } from './files.ts';
+import { type FileStat, type Files, type OpenFile, type OpenMode, StorageFailure } from './files.ts';
+import { countFile, diskJob, forgetFile, type Suspendable } from './node-descriptors.ts';
 import { attempt, codeOf, failure, later } from './node-failures.ts';
 import { checkOwner, isRemovedWhenUnlocked, lockFile } from './node-lock.ts';
 import { systemCalls } from './node-system-calls.ts';
@@ -30,13 +31,111 @@ function change<T>(operation: string, path: string, run: () => T): T {
   return attempt(operation, path, run);
 }
 
-export class NodeFile implements OpenFile {
-  readonly path: string;
-  readonly descriptor: number;
+/** All open files by their directory, so that they can follow a renaming. */
+const openIn = new Map<string, Set<NodeFile>>();
 
-  constructor(path: string, descriptor: number) {
+/** The open files that have this path, or are directly in this directory. */
+function openAt(path: string): NodeFile[] {
+  const neighbours = [...(openIn.get(dirname(path)) ?? [])];
+  return [...neighbours.filter((file) => file.place === path), ...(openIn.get(path) ?? [])];
+}
+
+/** An open file. It gives up its descriptor if descriptors are short, and opens the same file again when it is used. */
+export class NodeFile implements OpenFile, Suspendable {
+  readonly path: string;
+  /** The current path, which differs from `path` after a renaming. */
+  place: string;
+  private readonly flags: number;
+  private current: number | undefined;
+  /** Identifies the file while it has no descriptor. */
+  private inode = 0;
+  /** The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's name. */
+  private needs = 0;
+  private isClosed = false;
+
+  constructor(path: string, descriptor: number, mode: OpenMode = 'write') {
     this.path = path;
-    this.descriptor = descriptor;
+    this.place = path;
+    this.flags = mode === 'read' ? FLAGS.read : FLAGS.write;
+    this.current = descriptor;
+    this.enter();
+    countFile(this);
+  }
+
+  /** Valid only until another file is used. */
+  get descriptor(): number {
+    return this.current ?? this.resume();
+  }
+
+  get isBusy(): boolean {
+    return this.needs > 0;
+  }
+
+  suspend(): boolean {
+    const { current } = this;
+    if (current === undefined || this.isBusy) return false;
+    this.inode = attempt('stat', this.path, () => fs.fstatSync(current).ino);
+    this.closeDescriptor();
+    return true;
+  }
+
+  private resume(): number {
+    if (this.isClosed) throw new StorageFailure('open', this.path, 'EBADF');
+    const descriptor = attempt('open', this.place, () => fs.openSync(this.place, this.flags));
+    this.current = descriptor;
+    if (attempt('stat', this.place, () => fs.fstatSync(descriptor).ino) !== this.inode) {
+      this.closeDescriptor();
+      throw new StorageFailure('open', this.place, 'replaced by another program');
+    }
+    countFile(this);
+    return descriptor;
+  }
+
+  /** Keeps the descriptor until the file is closed. Call it before the file loses its name. */
+  pin(): void {
+    if (this.current === undefined) this.resume();
+    this.needs++;
+    this.leave();
+  }
+
+  /** Notes that the file or its directory was renamed. */
+  follow(from: string, to: string): void {
+    this.leave();
+    this.place = to + this.place.slice(from.length);
+    this.enter();
+  }
+
+  private enter(): void {
+    const directory = dirname(this.place);
+    openIn.set(directory, (openIn.get(directory) ?? new Set<NodeFile>()).add(this));
+  }
+
+  private leave(): void {
+    const directory = dirname(this.place);
+    const neighbours = openIn.get(directory);
+    if (neighbours?.delete(this) === true && neighbours.size === 0) openIn.delete(directory);
+  }
+
+  private closeDescriptor(): void {
+    const { current } = this;
+    this.current = undefined;
+    forgetFile(this);
+    if (current !== undefined) attempt('close', this.path, () => fs.closeSync(current));
+  }
+
+  private job<T>(
+    operation: string,
+    start: (descriptor: number, then: (error: Error | null, value: T) => void) => void,
+  ): Promise<T> {
+    return diskJob(async () => {
+      const { descriptor } = this;
+      this.needs++;
+      try {
+        return await later<T>(operation, this.path, (then) => start(descriptor, then));
+      } finally {
+        this.needs--;
+      }
+    });
   }
 
   size(): number {
@@ -59,8 +158,8 @@ export class NodeFile implements OpenFile {
     let done = 0;
     while (done < target.length) {
       const at = done;
-      const read = await later<number>('read', this.path, (then) =>
-        fs.read(this.descriptor, target, at, target.length - at, position + at, then),
+      const read = await this.job<number>('read', (descriptor, then) =>
+        fs.read(descriptor, target, at, target.length - at, position + at, then),
       );
       if (read === 0) break;
       done += read;
@@ -109,11 +208,13 @@ export class NodeFile implements OpenFile {
   }
 
   async sync(): Promise<void> {
-    await later<void>('sync', this.path, (then) => fs.fdatasync(this.descriptor, (error) => then(error, undefined)));
+    await this.job<void>('sync', (descriptor, then) => fs.fdatasync(descriptor, (error) => then(error, undefined)));
   }
 
   close(): void {
-    attempt('close', this.path, () => fs.closeSync(this.descriptor));
+    this.isClosed = true;
+    this.leave();
+    this.closeDescriptor();
   }
 }
 
@@ -187,6 +288,7 @@ export class NodeFiles implements Files {
     return new NodeFile(
       path,
       run('open', path, () => fs.openSync(path, FLAGS[mode], 0o644)),
+      mode,
     );
   }
 
@@ -241,7 +343,17 @@ export class NodeFiles implements Files {
   }
 
   rename(from: string, to: string): void {
+    const moved = openAt(from);
+    // Windows does not rename a directory that contains open files.
+    if (process.platform === 'win32') for (const file of moved) file.suspend();
+    for (const file of openAt(to)) file.pin();
     change(`rename to ${to}`, from, () => renameAtLast(from, to));
+    for (const file of moved) file.follow(from, to);
+  }
+
+  busy(directory: string): Promise<void> | undefined {
+    if (process.platform !== 'win32' || !openAt(directory).some((file) => file.isBusy)) return undefined;
+    return new Promise((resolve) => setTimeout(resolve, 1));
   }
 
   hardLink(from: string, to: string): boolean {
@@ -261,6 +373,7 @@ export class NodeFiles implements Files {
 
   remove(path: string): void {
     checkOwner('remove', path);
+    for (const file of openAt(path)) file.pin();
     try {
       fs.unlinkSync(path);
     } catch (error) {
@@ -270,6 +383,7 @@ export class NodeFiles implements Files {
 
   async removeLater(path: string): Promise<void> {
     checkOwner('remove', path);
+    for (const file of openAt(path)) file.pin();
     await later('remove', path, (then) => fs.rm(path, { recursive: true, force: true }, (error) => then(error, undefined)));
   }
 
@@ -282,7 +396,7 @@ export class NodeFiles implements Files {
   }
 
   private startDirectorySync(path: string): Promise<void> {
-    const sync: DirectorySync = { running: syncDirectoryNow(path), next: undefined };
+    const sync: DirectorySync = { running: diskJob(() => syncDirectoryNow(path)), next: undefined };
     this.directorySyncs.set(path, sync);
     const ended = (): void => {
       if (sync.next === undefined) this.directorySyncs.delete(path);

@@ -4,6 +4,7 @@ import type { HttpHandler } from './http.ts';
 import { listenTogether } from './joint-listening.ts';
 import type { ListeningSocket, TlsListener } from './network.ts';
 import { addressesOf, EVERY_ADDRESS, isEveryAddress } from './node-addresses.ts';
+import { admit } from './node-descriptors.ts';
 import type { HttpServing } from './node-http-serving.ts';
 import { listenOn } from './node-listening.ts';
 
@@ -38,6 +39,7 @@ export async function listenHttp(
   let loading: Promise<HttpServing> | undefined;
   const accept = async (socket: Socket): Promise<void> => {
     socket.on('error', () => undefined);
+    if (!admit(socket)) return;
     // Only a failure to load is forgotten. A server that refuses one connection may have others, which `close` has to close.
     loading ??= serving().catch((error: unknown) => {
       loading = undefined;

@@ -4,6 +4,7 @@ import { listenTogether, requireFree } from './joint-listening.ts';
 import type { Connection, ListeningSocket, Network, TlsCaller, TlsListener } from './network.ts';
 import { addressesOf, addressOf, isEveryAddress, EVERY_ADDRESS, LOOPBACK, type PublishedAddress } from './node-addresses.ts';
 import { type Ends, endsOf, NodeConnection } from './node-connection.ts';
+import { admit, countSocket } from './node-descriptors.ts';
 import { listenOn } from './node-listening.ts';
 
 /** Other systems open a port on all addresses even if another process already uses it on one, and gets its clients. */
@@ -50,6 +51,7 @@ export class NodeNetwork implements Network {
 
   async connectTo(host: string, port: number, tls?: TlsCaller): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
+    countSocket(socket);
     await new Promise<void>((resolve, reject) => {
       socket.once('error', reject);
       socket.connect({ host, port }, () => {
@@ -65,9 +67,9 @@ export class NodeNetwork implements Network {
 
   private open(address: string, port: number, accept: (socket: Socket, ends: Ends) => void): Promise<ListeningSocket> {
     const isOnEveryAddress = EVERY_ADDRESS.includes(address);
-    const server = createServer({ pauseOnConnect: true }, (socket) =>
-      accept(socket, endsOf(socket, isOnEveryAddress, this.published)),
-    );
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      if (admit(socket)) accept(socket, endsOf(socket, isOnEveryAddress, this.published));
+    });
     return listenOn(server, address, port, this.backlog);
   }
 

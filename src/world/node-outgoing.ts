@@ -208,12 +208,14 @@ export class Outgoing {
   private sendFromMemory(part: Part): boolean {
     if (this.isEncrypted) return this.encryptFromMemory(part);
     const calls = systemCalls();
-    const socket = (this.socket as unknown as OnHandle)._handle?.fd;
-    if (calls === null || socket === undefined) return false;
+    if (calls === null) return false;
     return withFile(part, (file) => {
       const to = part.position < part.cachedTo ? part.cachedTo : part.end;
       const size = Math.min(WINDOW_BYTES, to - part.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(part.position, size)) return false;
+      // Looked up last: opening the file may have closed this connection, and the file may have its descriptor now.
+      const socket = (this.socket as unknown as OnHandle)._handle?.fd;
+      if (socket === undefined) return false;
       const sent = calls.sendFile(socket, file.descriptor, part.position, size);
       part.position += sent;
       this.sentBytes += sent;

@@ -30,10 +30,13 @@ export function runCommand(
   cwd?: string,
   nodeFlags: readonly string[] = [],
   main = MAIN,
+  descriptorLimit?: number,
 ): ChildBroker {
+  const limited = descriptorLimit === undefined ? [] : ['sh', '-c', `ulimit -n ${descriptorLimit} && exec "$@"`, 'sh'];
+  const [program = '', ...words] = [...limited, process.execPath, ...nodeFlags, main, ...args];
   const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(?:KAFKA|CLUSTER_ID)/.test(name)));
   const child = endsWithThis(
-    spawn(process.execPath, [...nodeFlags, main, ...args], {
+    spawn(program, words, {
       env: { ...own, ...environment },
       stdio: ['ignore', 'pipe', 'pipe'],
       ...(cwd === undefined ? {} : { cwd }),

@@ -1,10 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { client, readAll } from '../support/kafkajs.ts';
+import { batchOf } from '../hostile/victim.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
 import { asOnWindows, type Refusal } from '../support/windows-disk.ts';
 
 const REFUSALS: readonly Refusal[] = [
@@ -54,6 +56,30 @@ describe('A Windows file system', function () {
     unlock?.();
     expect(files.stat(path)).to.equal(undefined);
     (await files.lock(path))?.();
+  });
+
+  it('lets a broker move a replica to another log directory', async () => {
+    restore = asOnWindows({ operation: 'sync', code: 'EPERM' });
+    const directories = [`${dataDir}/a`, `${dataDir}/b`];
+    const fatal: Error[] = [];
+    const settings = { 'log.dirs': directories.join(',') };
+    const broker = await Broker.start({ port: 0, topics: { moved: 1 }, settings, onFatal: (reason) => void fatal.push(reason) });
+    const plain = new PlainClient(address(broker.bootstrapServers));
+    const produced = async (): Promise<number | undefined> => {
+      const topicData = [{ name: 'moved', partitionData: [{ index: 0, records: batchOf(['one']) }] }];
+      const { responses } = await plain.call('produce', { acks: -1, timeoutMs: 10_000, topicData }, 9, 'test');
+      return responses[0]?.partitionResponses[0]?.errorCode;
+    };
+    try {
+      expect(await produced()).to.equal(0);
+      const path = directories.find((one) => !existsSync(`${one}/moved-0`)) ?? '';
+      await plain.call('alterReplicaLogDirs', { dirs: [{ path, topics: [{ name: 'moved', partitions: [0] }] }] }, 2, 'test');
+      while (!existsSync(`${path}/moved-0`)) expect(await produced()).to.equal(0);
+      expect([await produced(), fatal]).to.deep.equal([0, []]);
+    } finally {
+      plain.close();
+      await broker.stop();
+    }
   });
 
   it('lets a broker create topics, store and delete records, shut down cleanly and restart', async () => {
