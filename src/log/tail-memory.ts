@@ -27,7 +27,6 @@ interface Block {
   used: number;
   readonly firstOffset: number;
   endOffset: number;
-  dropped: boolean;
 }
 
 export interface TailRead {
@@ -41,9 +40,8 @@ export interface TailRead {
 export class TailMemory {
   readonly budgetBytes: number;
   usedBytes = 0;
-  /** The oldest blocks come first. Blocks before `head` are already dropped. */
-  private queue: (Block | undefined)[] = [];
-  private head = 0;
+  /** The oldest blocks come first. */
+  private readonly blocks = new Set<Block>();
 
   constructor(budgetBytes: number = DEFAULT_BUDGET_BYTES) {
     this.budgetBytes = budgetBytes;
@@ -51,22 +49,18 @@ export class TailMemory {
 
   /** Called only by LogTail. */
   add(block: Block): void {
-    this.queue.push(block);
+    this.blocks.add(block);
     this.usedBytes += block.bytes.length;
-    while (this.usedBytes > this.budgetBytes && this.head < this.queue.length) {
-      const oldest = this.queue[this.head];
-      this.queue[this.head++] = undefined;
-      if (oldest !== undefined && !oldest.dropped) oldest.tail.dropFirst();
-    }
-    if (this.head > 1024 && this.head * 2 > this.queue.length) {
-      this.queue = this.queue.slice(this.head);
-      this.head = 0;
+    if (this.usedBytes <= this.budgetBytes) return;
+    for (const oldest of this.blocks) {
+      oldest.tail.dropFirst();
+      if (this.usedBytes <= this.budgetBytes) return;
     }
   }
 
   /** Called only by LogTail. */
   remove(block: Block): void {
-    block.dropped = true;
+    this.blocks.delete(block);
     this.usedBytes -= block.bytes.length;
     release(block.bytes);
   }
@@ -102,7 +96,7 @@ export class LogTail {
       const size = Math.max(this.nextBlockBytes, records.length);
       const bytes = size < RECYCLED_FROM_BYTES ? Buffer.allocUnsafeSlow(size) : takeMemory(size);
       this.nextBlockBytes = Math.min(LARGEST_BLOCK_BYTES, this.nextBlockBytes * 2);
-      block = { tail: this, bytes, marks: [], used: 0, firstOffset, endOffset, dropped: false };
+      block = { tail: this, bytes, marks: [], used: 0, firstOffset, endOffset };
       retain(bytes);
       this.blocks.push(block);
       // If the budget is small, this may drop the new block immediately.
