@@ -26,7 +26,9 @@ export interface Setting {
 
 const STEP_PATIENCE_MS = 12_000;
 const FETCH_BYTES = 40_000;
-const STYLES: readonly Style[] = ['old', 'new', 'new'];
+/** Brokers that imitate an older release, such as with BLUMFELD_LIKE=kafka:3.9, know only the old protocol. */
+export const NEWEST_STYLE: Style = process.env['BLUMFELD_LIKE'] === undefined ? 'new' : 'old';
+const STYLES: readonly Style[] = ['old', NEWEST_STYLE, NEWEST_STYLE];
 
 /** Waits for `ms`, or until the run is over. */
 async function rest(ms: number, { isOver, now }: Setting): Promise<void> {

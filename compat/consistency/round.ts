@@ -3,7 +3,7 @@
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';
-import { copy, read, write, type Setting } from './clients.ts';
+import { NEWEST_STYLE, copy, read, write, type Setting } from './clients.ts';
 import type { Connection } from './connection.ts';
 import type { Attempt, CommittedOffset, Entry, History, Survey } from './history.ts';
 import { committedOffset, fetchCommitted } from './reader.ts';
@@ -156,7 +156,7 @@ export async function deleteTopics(admin: Connection, round: number, others: rea
 }
 
 async function endWhatIsOpen(connection: Connection, transactionalId: string): Promise<void> {
-  await new TransactionalProducer(connection, transactionalId, 'new', 60_000, HEAL_MS).init();
+  await new TransactionalProducer(connection, transactionalId, NEWEST_STYLE, 60_000, HEAL_MS).init();
   connection.cut();
 }
 

@@ -35,9 +35,21 @@ const SETTINGS = [
   ...FEW_INTERNAL_PARTITIONS,
 ];
 
+/** The ZooKeeper of a cluster. The first broker runs it in its process. */
+export interface ZooKeeper {
+  readonly port: number;
+  readonly isRunning: boolean;
+}
+
 /** Starts a broker with ZooKeeper, as most clusters of these releases had it. Settings in `more` override all others. */
-export async function startOlderKafka(folder: string, jars: string, port: number, more: readonly string[] = []): Promise<Broker> {
-  const zooKeeperPort = await freePort();
+export async function startOlderKafka(
+  folder: string,
+  jars: string,
+  port: number,
+  more: readonly string[] = [],
+  shared?: ZooKeeper,
+): Promise<Broker> {
+  const zooKeeperPort = shared?.port ?? (await freePort());
   const dataDirs = [join(folder, 'data')];
   mkdirSync(folder, { recursive: true });
   const [zooKeeper, properties] = [join(folder, 'zookeeper.properties'), join(folder, 'server.properties')];
@@ -45,7 +57,8 @@ export async function startOlderKafka(folder: string, jars: string, port: number
   writeFileSync(zooKeeper, [...ofZooKeeper, 'maxClientCnxns=0', 'admin.enableServer=false', ''].join('\n'));
   const places = [`listeners=PLAINTEXT://127.0.0.1:${port}`, `zookeeper.connect=127.0.0.1:${zooKeeperPort}`];
   writeFileSync(properties, [...SETTINGS, ...places, `log.dirs=${dataDirs.join()}`, ...more, ''].join('\n'));
-  const args = [...FLAGS, ...OPENED, '-cp', `${jars}/*`, `${FOLDER}/WithZooKeeper.java`, zooKeeper, properties];
+  const program = shared?.isRunning === true ? ['kafka.Kafka'] : [`${FOLDER}/WithZooKeeper.java`, zooKeeper];
+  const args = [...FLAGS, ...OPENED, '-cp', `${jars}/*`, ...program, properties];
   return new Broker('Apache Kafka', { dataDirs, port, patienceMs: PATIENCE_MS }, () => {
     const log = openSync(join(folder, 'log'), 'a');
     const child = spawn('java', args, { stdio: ['ignore', log, process.env['SHOW'] === undefined ? log : 'inherit'] });

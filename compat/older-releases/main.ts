@@ -1,6 +1,6 @@
 /**
  * Starts an older release of Apache Kafka, and Blumfeld with `--like`, and compares them: first the conversions between message
- * formats, then the responses to random requests.
+ * formats, then the responses to random requests, then secured clusters.
  * `LIKE=kafka:2.8 node build/compat/older-releases/main.js JARS`. If GOLDEN is set, writes some of the conversions to this file.
  */
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { freePort } from '../free-port.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { playStreams } from '../apache-kafka/differential/stream/streams.ts';
 import { warmUp } from '../apache-kafka/differential/warm-up.ts';
+import { compareClusters } from './clusters.ts';
 import { DELETES_TOPICS, startOlderKafka } from './kafka.ts';
 import { compareConversions } from './message-formats.ts';
 
@@ -35,8 +36,9 @@ async function compare(jars: string, like: string): Promise<void> {
   } finally {
     // Nothing reads the data again, and a clean shutdown takes seconds.
     await Promise.all([kafka.kill(), blumfeld.stop()]);
-    removeFolder(folder);
   }
+  await compareClusters(folder, jars, like, checks);
+  removeFolder(folder);
   checks.end();
 }
 

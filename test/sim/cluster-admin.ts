@@ -54,7 +54,7 @@ async function reassign(client: ClusterClient, { topic, index }: ClusterTarget):
   for (const replicas of random.oneIn(2) ? [all] : [all.slice(1), all]) {
     const topics = [{ name: topic, partitions: [{ partitionIndex: index, replicas }] }];
     const request = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: true, topics };
-    const answer = await client.ask(random.pick(world.brokers), 'alterPartitionReassignments', 1, request);
+    const answer = await client.ask(random.pick(world.brokers), 'alterPartitionReassignments', 0, request);
     if (answer?.responses[0]?.partitions[0]?.errorCode === ErrorCode.NONE) world.count('reassigned');
     await client.rest(300);
   }

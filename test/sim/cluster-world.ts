@@ -11,7 +11,7 @@ import { FakeNetwork } from './fake-network.ts';
 import type { Link, LinkWorld } from './link.ts';
 import { type ClockError, EXACT, Scheduler } from './scheduler.ts';
 import { SeededRandom } from './seeded-random.ts';
-import { type NodeWorld, SimulatedNode } from './simulated-node.ts';
+import { LIKE, type NodeWorld, SimulatedNode } from './simulated-node.ts';
 import { Trace } from './trace.ts';
 import { demand } from './violation.ts';
 
@@ -92,6 +92,8 @@ export class ClusterWorld implements NodeWorld {
         listeners: `PLAINTEXT://127.0.0.1:${portOf(id)}`,
         'controller.quorum.bootstrap.servers': `127.0.0.1:${portOf(CONTROLLER_ID)}`,
         'auto.create.topics.enable': 'false',
+        // In older releases, each broker has its own value.
+        ...(LIKE !== undefined && { 'min.insync.replicas': `${MIN_INSYNC_REPLICAS}` }),
       }),
     );
   }

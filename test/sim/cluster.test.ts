@@ -3,6 +3,8 @@ import { expect } from 'chai';
 // These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
 import '../../src/broker/clusters/controller-listener.ts';
 import '../../src/broker/clusters/member.ts';
+import '../../src/broker/clusters/older-cluster.ts';
+import '../../src/api/older/release.ts';
 import { THOROUGH } from '../support/property.ts';
 import { simulateCluster } from './cluster-simulation.ts';
 

@@ -9,6 +9,9 @@ import type { SeededRandom } from './seeded-random.ts';
 import type { Trace } from './trace.ts';
 import { Violation } from './violation.ts';
 
+/** The release that all nodes imitate. Only cluster.test.ts supports it, with kafka:3.9. */
+export const LIKE = process.env['CLUSTER_LIKE'];
+
 export interface NodeWorld {
   readonly scheduler: Scheduler;
   readonly trace: Trace;
@@ -88,6 +91,7 @@ export class SimulatedNode {
     Broker.start({
       dataDir: '/data',
       ...(clusterId === undefined ? {} : { clusterId }),
+      ...(LIKE === undefined ? {} : { like: LIKE }),
       settings: this.settings(),
       world: { clock, files: this.files, network: this.process, random: random.fork() },
       log: { error: report, warn: say, info: say, debug: () => undefined },
