@@ -8,7 +8,7 @@ interface Language {
 }
 
 export const LANGUAGES: readonly Language[] = [
-  { name: 'Shell', write: (servers) => `npx blumfeld produce greetings 'hello' --bootstrap-server ${servers}` },
+  { name: 'Shell', write: (servers) => `blumfeld produce greetings 'hello' --bootstrap-server ${servers}` },
   {
     name: 'Node.js',
     needs: 'npm install kafkajs',
