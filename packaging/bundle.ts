@@ -1,14 +1,16 @@
 /**
  * Bundles build/src into build/bin: the launcher of the command, the library with its types, the parts that both of them load,
- * V8's code caches of these parts, and the pages of the console. Does not bundle packages that are loaded on demand.
+ * V8's code caches of these parts, the pages of the console, and the notices of the bundled packages. Does not bundle packages
+ * that are loaded on demand.
  */
-import { renameSync, rmSync } from 'node:fs';
+import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
 import { bundleLibrary } from './library.ts';
+import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
 import { bundleParts } from './parts.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -72,17 +74,22 @@ const CODEC = /wire\/generated\/(?!server-apis)[a-z-]+\.js$/;
 
 rmSync(bin, { recursive: true, force: true });
 const source = join(here, '../src');
-await bundleLibrary(COMMON, source, bin);
+const ofLibrary = await bundleLibrary(COMMON, source, bin);
 const entryPoints = {
   command: join(source, 'cli/main.js'),
   start: join(source, 'cli/start.js'),
   client: join(source, 'cli/client.js'),
   library: join(here, 'classes.js'),
 };
-await bundleParts({ ...COMMON, entryPoints, plugins: [LEAN_CLIENT, CODEC_HALVES] }, { first: 'start', second: 'client' }, parts);
+const ofParts = await bundleParts(
+  { ...COMMON, entryPoints, plugins: [LEAN_CLIENT, CODEC_HALVES] },
+  { first: 'start', second: 'client' },
+  parts,
+);
 
-buildSync({
+const launcher = buildSync({
   ...COMMON,
+  metafile: true,
   stdin: {
     contents:
       "import { withToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\n" +
@@ -92,17 +99,25 @@ buildSync({
   outfile: join(bin, 'main.cjs'),
   banner: { js: '#!/usr/bin/env node' },
 });
+// npm sets this mode only when it links the command, and a link to a checkout outlives the build.
+chmodSync(join(bin, 'main.cjs'), 0o755);
 
-await bundleConsole(join(here, '../../src/console'), join(bin, 'console'));
+const ofConsole = await bundleConsole(join(here, '../../src/console'), join(bin, 'console'));
 
 // The log cleaner's worker thread has its own, smaller file. The parts load this file from their own folder.
-buildSync({
+const cleaner = buildSync({
   ...COMMON,
+  metafile: true,
   entryPoints: [join(here, '../src/broker/storage/cleaner-main.js')],
   outfile: join(parts, 'cleaner-main.js'),
   format: 'esm',
   packages: 'external',
 });
+
+// The WebAssembly of the compressors contains functions of AssemblyScript's standard library.
+const ofWasm = ['node_modules/assemblyscript/std'];
+const inputs = [ofLibrary, ofParts, inputsOf(launcher.metafile), ofConsole, inputsOf(cleaner.metafile), ofWasm];
+writeFileSync(join(bin, NOTICES), bundledNotices(inputs.flat()));
 
 compileParts(parts, process.execPath);
 rmSync(target, { recursive: true, force: true });

@@ -5,9 +5,13 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';
+import { inputsOf } from './notices.ts';
 
-/** `source` is src/console. File names contain a hash of the contents, so that browsers can cache them. */
-export async function bundleConsole(source: string, target: string): Promise<void> {
+/**
+ * `source` is src/console. File names contain a hash of the contents, so that browsers can cache them. Returns the paths of the
+ * bundled files.
+ */
+export async function bundleConsole(source: string, target: string): Promise<string[]> {
   rmSync(target, { recursive: true, force: true });
   const assets = join(target, 'assets');
   mkdirSync(assets, { recursive: true });
@@ -43,4 +47,5 @@ export async function bundleConsole(source: string, target: string): Promise<voi
     .map(({ path }) => `<link rel="modulepreload" href="/assets/${basename(path)}" />\n`);
   writeFileSync(join(target, 'index.html'), page.replace('</head>', `${preloads.join('')}</head>`));
   cpSync(join(source, 'icon.svg'), join(assets, 'icon.svg'));
+  return inputsOf(metafile);
 }

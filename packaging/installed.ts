@@ -1,6 +1,6 @@
 /** Installs the package with npm for another platform, including the native add-ons for that platform. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { packed } from './packed.ts';
 
@@ -17,9 +17,5 @@ export function installedModules(place: string, { os, cpu }: Platform): string {
   const args = ['--silent', '--ignore-scripts', '--no-audit', '--no-fund', '--no-package-lock'];
   const target = [`--os=${os}`, `--cpu=${cpu}`, '--libc=glibc', '--prefix', place];
   execFileSync('npm', ['install', ...args, ...target, packed(place)], { stdio: ['ignore', 'ignore', 'inherit'] });
-  const modules = join(place, 'node_modules');
-  // The packages with binaries do not contain the licence.
-  if (existsSync(join(modules, '@koromix')))
-    copyFileSync('node_modules/koffi/LICENSE.txt', join(modules, '@koromix/LICENSE.txt'));
-  return modules;
+  return join(place, 'node_modules');
 }

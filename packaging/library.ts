@@ -4,11 +4,12 @@
  * program that uses both gets the same `Broker` class. The types also exist in both forms.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync } from 'esbuild';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
+import { inputsOf } from './notices.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 
@@ -24,22 +25,25 @@ export const { Broker, Cluster } = library;
 `;
 const CODE_OF = 'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`);';
 
-export async function bundleLibrary(options: BuildOptions, compiled: string, bin: string): Promise<void> {
+/** Returns the paths of the bundled files. */
+export async function bundleLibrary(options: BuildOptions, compiled: string, bin: string): Promise<string[]> {
   mkdirSync(bin, { recursive: true });
-  buildSync({
+  const { metafile } = buildSync({
     ...options,
+    metafile: true,
     stdin: { contents: LOADED, resolveDir: here },
     banner: { js: CODE_OF },
     outfile: join(bin, 'broker.cjs'),
   });
   writeFileSync(join(bin, 'broker.js'), "export { Broker, Cluster } from './broker.cjs';\n");
 
-  await bundleTypes(compiled, join(bin, 'types'));
+  const ofTypes = await bundleTypes(compiled, join(bin, 'types'));
   writeFileSync(join(bin, 'broker.d.ts'), "export * from './types/library.js';\n");
+  return [...inputsOf(metafile), ...ofTypes];
 }
 
 /** Writes the declarations of the entries, and all that they refer to, into one file that TypeScript reads as CommonJS. */
-async function bundleTypes(compiled: string, types: string): Promise<void> {
+async function bundleTypes(compiled: string, types: string): Promise<string[]> {
   const entry = join(compiled, 'library.d.ts');
   const isDeclaration = /\.ts$/;
   const bundle = await rolldown({
@@ -59,6 +63,7 @@ async function bundleTypes(compiled: string, types: string): Promise<void> {
       dts({ dtsInput: true, tsconfig: false }),
     ],
   });
-  await bundle.write({ dir: types, format: 'es' });
+  const { output } = await bundle.write({ dir: types, format: 'es' });
   writeFileSync(join(types, 'package.json'), '{ "type": "commonjs" }\n');
+  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])).map((path) => relative('.', path));
 }

@@ -10,6 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
+import { inputsOf } from './notices.ts';
 
 interface Chunk {
   readonly text: string;
@@ -46,9 +47,10 @@ interface Joined {
 
 /**
  * Writes the parts into `folder`. Each entry point gets a file `<name>.cjs` with a function `<name>`, which returns the exports.
+ * Returns the paths of the bundled files.
  */
-export async function bundleParts(options: BuildOptions, joined: Joined, folder: string): Promise<void> {
-  const chunks = await split({ ...options, outdir: folder });
+export async function bundleParts(options: BuildOptions, joined: Joined, folder: string): Promise<string[]> {
+  const { chunks, inputs } = await split({ ...options, outdir: folder });
   const places = placesOf(chunks, joined);
   mkdirSync(folder, { recursive: true });
   await Promise.all(
@@ -58,9 +60,10 @@ export async function bundleParts(options: BuildOptions, joined: Joined, folder:
       writeFileSync(join(folder, file), `${text}//${createHash('sha256').update(text).digest('hex')}`);
     }),
   );
+  return inputs;
 }
 
-async function split(options: BuildOptions): Promise<Chunks> {
+async function split(options: BuildOptions): Promise<{ chunks: Chunks; inputs: string[] }> {
   const { outputFiles, metafile } = await build({
     ...options,
     format: 'esm',
@@ -70,12 +73,13 @@ async function split(options: BuildOptions): Promise<Chunks> {
     outExtension: { '.js': '.cjs' },
   });
   const outputs = new Map(Object.entries(metafile.outputs).map(([path, output]) => [basename(path), output]));
-  return new Map(
+  const chunks: Chunks = new Map(
     outputFiles.flatMap(({ path, text }) => {
       const output = outputs.get(basename(path));
       return output === undefined ? [] : [[basename(path), { text, output }]];
     }),
   );
+  return { chunks, inputs: inputsOf(metafile) };
 }
 
 function placesOf(chunks: Chunks, { first, second }: Joined): FilesByChunk {

@@ -10,6 +10,7 @@ import { buildSync } from 'esbuild';
 import { MODEST_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from '../image/runtime.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules, type Platform } from '../installed.ts';
+import { addRuntimeNotices, noticesIn } from '../notices.ts';
 import { signForMac, unsignForWindows } from './sign.ts';
 import { removeUnusedData } from './unused-data.ts';
 
@@ -30,19 +31,19 @@ export const TARGETS = {
   'windows-x64.exe': { os: 'win32', cpu: 'x64', runtime: 'win-x64' },
 } satisfies Record<string, Target>;
 
-/**
- * Files to include, with their licences. The only native add-on is koffi, for system calls on Linux, because Node.js has its own
- * zstd.
- */
-const WANTED = /(?:\.(?:cjs|js|node|cache)|package\.json|LICENSE[^/]*)$/;
+/** Files to include. The notices contain the licences of all other packages. Node.js has its own zstd. */
+const WANTED = /(?:\.(?:cjs|js|node|cache)|package\.json|^blumfeld\/LICENSE|NOTICES\.txt)$/;
 const UNUSED =
-  /^(?:@koromix\/(?!LICENSE|koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|node-forge\/dist\/|re2js\/build\/index\.(?:umd\.)?js|blumfeld\/build\/bin\/(?:(?:broker|main)\.|types\/|parts\/library\.))/;
+  /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|node-forge\/dist\/|re2js\/build\/index\.(?:umd\.)?js|blumfeld\/build\/bin\/(?:(?:broker|main)\.|types\/|parts\/library\.))/;
 
 /** The folder that caches the runtimes and the signing tool for macOS between builds. */
 const KEPT = resolve('build/binary');
 
 /** Returns the path of the smaller copy of Node.js from which `buildExecutable` builds the executable `name`. */
 export const runtimeOf = (name: string): string => join(KEPT, name, 'node');
+
+/** Returns the notices that `buildExecutable` has put into the executable `name`. */
+export const noticesOf = (name: string): Buffer => readFileSync(noticesIn(join(KEPT, name, 'node_modules')));
 
 export const runsHere = ({ os, cpu }: Platform): boolean => os === process.platform && cpu === process.arch;
 
@@ -68,6 +69,7 @@ export function buildExecutable(name: string, target: Target, version: string, o
     .map((path) => path.replaceAll('\\', '/'))
     .filter((path) => WANTED.test(path) && !UNUSED.test(path) && statSync(join(modules, path)).isFile())
     .sort();
+  addRuntimeNotices(modules, paths, { release, license: nodeLicense(KEPT, release) });
   const digest = createHash('sha256');
   for (const path of paths) digest.update(`${path}\0`).update(readFileSync(join(modules, path)));
   const main = join(place, 'main.cjs');
@@ -85,10 +87,7 @@ export function buildExecutable(name: string, target: Target, version: string, o
     executable: smaller(node, target, runtimeOf(name)),
     output,
     disableExperimentalSEAWarning: true,
-    assets: {
-      'LICENSE-node': nodeLicense(KEPT, release),
-      ...Object.fromEntries(paths.map((path) => [`node_modules/${path}`, join(modules, path)])),
-    },
+    assets: Object.fromEntries(paths.map((path) => [`node_modules/${path}`, join(modules, path)])),
   };
   writeFileSync(join(place, 'config.json'), JSON.stringify(config));
   execFileSync(builder, ['--build-sea', join(place, 'config.json')], {

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strToU8, zipSync } from 'fflate';
+import { NOTICES } from '../notices.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 
 const SOURCE = 'clients/java';
@@ -39,11 +40,12 @@ export function buildJavaPackages(
   publish('blumfeld', '.pom', withExecutable(pom, group, version));
 
   publish(EXECUTABLE, '.pom', pomOfExecutables(pom, group, version));
-  for (const { platform, zst, facts } of executables) {
+  for (const { platform, zst, facts, notices } of executables) {
     const folder = `blumfeld/executable/${platform}`;
     const files = {
       'META-INF/MANIFEST.MF': strToU8(`Manifest-Version: 1.0\r\nAutomatic-Module-Name: io.blumfeld.executable\r\n\r\n`),
       'META-INF/LICENSE': readFileSync('LICENSE'),
+      [`META-INF/${NOTICES}`]: notices,
       [`${folder}/blumfeld.properties`]: strToU8(facts),
       [`${folder}/blumfeld.zst`]: zst,
     };

@@ -4,8 +4,8 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { runtimeOf, TARGETS } from '../binary/executable.ts';
-import { type Executable, packagedExecutable } from './archives.ts';
+import { noticesOf, runtimeOf, TARGETS } from '../binary/executable.ts';
+import { packagedExecutable } from './archives.ts';
 import { buildJavaPackages } from './java.ts';
 import type { PackagedExecutable } from './packaged-executable.ts';
 import { buildWheels } from './python.ts';
@@ -17,15 +17,16 @@ checkVersions(version);
 const chosen = process.argv.slice(2);
 
 const found = Object.entries(TARGETS)
-  .map(([name, { cpu }]): Executable => {
+  .map(([name, { cpu }]) => {
     const platform = name.replace('.exe', '');
-    return { platform, cpu, path: join(folder, `blumfeld-${version}-${name}`), runtime: runtimeOf(name) };
+    return { name, platform, cpu, path: join(folder, `blumfeld-${version}-${name}`), runtime: runtimeOf(name) };
   })
   .filter(({ platform, path }) => existsSync(path) && (chosen.length === 0 || chosen.includes(platform)));
 if (found.length === 0) throw new Error(`${folder} contains no executable; run make binary`);
 
 const executables: PackagedExecutable[] = [];
-for (const executable of found) executables.push(await packagedExecutable(executable, version));
+for (const { name, ...executable } of found)
+  executables.push(await packagedExecutable({ ...executable, notices: noticesOf(name) }, version));
 
 const repository = join(folder, 'maven');
 rmSync(repository, { recursive: true, force: true });

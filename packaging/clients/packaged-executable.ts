@@ -9,6 +9,8 @@ export interface PackagedExecutable {
   readonly xz: Uint8Array;
   /** The properties file beside the archive. */
   readonly facts: string;
+  /** The licences of the software in the executable. */
+  readonly notices: Uint8Array;
 }
 
 /** All files in the packages have this date, so that two builds give the same packages. */

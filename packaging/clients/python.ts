@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strFromU8, strToU8, unzipSync, type Zippable, zipSync } from 'fflate';
+import { NOTICES } from '../notices.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 
 /** The systems on which Node.js runs, in the names of wheels: glibc 2.28 on Linux, and macOS 13.5. */
@@ -34,13 +35,14 @@ export function completeWheels(
   const about = `blumfeld-${version}.dist-info`;
   const pure = { ...unzipSync(readFileSync(path)), [`${about}/licenses/LICENSE`]: readFileSync('LICENSE') };
   writeFileSync(path, wheelWith(pure, about, ANY, {}));
-  for (const { platform, xz, facts } of executables) {
+  for (const { platform, xz, facts, notices } of executables) {
     const tag = `py3-none-${TAGS[platform]}`;
     writeFileSync(
       join(destination, `blumfeld-${version}-${tag}.whl`),
       wheelWith(pure, about, tag, {
         'blumfeld_executable/blumfeld.properties': strToU8(facts),
         'blumfeld_executable/blumfeld.xz': xz,
+        [`${about}/licenses/${NOTICES}`]: notices,
       }),
     );
   }

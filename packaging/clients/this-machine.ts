@@ -1,7 +1,7 @@
 /** The last steps of `clients/install.mjs`: builds this machine's executable, and packages it with one language's library. */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { buildExecutable, runsHere, TARGETS } from '../binary/executable.ts';
+import { buildExecutable, noticesOf, runsHere, TARGETS } from '../binary/executable.ts';
 import { factsOf, quickXz, quickZst } from './archives.ts';
 import { buildJavaPackages, installJavaPackages } from './java.ts';
 import { completeWheels } from './python.ts';
@@ -22,15 +22,16 @@ const path = join(folder, 'blumfeld');
 buildExecutable(platform, target, version, path);
 const content = readFileSync(path);
 const facts = factsOf(content, version);
+const notices = noticesOf(platform);
 
 say('compressing the executable');
 if (language === 'python') {
-  completeWheels(wheelFolder, version, [{ platform, facts, xz: await quickXz(content, python) }]);
+  completeWheels(wheelFolder, version, [{ platform, facts, notices, xz: await quickXz(content, python) }]);
 } else {
   const zst = await quickZst(content);
   say('building the library with Maven');
   const repository = join(folder, 'maven');
-  buildJavaPackages(repository, version, [{ platform, facts, zst }]);
+  buildJavaPackages(repository, version, [{ platform, facts, notices, zst }]);
   installJavaPackages(repository, version, platform);
   say(`io.blumfeld:blumfeld:${version} and its executable for ${platform} are in the local Maven repository`);
 }

@@ -48,12 +48,13 @@ async function ownLayers(architecture: Architecture, release = NODE_RELEASE): Pr
   mkdirSync(folder, { recursive: true });
   const node = nodeExecutable(PLATFORMS[architecture], FOLDER, release);
   const runsHere = process.platform === 'linux' && architecture === own;
+  const license = nodeLicense(FOLDER, release);
   return [
     await keptLayer(join(folder, `runtime-${release}.tar.gz`), () => [
       { path: 'usr/local/bin/node', content: withoutSymbols(node), mode: 0o755 },
-      { path: 'usr/share/doc/node/copyright', content: readFileSync(nodeLicense(FOLDER)), mode: 0o644 },
+      { path: 'usr/share/doc/node/copyright', content: readFileSync(license), mode: 0o644 },
     ]),
-    await layerOf(programFiles(architecture, folder, runsHere ? node : undefined)),
+    await layerOf(programFiles(architecture, folder, runsHere ? node : undefined, { release, license })),
   ];
 }
 

@@ -6,10 +6,12 @@ import { dirname, join } from 'node:path';
 import { KAFKA_TOOLS } from '../../src/cli/client-commands.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules } from '../installed.ts';
+import { addRuntimeNotices, type NodeRelease, NOTICES, noticesIn } from '../notices.ts';
 import type { Architecture } from './debian.ts';
 import type { Entry, FileInImage } from './layer.ts';
 
 const FILES = 'packaging/image/files';
+const MODULES = 'opt/blumfeld/node_modules';
 const CPU: Readonly<Record<Architecture, string>> = { amd64: 'x64', arm64: 'arm64' };
 
 const TOOLS = ['kafka-storage', ...KAFKA_TOOLS];
@@ -44,12 +46,19 @@ const WRITABLE = [
  * `node` is an executable for this machine, of the same Node.js release as in the image. It creates the code caches, with which
  * the broker starts faster.
  */
-export function programFiles(architecture: Architecture, folder: string, node: string | undefined): Entry[] {
+export function programFiles(
+  architecture: Architecture,
+  folder: string,
+  node: string | undefined,
+  release: NodeRelease,
+): Entry[] {
   const place = join(folder, `program-${architecture}`);
   const modules = installedModules(place, { os: 'linux', cpu: CPU[architecture] });
   compileParts(join(modules, 'blumfeld/build/bin/parts'), node);
+  addRuntimeNotices(modules, readdirSync(modules, { recursive: true, encoding: 'utf8' }), release);
   return [
-    ...filesIn(modules, 'opt/blumfeld/node_modules').filter(({ path }) => !/\.(?:map|md|d\.[cm]?ts)$/.test(path)),
+    ...filesIn(modules, MODULES).filter(({ path }) => !/\.(?:map|md|d\.[cm]?ts)$/.test(path)),
+    { path: `usr/share/doc/blumfeld/${NOTICES}`, to: noticesIn(`/${MODULES}`) },
     { path: 'opt/blumfeld/build', to: 'node_modules/blumfeld/build' },
     { path: 'opt/blumfeld/curl.mjs', content: readFileSync('build/packaging/image/curl.js'), mode: 0o644 },
     ...filesIn(FILES, '').map((file) => ({ ...file, isWritable: WRITABLE.includes(dirname(file.path)) })),

@@ -45,7 +45,7 @@ function completions(): Completion[] {
 function cases(assign: (words: readonly string[]) => string): string {
   const all = completions();
   const lines = [
-    `1:*) ${assign([...all.map(({ command }) => command), 'completion', '--help', '--version'])} ;;`,
+    `1:*) ${assign([...all.map(({ command }) => command), 'completion', '--help', '--licenses', '--version'])} ;;`,
     `2:completion) ${assign(SHELLS)} ;;`,
     ...all
       .filter(({ subcommands }) => subcommands.length > 0)

@@ -241,6 +241,7 @@ export const HELP = `blumfeld: a broker with the protocol and the file formats o
 ${START_HELP}${CLUSTER_HELP}${RUN_HELP}${briefly(PROVE_HELP)}${[TOPIC_HELP, PRODUCE_HELP, CONSUME_HELP, COPY_HELP, GROUP_HELP, CONFIG_HELP, SCHEMA_HELP, SCHEMA_REGISTRY_HELP, CONSOLE_HELP].map(briefly).join('')}${DUMP_HELP}${VERIFY_HELP}${briefly(EXPORT_QUORUM_HELP)}${briefly(EXPLAIN_HELP)}  blumfeld kafka-topics, kafka-console-consumer and so on
                                 tools of Apache Kafka, with their flags
   blumfeld completion bash|zsh  prints a script for shell completion
+  blumfeld --licenses           prints the licences of Blumfeld and of the software that it contains
   blumfeld --version
   blumfeld COMMAND --help
 ${SETTINGS_HELP}`;

@@ -74,6 +74,11 @@ async function main(args: readonly string[]): Promise<number> {
       process.stdout.write(`blumfeld ${version()}\n`);
       return 0;
     }
+    case '--licenses': {
+      const { licenses } = await import('./licenses.ts');
+      process.stdout.write(licenses());
+      return 0;
+    }
     case '--help':
     case '-h':
     case 'help':

@@ -1,0 +1,12 @@
+/** `blumfeld --licenses`: an executable is a single file, so only a command can show the licences in it. */
+import { fileURLToPath } from 'node:url';
+import { NodeFiles } from '../world/node-files.ts';
+
+/** Relative to build/bin/parts, and to build/src/cli. */
+const PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];
+
+/** Blumfeld's licence, then the notices of the software that it contains. */
+export function licenses(): string {
+  const files = new NodeFiles();
+  return PATHS.map((path) => files.readFile(fileURLToPath(new URL(path, import.meta.url))).toString()).join('\n');
+}
