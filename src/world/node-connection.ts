@@ -3,6 +3,7 @@ import { Socket } from 'node:net';
 import type { Chunk } from './files.ts';
 import type { Connection, ConnectionEvents, TlsPeer } from './network.ts';
 import { isContainerGateway, plainAddress, type PublishedAddress, returnAddress, withZoneNumber } from './node-addresses.ts';
+import { recountSocket } from './node-descriptors.ts';
 import { endGently, whenQuiet } from './node-ending.ts';
 import { Outgoing, takenBytesOf, writeAtOnce } from './node-outgoing.ts';
 
@@ -46,7 +47,9 @@ function readingInPlace(accepted: Socket, target: () => Buffer, arrived: (chunk:
       return true;
     },
   };
-  return new Socket({ handle, onread, pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
+  const socket = new Socket({ handle, onread, pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
+  recountSocket(accepted, socket);
+  return socket;
 }
 
 const IGNORED = (): void => undefined;

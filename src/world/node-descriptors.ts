@@ -92,6 +92,11 @@ export function countSocket(socket: Socket): void {
   socket.once('close', () => sockets.delete(socket));
 }
 
+/** Call it when `to` takes over the descriptor of `from`, which then never emits `close`. */
+export function recountSocket(from: Socket, to: Socket): void {
+  if (sockets.delete(from)) countSocket(to);
+}
+
 /** Counts an accepted connection. Closes it and returns false if its descriptor is needed for files. */
 export function admit(socket: Socket): boolean {
   if (sockets.size < mostSockets()) {
