@@ -4,7 +4,7 @@
  * program that uses both gets the same `Broker` class. The types also exist in both forms.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync } from 'esbuild';
 import { rolldown } from 'rolldown';
@@ -65,5 +65,5 @@ async function bundleTypes(compiled: string, types: string): Promise<string[]> {
   });
   const { output } = await bundle.write({ dir: types, format: 'es' });
   writeFileSync(join(types, 'package.json'), '{ "type": "commonjs" }\n');
-  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])).map((path) => relative('.', path));
+  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 }

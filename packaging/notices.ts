@@ -1,6 +1,6 @@
 /** Writes the notices of other people's code: the name, version and licence text of each package that we distribute. */
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import type { Metafile } from 'esbuild';
 
 /** The name of the file in build/bin, in wheels and in jars. */
@@ -19,7 +19,7 @@ interface Manifest {
 }
 
 /** The longest match is the innermost package. */
-const PACKAGE_FOLDER = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^./][^/]*(?=\/)/;
+const PACKAGE_FOLDER = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^.@/][^/]*(?=\/)/;
 const LICENSE_FILE = /^(?:licen[cs]e|copying)(?:[-_]\w+|-[\w.-]+\d)?(?:\.(?:md|txt))?$/i;
 /** The Apache License requires that this file is passed on, but the file is no licence. */
 const NOTICE_FILE = /^notice(?:\.(?:md|txt))?$/i;
@@ -37,11 +37,11 @@ export function bundledNotices(inputs: readonly string[]): string {
 export const noticesIn = (modules: string): string => join(modules, 'blumfeld/build/bin', NOTICES);
 
 /**
- * Images and executables also contain Node.js and the package's dependencies. Adds them to the notices in `modules`. `paths` are
- * the shipped files, relative to `modules`.
+ * Images and executables also contain Node.js and the package's dependencies. Adds them to the notices in `modules`. `shipped` are
+ * the paths of the files that are embedded or bundled.
  */
-export function addRuntimeNotices(modules: string, paths: readonly string[], node: NodeRelease): void {
-  const files = paths.filter((path) => !path.startsWith('blumfeld/')).map((path) => join(modules, path));
+export function addRuntimeNotices(modules: string, shipped: readonly string[], node: NodeRelease): void {
+  const files = shipped.filter((path) => relative(join(modules, 'blumfeld'), path).startsWith('..'));
   const path = noticesIn(modules);
   const ofNode = section(`Node.js ${node.release}`, readFileSync(node.license, 'utf8'));
   appendFileSync(path, noticesOfPackages(files, readFileSync(path, 'utf8')) + ofNode);
@@ -49,7 +49,7 @@ export function addRuntimeNotices(modules: string, paths: readonly string[], nod
 
 /** Omits the notices that are already in the text `known`. */
 function noticesOfPackages(files: readonly string[], known = ''): string {
-  const folders = new Set(files.flatMap((path) => PACKAGE_FOLDER.exec(path.replaceAll('\\', '/'))?.[0] ?? []));
+  const folders = new Set(files.flatMap((path) => PACKAGE_FOLDER.exec(relative('.', path).replaceAll('\\', '/'))?.[0] ?? []));
   const notices = new Set([...folders].map(noticeOf));
   return [...notices]
     .filter((notice) => !known.includes(notice))

@@ -96,10 +96,12 @@ describe('the notices', function () {
     write({ LICENSE: 'Of Node.' });
     const node = { release: '24.1.0', license: join(folder, 'LICENSE') };
 
-    addRuntimeNotices(modules, ['blumfeld/index.js', 'both/index.js', `${addOn}/index.js`], node);
+    const filesOf = (...names: string[]): string[] => names.map((name) => join(modules, name, 'index.js'));
+    const others = [addOn, '.bin/both'].map((path) => join(modules, path));
+    addRuntimeNotices(modules, [...filesOf('blumfeld', 'both', addOn), ...others], node);
     const notices = readFileSync(noticesIn(modules), 'utf8');
     expect(notices.match(/(?<==\n).+(?=\n=)/g)).to.deep.equal(['both 1.0.0', `${addOn} ${versionOf('koffi')}`, 'Node.js 24.1.0']);
     expect(notices).to.include(textOf('node_modules/koffi/LICENSE.txt')).and.include('Of Node.');
-    expect(() => addRuntimeNotices(modules, ['bare/index.js'], node)).to.throw('bare 1.0.0 is shipped');
+    expect(() => addRuntimeNotices(modules, filesOf('bare'), node)).to.throw('bare 1.0.0 is shipped');
   });
 });

@@ -6,11 +6,11 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { buildSync } from 'esbuild';
+import { type BuildOptions, buildSync } from 'esbuild';
 import { MODEST_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from '../image/runtime.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules, type Platform } from '../installed.ts';
-import { addRuntimeNotices, noticesIn } from '../notices.ts';
+import { addRuntimeNotices, inputsOf, noticesIn } from '../notices.ts';
 import { signForMac, unsignForWindows } from './sign.ts';
 import { removeUnusedData } from './unused-data.ts';
 
@@ -35,6 +35,15 @@ export const TARGETS = {
 const WANTED = /(?:\.(?:cjs|js|node|cache)|package\.json|^blumfeld\/LICENSE|NOTICES\.txt)$/;
 const UNUSED =
   /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|node-forge\/dist\/|re2js\/build\/index\.(?:umd\.)?js|blumfeld\/build\/bin\/(?:(?:broker|main)\.|types\/|parts\/library\.))/;
+
+/** The script inside the executable. */
+const SCRIPT: BuildOptions = {
+  entryPoints: ['build/packaging/binary/entry.js'],
+  bundle: true,
+  platform: 'node',
+  format: 'cjs',
+  logLevel: 'warning',
+};
 
 /** The folder that caches the runtimes and the signing tool for macOS between builds. */
 const KEPT = resolve('build/binary');
@@ -69,17 +78,16 @@ export function buildExecutable(name: string, target: Target, version: string, o
     .map((path) => path.replaceAll('\\', '/'))
     .filter((path) => WANTED.test(path) && !UNUSED.test(path) && statSync(join(modules, path)).isFile())
     .sort();
-  addRuntimeNotices(modules, paths, { release, license: nodeLicense(KEPT, release) });
+  // The final script contains the digest of the notices, so it cannot be built yet.
+  const { metafile } = buildSync({ ...SCRIPT, write: false, metafile: true });
+  const shipped = [...inputsOf(metafile), ...paths.map((path) => join(modules, path))];
+  addRuntimeNotices(modules, shipped, { release, license: nodeLicense(KEPT, release) });
   const digest = createHash('sha256');
   for (const path of paths) digest.update(`${path}\0`).update(readFileSync(join(modules, path)));
   const main = join(place, 'main.cjs');
   buildSync({
-    entryPoints: ['build/packaging/binary/entry.js'],
+    ...SCRIPT,
     outfile: main,
-    bundle: true,
-    platform: 'node',
-    format: 'cjs',
-    logLevel: 'warning',
     define: { programName: JSON.stringify(`${version}-${digest.digest('hex').slice(0, 16)}`) },
   });
   const config = {

@@ -55,7 +55,8 @@ export function programFiles(
   const place = join(folder, `program-${architecture}`);
   const modules = installedModules(place, { os: 'linux', cpu: CPU[architecture] });
   compileParts(join(modules, 'blumfeld/build/bin/parts'), node);
-  addRuntimeNotices(modules, readdirSync(modules, { recursive: true, encoding: 'utf8' }), release);
+  const shipped = readdirSync(modules, { recursive: true, encoding: 'utf8' }).map((path) => join(modules, path));
+  addRuntimeNotices(modules, shipped, release);
   return [
     ...filesIn(modules, MODULES).filter(({ path }) => !/\.(?:map|md|d\.[cm]?ts)$/.test(path)),
     { path: `usr/share/doc/blumfeld/${NOTICES}`, to: noticesIn(`/${MODULES}`) },
