@@ -226,7 +226,7 @@ describe('the npm package', function () {
     expect(execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })).to.equal('');
   });
 
-  for (const name of ['first-release', 'second-release'])
+  for (const name of ['first-release', 'second-release', 'third-release'])
     it(`compiles and runs a program written for the ${name.replace('-', ' ')}`, () => {
       const program = resolve('test/fixtures/programs', `${name}.mts`);
       writeFileSync(join(folder, `${name}.mts`), readFileSync(program));

@@ -3,10 +3,11 @@
  * losing data.
  *
  * Each archive in `test/fixtures` contains twenty orders in two partitions, a committed and an aborted transaction, a compacted
- * topic, and the offsets of a group. The archive of b212504 also contains a snapshot of the laboratory.
+ * topic, and the offsets of a group. From b212504 on, it also contains a snapshot of the laboratory. From 98233ab on, it also
+ * contains schemas of each format. The subject `later-value` was registered after the snapshot.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -16,6 +17,12 @@ import { Broker } from '../../src/broker/broker.ts';
 describe('A data directory of an earlier release', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-released-'));
   after(() => rmSync(folder, { recursive: true, force: true }));
+
+  function unpacked(archive: string): string {
+    const home = mkdtempSync(join(folder, archive));
+    execFileSync('tar', ['xzf', `test/fixtures/${archive}.tar.gz`, '-C', home]);
+    return home;
+  }
 
   /** Returns the committed records and the metadata that clients see. */
   async function told(broker: Broker, groupId: string) {
@@ -44,13 +51,11 @@ describe('A data directory of an earlier release', () => {
     ['released', '.'],
     ['released-abf5448', 'data'],
     ['released-b212504', 'data'],
+    ['released-98233ab', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async function () {
       this.timeout(30_000);
-      const home = join(folder, archive);
-      mkdirSync(home);
-      execFileSync('tar', ['xzf', `test/fixtures/${archive}.tar.gz`, '-C', home]);
-      const dataDir = join(home, path);
+      const dataDir = join(unpacked(archive), path);
       for (let start = 0; start < 2; start++) {
         const broker = await Broker.start({ port: 0, dataDir, logLevel: 'error' });
         expect(broker.services.image.configsOf(2, 'latest').get('cleanup.policy')).to.equal('compact');
@@ -60,17 +65,40 @@ describe('A data directory of an earlier release', () => {
     });
   }
 
-  it('still has its snapshots', async function () {
+  for (const archive of ['released-b212504', 'released-98233ab'])
+    it(`still has its snapshots: ${archive}`, async function () {
+      this.timeout(30_000);
+      const dataDir = join(unpacked(archive), 'data');
+      const broker = await Broker.start({ port: 0, dataDir, topics: { later: 1 }, logLevel: 'error' });
+      await broker.restore('seeded');
+      expect([...broker.services.image.topicsByName.keys()])
+        .to.include('orders')
+        .and.not.include('later');
+      expect(await told(broker, 'snapshot')).to.deep.equal(wanted);
+      await broker.stop();
+    });
+
+  it('still has its schemas, also in the snapshot', async function () {
     this.timeout(30_000);
-    const home = join(folder, 'snapshots');
-    mkdirSync(home);
-    execFileSync('tar', ['xzf', 'test/fixtures/released-b212504.tar.gz', '-C', home]);
-    const broker = await Broker.start({ port: 0, dataDir: join(home, 'data'), topics: { later: 1 }, logLevel: 'error' });
+    const dataDir = join(unpacked('released-98233ab'), 'data');
+    await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
+    const get = async (path: string): Promise<unknown> => (await fetch(`${broker.schemaRegistryUrl}${path}`)).json();
+    const schemas = async (): Promise<unknown[]> =>
+      ((await get('/schemas')) as Record<string, unknown>[]).map((one) =>
+        ['subject', 'version', 'id', 'schemaType', 'schema'].map((name) => one[name]),
+      );
+    const id = { name: 'id', type: 'int' };
+    const order = (...fields: object[]): string => JSON.stringify({ type: 'record', name: 'Order', fields });
+    const seeded = [
+      ['latest-value', 1, 4, 'JSON', '{"type":"string"}'],
+      ['orders-value', 1, 1, 'AVRO', order(id)],
+      ['orders-value', 2, 2, 'AVRO', order(id, { name: 'note', type: 'string', default: '' })],
+      ['payments-value', 1, 3, 'PROTOBUF', 'syntax = "proto3";\n\nmessage Payment {\n  int32 cents = 1;\n}\n'],
+    ];
+    expect(await schemas()).to.deep.equal([['later-value', 1, 5, 'AVRO', '"long"'], ...seeded]);
+    expect(await get('/config/orders-value')).to.include({ compatibilityLevel: 'FULL' });
     await broker.restore('seeded');
-    expect([...broker.services.image.topicsByName.keys()])
-      .to.include('orders')
-      .and.not.include('later');
-    expect(await told(broker, 'snapshot')).to.deep.equal(wanted);
-    await broker.stop();
+    expect(await schemas()).to.deep.equal(seeded);
+    expect(await get('/config/orders-value')).to.include({ compatibilityLevel: 'FULL' });
   });
 });
