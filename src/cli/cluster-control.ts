@@ -8,7 +8,7 @@ import type { OpenControl } from '../broker/laboratory/control-config.ts';
 import type { Registration } from '../broker/registry/start-schemas.ts';
 import { CONTROLLER_ID, folderOf } from '../broker/clusters/cluster-settings.ts';
 import type { Actor } from '../control/acting.ts';
-import type { SchemaRegistry } from '../control/schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import type { Fork, Forks } from '../lab/snapshots/forks.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../lab/snapshots/snapshots.ts';

@@ -12,7 +12,7 @@ import { propertiesIn, type Property } from '../broker/settings/properties.ts';
 import { fileText } from '../config/file-text.ts';
 import { nearestName } from '../config/nearest-name.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import type { SchemaRegistry } from '../control/schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { messageOf } from '../wire/thrown.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeRandom } from '../world/node-random.ts';

@@ -1,5 +1,5 @@
 /** Registers the schemas of copied records in the registry of the target. */
-import type { SchemaRegistry } from '../control/schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { missingAsUndefined } from './client/registry.ts';
 
 interface Registered {

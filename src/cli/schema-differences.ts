@@ -1,5 +1,5 @@
 /** `blumfeld schema diff`: compares versions of a subject, or a version and a file. */
-import type { NewSchema } from '../control/schema-registry.ts';
+import type { NewSchema } from '../registry/client/schema-registry.ts';
 import { comparedLines, type Line, readable } from '../registry/schema-text.ts';
 import type { Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld schema`: shows, checks and changes the schemas of any registry. */
-import { Failure as RegistryFailure } from '../control/failure.ts';
-import type { NewSchema, RegisteredSchema } from '../control/schema-registry.ts';
+import { RegistryRefusal } from '../registry/client/registry-requests.ts';
+import type { NewSchema, RegisteredSchema } from '../registry/client/schema-registry.ts';
 import { problemsIn } from '../registry/schema-problems.ts';
 import { readable } from '../registry/schema-text.ts';
 import { type Action, type Command, refuseOtherFlags, type Values } from './client/command.ts';
@@ -139,7 +139,7 @@ async function register(call: RegistrySession, [subject = '', file = '']: readon
     else await out.line(`Version ${version} of ${subject} has id ${id}`);
   } catch (error) {
     // The reasons of a check are easier to read.
-    if (error instanceof RegistryFailure && error.code === 'conflict') await requireCompatible(call, subject, file, schema);
+    if (error instanceof RegistryRefusal && error.kind === 'conflict') await requireCompatible(call, subject, file, schema);
     throw error;
   }
 }

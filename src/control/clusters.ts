@@ -5,7 +5,7 @@ import { FAILURES } from './failure.ts';
 import { type CommonOptions, control } from './control.ts';
 import { isPage, type ShownCluster } from './pages.ts';
 import { actorOfKafka } from './reading.ts';
-import type { SchemaRegistry } from './schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
 const BELOW = /^\/clusters\/([^/?]+)(\/[^?]*)?(\?.*)?$/s;
 /** These are the same for all clusters. */

@@ -10,7 +10,7 @@ import type { Act, Operation, Text } from './operation.ts';
 import { type AnyKafka, isPage, pageAt, type PageFiles } from './pages.ts';
 import { routeOf } from './routing.ts';
 import { operationsOf } from './reading.ts';
-import type { SchemaRegistry } from './schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { streamTogether } from './streaming.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { OPERATIONS } from './table.ts';

@@ -21,7 +21,7 @@ import type { Kafka } from '../admin/kafka.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';
-import type { SchemaRegistry } from './schema-registry.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
 interface Described<P extends TProperties, B extends TSchema> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';

@@ -1,7 +1,7 @@
 /** Opens the control interface, whose code is loaded with the first connection. */
 import type { Actor } from '../../control/acting.ts';
 import type { CommonOptions } from '../../control/control.ts';
-import type { SchemaRegistry } from '../../control/schema-registry.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
@@ -98,11 +98,13 @@ async function loaded(
 
 /** `ca`: the certificate that the client trusts, as PEM text. */
 export async function registryAt(url: string, ca: string | undefined): Promise<SchemaRegistry> {
-  const [{ SchemaRegistry: Loaded }, { httpCaller }] = await Promise.all([
-    import('../../control/schema-registry.ts'),
+  const [{ SchemaRegistry: Loaded }, { httpCaller }, { NodeClock }, { NodeRandom }] = await Promise.all([
+    import('../../registry/client/schema-registry.ts'),
     import('../../world/node-http-caller.ts'),
+    import('../../world/node-clock.ts'),
+    import('../../world/node-random.ts'),
   ]);
-  return new Loaded(url, httpCaller(ca));
+  return new Loaded(url, httpCaller(ca), { retries: { clock: new NodeClock(), random: new NodeRandom() } });
 }
 
 /** Returns the brokers of this process, by id. Each function returns undefined while its broker does not run. */

@@ -1,6 +1,6 @@
 /** The schema registry of a broker in this process, which stores its schemas in the broker's topic `_schemas`. */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import type { SchemaRegistry } from '../../control/schema-registry.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { OpenRegistry } from '../../registry/open-registry.ts';
 import { usesTls } from '../../wire/security-protocol.ts';
 import { messageOf } from '../../wire/thrown.ts';
@@ -68,7 +68,7 @@ export async function openOwnRegistry(
     const { url } = server;
     const client = async (): Promise<SchemaRegistry> => {
       const [{ SchemaRegistry: Loaded }, { callerOf }] = await Promise.all([
-        import('../../control/schema-registry.ts'),
+        import('../../registry/client/schema-registry.ts'),
         import('./own-caller.ts'),
       ]);
       return new Loaded(

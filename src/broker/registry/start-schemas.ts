@@ -1,5 +1,5 @@
 /** Schemas from files, which are registered when a broker starts, and after each reset. */
-import type { NewSchema, SchemaRegistry } from '../../control/schema-registry.ts';
+import type { NewSchema, SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';

@@ -1,6 +1,6 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { Failure as ControlFailure } from '../../control/failure.ts';
+import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { causesOf } from '../../admin/kafka-client.ts';
 import { Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
@@ -50,8 +50,7 @@ const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${t
 
 /** Converts a `Refusal` from `src/admin`, or the error of a schema registry, to a Failure. Returns other errors unchanged. */
 export function failureOf(thrown: unknown): unknown {
-  if (thrown instanceof ControlFailure)
-    return new Failure(sentence(thrown.message), EXIT_CODES[thrown.code as RefusalKind] ?? EXIT.failed);
+  if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), EXIT_CODES[thrown.kind] ?? EXIT.failed);
   if (!(thrown instanceof Refusal)) return thrown;
   const { error, kind, message } = thrown;
   if (error === undefined) return new Failure(message, EXIT_CODES[kind] ?? EXIT.failed);

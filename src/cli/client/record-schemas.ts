@@ -1,6 +1,6 @@
 /** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
 import type { KafkaClient } from '../../admin/kafka-client.ts';
-import type { SchemaRegistry } from '../../control/schema-registry.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';

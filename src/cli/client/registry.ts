@@ -6,15 +6,17 @@ import type { KafkaClient } from '../../admin/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
 import { registryCa } from '../../broker/laboratory/registry-config.ts';
 import { callerOf } from '../../broker/registry/own-caller.ts';
-import { Failure as RegistryFailure } from '../../control/failure.ts';
-import { SchemaRegistry } from '../../control/schema-registry.ts';
+import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
+import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { hostAndPort } from '../../wire/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { HttpCaller } from '../../world/http.ts';
+import { NodeClock } from '../../world/node-clock.ts';
 import { httpCaller } from '../../world/node-http-caller.ts';
+import { NodeRandom } from '../../world/node-random.ts';
 import { registryConfigOf } from '../control-options.ts';
 import type { Session, Values } from './command.ts';
 import { shownLines } from './output.ts';
@@ -42,8 +44,11 @@ export function registryAt(
 }
 
 /** Returns undefined if the config contains no address. */
-export const registryOf = (config: RegistryConfig): SchemaRegistry | undefined =>
-  config.schemaRegistry === undefined ? undefined : new SchemaRegistry(config.schemaRegistry, httpCaller(registryCa(config)));
+export function registryOf(config: RegistryConfig): SchemaRegistry | undefined {
+  if (config.schemaRegistry === undefined) return undefined;
+  const retries = { clock: new NodeClock(), random: new NodeRandom() };
+  return new SchemaRegistry(config.schemaRegistry, httpCaller(registryCa(config)), { retries });
+}
 
 /** Reads and writes the cluster's topic of schemas. */
 export const clusterRegistry = async (client: KafkaClient): Promise<SchemaRegistry> => (await opened(client)).registry;
@@ -92,7 +97,7 @@ export async function missingAsUndefined<T>(find: () => Promise<T>): Promise<T |
   try {
     return await find();
   } catch (error) {
-    if (error instanceof RegistryFailure && error.code === 'missing') return undefined;
+    if (error instanceof RegistryRefusal && error.kind === 'missing') return undefined;
     throw error;
   }
 }

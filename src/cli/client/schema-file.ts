@@ -1,6 +1,6 @@
 /** Reads a new schema from a file, with the flags `--type` and `--reference`. */
 import { fileText } from '../../config/file-text.ts';
-import type { NewSchema } from '../../control/schema-registry.ts';
+import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';

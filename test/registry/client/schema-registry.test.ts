@@ -1,11 +1,12 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
-import { controlConfigOf } from '../../src/cli/control-options.ts';
-import { SchemaRegistry } from '../../src/control/schema-registry.ts';
-import type { HttpCaller } from '../../src/world/http.ts';
-import { httpCaller } from '../../src/world/node-http-caller.ts';
-import { startRegistry, type TestRegistry } from '../support/schema-registry.ts';
+import { callerOf } from '../../../src/broker/registry/own-caller.ts';
+import { controlConfigOf } from '../../../src/cli/control-options.ts';
+import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
+import type { HttpCaller } from '../../../src/world/http.ts';
+import { httpCaller } from '../../../src/world/node-http-caller.ts';
+import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
 
 const money = { name: 'money.proto', subject: 'shop/money', version: 2 };
 const line = { name: 'line.proto', subject: 'line', version: 1 };
@@ -80,13 +81,47 @@ describe('the client for a schema registry', () => {
     expect(server.asked.slice(before)).to.deep.equal(['/schemas/ids/302']);
   });
 
+  /** A registry that responds with these statuses, and then with a schema. Status 0 closes the connection. */
+  function busyRegistry(statuses: number[]) {
+    const pausesMs: number[] = [];
+    const clock = {
+      after(delayMs: number, run: () => void) {
+        pausesMs.push(delayMs);
+        queueMicrotask(run);
+        return { cancel: () => undefined };
+      },
+    };
+    const call = callerOf(() => {
+      const status = statuses.shift() ?? 200;
+      if (status === 0) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
+      return Promise.resolve({ status, headers: {}, body: status === 200 ? '{"schema":"1"}' : '{"message":"busy"}' });
+    });
+    const registry = new SchemaRegistry('http://localhost', call, {
+      retries: { clock, random: { below: (bound) => bound - 1 } },
+    });
+    return { pausesMs, schema: registry.schema(1, new AbortController().signal) };
+  }
+
+  it('repeats a request three times, with growing pauses, if the registry is busy', async () => {
+    for (const status of [0, 408, 429, 500, 502, 503, 504]) {
+      const { pausesMs, schema } = busyRegistry([status, status, status]);
+      expect([(await schema).schema, pausesMs]).to.deep.equal(['1', [1000, 2000, 4000]]);
+    }
+    expect(await refusal(busyRegistry([429, 429, 429, 429]).schema)).to.include('status 429 (busy); try again later');
+    for (const status of [400, 401, 403, 404, 409, 422, 501]) {
+      const { pausesMs, schema } = busyRegistry([status]);
+      expect(await refusal(schema)).to.include('the schema registry');
+      expect(pausesMs).to.deep.equal([]);
+    }
+  });
+
   it('times out if the registry does not respond, even after garbage collection', async () => {
     setFlagsFromString('--expose-gc');
     const forget = runInNewContext('gc') as () => void;
     const forgetting = setInterval(forget, 20).unref();
     const silent: HttpCaller = ({ signal }) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
-    const registry = new SchemaRegistry('http://localhost', silent, 200);
+    const registry = new SchemaRegistry('http://localhost', silent, { timeoutMs: 200 });
     try {
       expect(await refusal(registry.schema(1, new AbortController().signal))).to.include('did not respond within 200 ms');
     } finally {

@@ -1,13 +1,12 @@
 /**
- * A client for the configured schema registry, with the API of Confluent's registry. Requests to the control interface select
+ * The client for a schema registry, with the API of Confluent's registry. Requests to the control interface select
  * only ids and subjects, never the address, and the client does not follow redirects. So the broker cannot be used to send
  * requests to other servers.
  */
-import type { Content, Level, Reference } from '../registry/entities.ts';
-import type { WholeSchema } from '../registry/records/codec.ts';
-import type { HttpCaller } from '../world/http.ts';
-import { Failure } from './failure.ts';
-import { RegistryRequests } from './registry-requests.ts';
+import type { Content, Level, Reference } from '../entities.ts';
+import type { WholeSchema } from '../records/codec.ts';
+import type { HttpCaller } from '../../world/http.ts';
+import { RegistryRefusal, RegistryRequests, type RequestOptions } from './registry-requests.ts';
 
 export interface Schema extends WholeSchema {
   readonly id: number;
@@ -60,7 +59,6 @@ interface SubjectLevel {
   readonly isDefault: boolean;
 }
 
-const TIMEOUT_MS = 5000;
 const MOST_REFERENCES = 200;
 /** Number of requests that are sent to the registry at the same time. */
 const AT_ONCE = 8;
@@ -68,8 +66,8 @@ const AT_ONCE = 8;
 export class SchemaRegistry {
   readonly #requests: RegistryRequests;
 
-  constructor(url: string, call: HttpCaller, timeoutMs = TIMEOUT_MS) {
-    this.#requests = new RegistryRequests(url, call, timeoutMs);
+  constructor(url: string, call: HttpCaller, options: RequestOptions = {}) {
+    this.#requests = new RegistryRequests(url, call, options);
   }
 
   /** The URL without user and password. */
@@ -224,7 +222,7 @@ export class SchemaRegistry {
     const add = async ({ name, subject, version }: Reference): Promise<void> => {
       if (seen.has(name)) return;
       if (seen.add(name).size > MOST_REFERENCES)
-        throw new Failure('conflict', `${what} has more than ${MOST_REFERENCES} references, which is too many to show`);
+        throw new RegistryRefusal('conflict', `${what} has more than ${MOST_REFERENCES} references, which is too many to show`);
       const one = await this.version(subject, version, signal);
       for (const inner of one.references) await add(inner);
       found.set(name, one.schema);
@@ -252,7 +250,7 @@ const versionName = (subject: string, version: number | 'latest'): string =>
 /** Clients resolve `.` and `..` in URLs, even if they are encoded, so a request would reach another path. */
 function pathOf(subject: string, root = 'subjects'): string {
   if (/^\.{0,2}$/.test(subject))
-    throw new Failure('invalid', `a URL cannot contain the subject "${subject}"; choose another name`);
+    throw new RegistryRefusal('invalid', `a URL cannot contain the subject "${subject}"; choose another name`);
   return `/${root}/${encodeURIComponent(subject)}`;
 }
 
