@@ -30,10 +30,12 @@ const MAX_DIGITS = 1000;
 interface Syntax {
   /** Comments as in JavaScript, which Avro allows. */
   readonly comments?: boolean;
+  /** Called with the path of a member that its object has already. Otherwise, the last value counts. */
+  readonly onDuplicate?: (path: readonly (string | number)[]) => void;
 }
 
-export function parseJson(text: string, { comments = false }: Syntax = {}): Json {
-  const scanner = new Scanner(text, comments);
+export function parseJson(text: string, syntax: Syntax = {}): Json {
+  const scanner = new Scanner(text, syntax);
   const value = scanner.value(0);
   scanner.end();
   return value;
@@ -47,9 +49,13 @@ const SPACE_AND_COMMENTS = /(?:[ \t\r\n]+|\/\/[^\r\n]*|\/\*[^]*?\*\/)*/y;
 class Scanner {
   readonly #text: string;
   readonly #space: RegExp;
+  readonly #onDuplicate: Syntax['onDuplicate'];
+  /** The name or index at each depth. */
+  readonly #path: (string | number)[] = [];
   #position = 0;
 
-  constructor(text: string, comments: boolean) {
+  constructor(text: string, { comments = false, onDuplicate }: Syntax) {
+    this.#onDuplicate = onDuplicate;
     this.#text = text;
     this.#space = comments ? SPACE_AND_COMMENTS : SPACE;
   }
@@ -90,6 +96,8 @@ class Scanner {
       if (this.#next() !== '"') throw this.#unexpected('double-quote to start field name');
       const name = this.#string();
       if (!this.#skip(':')) throw this.#unexpected('a colon to separate field name and value');
+      this.#path[depth] = name;
+      if (members.has(name)) this.#onDuplicate?.(this.#path.slice(0, depth + 1));
       members.set(name, this.value(depth + 1));
       if (this.#skip('}')) return members;
       if (!this.#skip(',')) throw this.#unexpected('comma to separate Object entries');
@@ -100,6 +108,7 @@ class Scanner {
     const items: Json[] = [];
     if (this.#skip(']')) return items;
     for (;;) {
+      this.#path[depth] = items.length;
       items.push(this.value(depth + 1));
       if (this.#skip(']')) return items;
       if (!this.#skip(',')) throw this.#unexpected('comma to separate Array entries');

@@ -2,19 +2,22 @@
 import { type AvroType, branchKey, type FixedType, type PrimitiveType, type UnionType } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { timeText } from './avro-times.ts';
+import { pathOf, wrongAt } from './mismatch.ts';
+import { doubleText, floatText } from './numbers.ts';
 
 /** Items such as null take no bytes, so that a few bytes could describe an endless array. */
 const MOST_EMPTY_ITEMS = 10_000;
 /** Decimals with more digits are treated as bytes. */
 const MOST_DIGITS = 1000;
 /** Without `ignoreBOM`, the decoder would remove a byte-order mark from the text. */
-const TEXT = new TextDecoder('utf-8', { ignoreBOM: true });
 const EXACT_TEXT = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 export class AvroReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #isReadable: boolean;
+  /** The place of the value that is being read. */
+  readonly #path: (string | number)[] = [];
   #position = 0;
   #emptyItems = 0;
 
@@ -24,12 +27,40 @@ export class AvroReader {
     this.#isReadable = isReadable;
   }
 
-  value(type: AvroType): string {
+  /** Its errors name the field. */
+  whole(type: AvroType): string {
+    try {
+      return this.#value(type);
+    } catch (error) {
+      throw wrongAt(pathOf(this.#path), (error as Error).message);
+    }
+  }
+
+  #member(name: string | number, type: AvroType): string {
+    this.#path.push(name);
+    const text = this.#value(type);
+    this.#path.pop();
+    return typeof name === 'number' ? text : `${JSON.stringify(name)}:${text}`;
+  }
+
+  #text(): string {
+    const bytes = this.#next(this.#size());
+    try {
+      return EXACT_TEXT.decode(bytes);
+    } catch {
+      throw new Error('the data contains text that is not UTF-8');
+    }
+  }
+
+  #value(type: AvroType): string {
     switch (type.kind) {
       case 'null':
         return 'null';
-      case 'boolean':
-        return String(this.#byte() !== 0);
+      case 'boolean': {
+        const byte = this.#byte();
+        if (byte > 1) throw new Error('the data contains a boolean that is neither 0 nor 1');
+        return String(byte === 1);
+      }
       case 'int':
       case 'long': {
         const value = this.#integer();
@@ -43,7 +74,7 @@ export class AvroReader {
       case 'double':
         return doubleText(this.#view.getFloat64(this.#skip(8), true));
       case 'string':
-        return JSON.stringify(TEXT.decode(this.#next(this.#size())));
+        return JSON.stringify(this.#text());
       case 'bytes':
         return this.bytes(type, this.#size());
       case 'fixed':
@@ -54,11 +85,11 @@ export class AvroReader {
         return JSON.stringify(symbol);
       }
       case 'array':
-        return `[${this.#items(() => this.value(type.items)).join(',')}]`;
+        return `[${this.#items((index) => this.#member(index, type.items)).join(',')}]`;
       case 'map':
-        return `{${this.#items(() => `${JSON.stringify(TEXT.decode(this.#next(this.#size())))}:${this.value(type.values)}`).join(',')}}`;
+        return `{${this.#items(() => this.#member(this.#text(), type.values)).join(',')}}`;
       case 'record':
-        return `{${type.fields.map((field) => `${JSON.stringify(field.name)}:${this.value(field.type)}`).join(',')}}`;
+        return `{${type.fields.map((field) => this.#member(field.name, field.type)).join(',')}}`;
       case 'union':
         return this.#union(type);
     }
@@ -69,8 +100,8 @@ export class AvroReader {
     const isDecimal = logicalTypeOf(props) === 'decimal';
     if (this.#isReadable) return JSON.stringify(isDecimal ? decimalText(bytes, scaleOf(props)) : readableText(bytes));
     const text = latin1(bytes);
-    // The writer would take this text for the number that it looks like.
-    return isDecimal && LIKE_DECIMAL.test(text) ? decimalText(bytes, scaleOf(props)) : JSON.stringify(text);
+    // The writer refuses such bytes, or takes them for the number that they look like.
+    return isDecimal && isLikeText(text) ? decimalText(bytes, scaleOf(props)) : JSON.stringify(text);
   }
 
   end(): void {
@@ -81,18 +112,18 @@ export class AvroReader {
   #union({ branches }: UnionType): string {
     const branch = branches[this.#size()];
     if (branch === undefined) throw new Error('the data contains an unknown type of a union');
-    const text = this.value(branch);
+    const text = this.#value(branch);
     return this.#isReadable || branch.kind === 'null' ? text : `{${JSON.stringify(branchKey(branch))}:${text}}`;
   }
 
   /** Arrays and maps consist of blocks. A negative count is followed by the size of the block. */
-  #items(read: () => string): string[] {
+  #items(read: (index: number) => string): string[] {
     const items: string[] = [];
     for (let count = Number(this.#integer()); count !== 0; count = Number(this.#integer())) {
       if (count < 0) this.#integer();
       for (let left = Math.abs(count); left > 0; left--) {
         const before = this.#position;
-        items.push(read());
+        items.push(read(items.length));
         if (this.#position === before && ++this.#emptyItems > MOST_EMPTY_ITEMS)
           throw new Error(`the data contains more than ${MOST_EMPTY_ITEMS} empty items`);
       }
@@ -119,7 +150,7 @@ export class AvroReader {
     for (let shift = 49n; shift < 70n; shift += 7n) {
       const byte = this.#byte();
       large |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt.asIntN(64, (large >> 1n) ^ -(large & 1n));
+      if (byte < 0x80 && large >> 64n === 0n) return BigInt.asIntN(64, (large >> 1n) ^ -(large & 1n));
     }
     throw new Error('the data contains an integer of more than 64 bits');
   }
@@ -142,8 +173,12 @@ export class AvroReader {
   }
 }
 
-/** Text that people write for decimals. It could also be bytes, with one character for each. */
-export const LIKE_DECIMAL = /^-?\d+(?:\.\d+)?$/;
+/**
+ * Whether people could have written this for a decimal, such as `1,50`, `£5` or `n/a`. In Avro's JSON, it would be the bytes of
+ * quite another number.
+ */
+export const isLikeText = (text: string): boolean =>
+  /^[\t\n\r -~]*$/.test(text) || (/^[\t\n\r -~\xa0-\xff]*$/.test(text) && /[\d¼½¾]|[a-z]{2}/i.test(text));
 
 /** Like Avro, ignores decimals with an invalid precision or scale. */
 export const logicalTypeOf = (props: JsonObject): string => {
@@ -163,22 +198,6 @@ function latin1(bytes: Uint8Array): string {
   let text = '';
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;
-}
-
-/** JSON has no such numbers as NaN, so they are strings, as in Java. Large numbers have an exponent, unlike integers. */
-function doubleText(value: number): string {
-  if (!Number.isFinite(value)) return `"${value}"`;
-  if (Math.abs(value) > Number.MAX_SAFE_INTEGER) return value.toExponential();
-  return Object.is(value, -0) ? '-0.0' : String(value);
-}
-
-/** The shortest number that is the same float. */
-function floatText(value: number): string {
-  for (let digits = 1; digits < 9 && Number.isFinite(value); digits++) {
-    const short = Number(value.toPrecision(digits));
-    if (Math.fround(short) === value) return doubleText(short);
-  }
-  return doubleText(value);
 }
 
 function decimalText(bytes: Uint8Array, scale: number): string {

@@ -30,7 +30,7 @@ export function timeText(value: bigint, logicalType: string): string | undefined
   return complete(value, unit.perMs)?.slice(unit.from, unit.to);
 }
 
-/** The inverse function. */
+/** The inverse function. Returns undefined for a time that is more precise than the type. */
 export function timeOf(text: string, logicalType: string): bigint | undefined {
   if (logicalType === 'date') {
     return isDay(text) ? BigInt(Date.parse(text)) / MS_PER_DAY : undefined;
@@ -39,10 +39,12 @@ export function timeOf(text: string, logicalType: string): bigint | undefined {
   if (unit === undefined) return undefined;
   const whole = `${unit.from === 0 ? '' : '1970-01-01T'}${text}${unit.to === undefined ? '' : 'Z'}`;
   const [, day = '', time, fraction = '', zone] =
-    /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(whole) ?? [];
+    /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:(?<=:\d\d:\d\d)\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(whole) ?? [];
   const ms = Date.parse(`${day}${time}${zone}`);
   if (Number.isNaN(ms) || !isDay(day)) return undefined;
-  const value = BigInt(ms) * unit.perMs + (BigInt(fraction.padEnd(9, '0')) * unit.perMs) / 1_000_000n;
+  const millionths = BigInt(fraction.padEnd(9, '0')) * unit.perMs;
+  if (millionths % 1_000_000n !== 0n) return undefined;
+  const value = BigInt(ms) * unit.perMs + millionths / 1_000_000n;
   return unit.from === TIME_FROM && !isWithinDay(value, unit) ? undefined : value;
 }
 

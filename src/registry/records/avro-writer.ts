@@ -10,19 +10,40 @@ import {
   type RecordType,
   type UnionType,
 } from '../formats/avro/types.ts';
+import { unscaled } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber } from '../formats/json-text.ts';
-import { LIKE_DECIMAL, logicalTypeOf, precisionOf, scaleOf } from './avro-reader.ts';
+import { isLikeText, logicalTypeOf, precisionOf, scaleOf } from './avro-reader.ts';
 import { timeOf } from './avro-times.ts';
-import { anyOf, memberPath, mismatch, unknownMember, wrongAt } from './mismatch.ts';
+import { anyOf, memberPath, mismatch, textOf, unknownMember, wrongAt } from './mismatch.ts';
+import { isDouble, nearestFloat, NOT_NUMBERS } from './numbers.ts';
 
 type BytesType = PrimitiveType | FixedType;
 
-const NOT_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
+/** A type of a union, and the value for it. */
+interface Branch {
+  readonly index: number;
+  readonly json: Json;
+  /** The JSON names the type. */
+  readonly isNamed?: boolean;
+}
+
+/** How much a type changes a value. Of the types of a union, the one with the least loss is used. */
+const LOSS = { none: 0, double: 1, float: 2, textAsBytes: 3 };
+
+/** Text that people write for decimals. It could also be bytes, with one character for each. */
+const LIKE_DECIMAL = /^-?\d+(?:\.\d+(?:[eE][+-]?\d+)?)?$/;
+/** The bytes of these logical types are never plain text. */
+const BINARY_TYPES = ['big-decimal', 'duration', 'uuid'];
 const UTF8 = new TextEncoder();
 
 export class AvroWriter {
   #bytes = new Uint8Array(256);
   #length = 0;
+  #loss = LOSS.none;
+  /** Defaults have Avro's own form: bytes are always bytes, and values of unions have no name. */
+  #isDefault = false;
+  /** Without it, unions within unions would be tried exponentially often. */
+  #chosen: Map<Json, Map<UnionType, Branch | Error>> | undefined;
 
   written(): Uint8Array<ArrayBuffer> {
     return this.#bytes.slice(0, this.#length);
@@ -41,16 +62,16 @@ export class AvroWriter {
         return this.#integer(integerOf(type, json, path));
       case 'float':
       case 'double':
-        return this.#floating(type.kind, numberOf(type.kind, json, path));
+        return this.#floating(type.kind, json, path);
       case 'string':
         return this.#text(textOf(json, path));
       case 'bytes': {
-        const bytes = bytesOf(type, json, path);
+        const bytes = this.#bytesOf(type, json, path);
         this.#integer(BigInt(bytes.length));
         return this.#append(bytes);
       }
       case 'fixed': {
-        const bytes = bytesOf(type, json, path);
+        const bytes = this.#bytesOf(type, json, path);
         if (bytes.length !== type.size) throw wrongAt(path, `expected ${type.size} bytes, not ${bytes.length}`);
         return this.#append(bytes);
       }
@@ -65,7 +86,7 @@ export class AvroWriter {
       case 'map':
         if (!isObject(json)) throw mismatch(path, 'an object', json);
         return this.#block([...json], ([name, item]) => {
-          this.#text(name);
+          this.#text(textOf(name, memberPath(path, name)));
           this.value(type.values, item, memberPath(path, name));
         });
       case 'record':
@@ -77,33 +98,79 @@ export class AvroWriter {
 
   /** Without their length. */
   plainBytes(type: BytesType, json: Json, path: string): void {
-    this.#append(bytesOf(type, json, path));
+    this.#append(this.#bytesOf(type, json, path));
   }
 
   #record(type: RecordType, json: Json, path: string): void {
     if (!isObject(json)) throw mismatch(path, `an object for ${branchKey(type)}`, json);
     const names = type.fields.map(({ name }) => name);
     const unknown = [...json.keys()].find((name) => !names.includes(name));
-    if (unknown !== undefined) throw unknownMember(path, unknown, branchKey(type), names);
+    if (unknown !== undefined && !this.#isDefault) throw unknownMember(path, unknown, branchKey(type), names);
     for (const field of type.fields) {
-      const value = json.get(field.name) ?? field.default;
       const inner = memberPath(path, field.name);
       if (json.has(field.name)) this.value(field.type, json.get(field.name) as Json, inner);
-      else if (value === undefined) throw wrongAt(inner, `expected ${expectedFor(field.type)}, because the field has no default`);
-      else this.value(field.type, value, inner);
+      else if (field.default === undefined)
+        throw wrongAt(inner, `expected ${expectedFor(field.type)}, because the field has no default`);
+      else this.#default(field.type, field.default, inner);
     }
   }
 
-  #union({ branches }: UnionType, json: Json, path: string): void {
-    const [name = '', inner = null] = isObject(json) && json.size === 1 ? ([...json][0] ?? []) : [];
-    const named = branches.findIndex((branch) => branch.kind !== 'null' && branchKey(branch) === name);
-    const index = named < 0 ? branches.findIndex((branch) => fits(branch, json)) : named;
-    const others = branches.filter(({ kind }) => kind !== 'null');
-    // If there is only one other type, its own error is more precise.
-    const chosen = index < 0 && others.length === 1 && json !== null ? branches.indexOf(others[0] as AvroType) : index;
-    if (chosen < 0) throw mismatch(path, anyOf(branches.map(expectedFor)), json);
-    this.#integer(BigInt(chosen));
-    this.value(branches[chosen] as AvroType, named < 0 ? json : inner, path);
+  #default(type: AvroType, json: Json, path: string): void {
+    const wasDefault = this.#isDefault;
+    this.#isDefault = true;
+    try {
+      this.value(type, json, path);
+    } finally {
+      this.#isDefault = wasDefault;
+    }
+  }
+
+  #union(type: UnionType, json: Json, path: string): void {
+    const candidates = candidatesFor(type, json, this.#isDefault);
+    const chosen = candidates.length > 1 && !this.#isDefault ? this.#choose(type, json, candidates, path) : candidates[0];
+    if (chosen === undefined) throw mismatch(path, expectedFor(type), json);
+    this.#branch(type, chosen, path);
+  }
+
+  #branch({ branches }: UnionType, { index, json }: Branch, path: string): void {
+    this.#integer(BigInt(index));
+    this.value(branches[index] as AvroType, json, path);
+  }
+
+  #choose(type: UnionType, json: Json, candidates: readonly Branch[], path: string): Branch {
+    this.#chosen ??= new Map();
+    const known = (isObject(json) ? this.#chosen.get(json) : undefined) ?? new Map<UnionType, Branch | Error>();
+    if (isObject(json)) this.#chosen.set(json, known);
+    const chosen = known.get(type) ?? this.#best(type, candidates, path);
+    known.set(type, chosen);
+    if (chosen instanceof Error) throw chosen;
+    return chosen;
+  }
+
+  /** Writes each candidate on trial. Returns the error of the first one if none can be written. */
+  #best(type: UnionType, candidates: readonly Branch[], path: string): Branch | Error {
+    const [length, loss] = [this.#length, this.#loss];
+    let best: Branch | Error | undefined;
+    let least = Number.POSITIVE_INFINITY;
+    for (const candidate of candidates) {
+      this.#loss = LOSS.none;
+      try {
+        this.#branch(type, candidate, path);
+        if (this.#loss < least) [best, least] = [candidate, this.#loss];
+      } catch (error) {
+        best ??= error as Error;
+      }
+      this.#length = length;
+      if (least === LOSS.none || (least < Number.POSITIVE_INFINITY && candidate.isNamed)) break;
+    }
+    this.#loss = loss;
+    return best as Branch | Error;
+  }
+
+  #bytesOf(type: BytesType, json: Json, path: string): Uint8Array {
+    const bytes = bytesOf(type, json, path, this.#isDefault);
+    if (typeof json === 'string' && /[^\0-\x7f]/.test(json)) this.#loss = LOSS.textAsBytes;
+    return bytes;
   }
 
   #block<T>(items: readonly T[], write: (item: T, index: number) => void): void {
@@ -118,7 +185,12 @@ export class AvroWriter {
     this.#append(bytes);
   }
 
-  #floating(kind: 'float' | 'double', value: number): void {
+  #floating(kind: 'float' | 'double', json: Json, path: string): void {
+    const value = numberOf(kind, json, path);
+    if (json instanceof JsonNumber && Number.isFinite(value)) {
+      if (value !== Number(json.text)) this.#loss = Math.max(this.#loss, LOSS.float);
+      else if (!isDouble(json)) this.#loss = Math.max(this.#loss, LOSS.double);
+    }
     const view = new DataView(new ArrayBuffer(kind === 'float' ? 4 : 8));
     if (kind === 'float') view.setFloat32(0, value, true);
     else view.setFloat64(0, value, true);
@@ -145,7 +217,19 @@ export class AvroWriter {
   }
 }
 
-/** Whether to use this type of a union for a value without a name. Does not look into arrays and objects. */
+/** The types of a union that may hold the value. The type that the value names is the first one. */
+function candidatesFor({ branches }: UnionType, json: Json, isDefault: boolean): readonly Branch[] {
+  const [name = '', inner = null] = isObject(json) && json.size === 1 ? ([...json][0] ?? []) : [];
+  const all = branches.map((type, index) => ({ type, index, json }));
+  const others = all.filter(({ type }) => type.kind !== 'null');
+  const named = others.filter(({ type }) => branchKey(type) === name).map(({ index }) => ({ index, json: inner, isNamed: true }));
+  const fitting = all.filter(({ type }) => fits(type, json));
+  const candidates = isDefault ? [...fitting, ...named] : [...named, ...fitting];
+  // If there is only one other type, its own error is more precise.
+  return candidates.length === 0 && others.length === 1 && json !== null ? others : candidates;
+}
+
+/** Whether to try this type of a union for a value without a name. Does not look into arrays and objects. */
 function fits(type: AvroType, json: Json): boolean {
   switch (type.kind) {
     case 'null':
@@ -158,7 +242,7 @@ function fits(type: AvroType, json: Json): boolean {
       return json instanceof JsonNumber && json.isInteger && isWithin(type.kind, BigInt(json.text));
     case 'float':
     case 'double':
-      return json instanceof JsonNumber || NOT_NUMBERS.includes(json as string);
+      return json instanceof JsonNumber || NOT_NUMBERS.includes(json);
     case 'string':
       return typeof json === 'string';
     case 'bytes':
@@ -186,6 +270,12 @@ const isWithin = (kind: AvroType['kind'], value: bigint): boolean => BigInt.asIn
 function integerOf(type: PrimitiveType, json: Json, path: string): bigint {
   const time = typeof json === 'string' ? timeOf(json, logicalTypeOf(type.props)) : undefined;
   const value = json instanceof JsonNumber && json.isInteger ? BigInt(json.text) : time;
+  if (
+    value === undefined &&
+    typeof json === 'string' &&
+    timeOf(json.replace(/\.\d+/, ''), logicalTypeOf(type.props)) !== undefined
+  )
+    throw mismatch(path, `a time that ${logicalTypeOf(type.props)} holds with all decimal places`, json);
   if (value === undefined || !isWithin(type.kind, value)) throw mismatch(path, expectedFor(type), json);
   return value;
 }
@@ -194,30 +284,28 @@ function numberOf(kind: 'float' | 'double', json: Json, path: string): number {
   if (json instanceof JsonNumber) {
     // The parser of schemas writes defaults that are not numbers with quotes.
     if (json.text.startsWith('"')) return Number(json.text.replaceAll('"', ''));
-    const value = Number(json.text);
-    if (Number.isFinite(kind === 'float' ? Math.fround(value) : value)) return value;
+    const value = kind === 'float' ? nearestFloat(json) : Number(json.text);
+    if (Number.isFinite(value)) return value;
     throw mismatch(path, `a number that fits into a ${kind}`, json);
   }
   if (typeof json === 'string' && NOT_NUMBERS.includes(json)) return Number(json);
   throw mismatch(path, 'a number', json);
 }
 
-function textOf(json: Json, path: string): string {
-  if (typeof json !== 'string') throw mismatch(path, 'text', json);
-  if (/\p{Surrogate}/u.test(json)) throw mismatch(path, 'text without half of a surrogate pair', json);
-  return json;
-}
-
 /** In JSON, each character of the text is one byte. */
-function bytesOf(type: BytesType, json: Json, path: string): Uint8Array {
-  if (logicalTypeOf(type.props) === 'decimal') {
+function bytesOf(type: BytesType, json: Json, path: string, isDefault: boolean): Uint8Array {
+  const logical = logicalTypeOf(type.props);
+  if (logical === 'decimal') {
     if (json instanceof JsonNumber) return decimalBytes(type, json, path);
     if (typeof json === 'string' && LIKE_DECIMAL.test(json)) {
       if (json.includes('.')) return decimalBytes(type, new JsonNumber(json), path);
       throw wrongAt(path, `"${json}" can be a number or bytes; write the number without quotes`);
     }
+    if (typeof json === 'string' && !isDefault && isLikeText(json)) throw mismatch(path, expectedFor(type), json);
   }
   if (typeof json !== 'string') throw mismatch(path, expectedFor(type), json);
+  if (BINARY_TYPES.includes(logical) && !isDefault && /^[ -~]+$/.test(json))
+    throw mismatch(path, `the bytes of a ${logical}, with one character for each`, json);
   const wide = /[^\0-\xff]/u.exec(json)?.[0];
   if (wide !== undefined) throw wrongAt(path, `expected bytes, written as characters from \\u0000 to \\u00ff, not ${wide}`);
   return Uint8Array.from(json, (character) => character.charCodeAt(0));
@@ -226,9 +314,8 @@ function bytesOf(type: BytesType, json: Json, path: string): Uint8Array {
 /** The shortest two's complement of the number without its decimal point. For `fixed`, it has the size of the type. */
 function decimalBytes(type: BytesType, number: JsonNumber, path: string): Uint8Array {
   const [scale, precision, size] = [scaleOf(type.props), precisionOf(type.props), 'size' in type ? type.size : undefined];
-  const [, sign = '', whole = '', fraction = ''] = /^(-?)(\d+)(?:\.(\d*?)0*)?$/.exec(number.text) ?? [];
-  if (whole === '' || fraction.length > scale) throw mismatch(path, `a number with at most ${scale} decimal places`, number);
-  const value = BigInt(`${sign}${whole}${fraction.padEnd(scale, '0')}`);
+  const value = unscaled(number, scale);
+  if (value === undefined) throw mismatch(path, `a number with at most ${scale} decimal places`, number);
   if (String(value).replace('-', '').length > precision)
     throw mismatch(path, `a number with at most ${precision} digits`, number);
   let length = size ?? 1;

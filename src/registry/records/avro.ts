@@ -1,10 +1,11 @@
 /** Converts records with an Avro schema. */
 import { parseSchema } from '../formats/avro/parse.ts';
-import { parseJson, printJson } from '../formats/json-text.ts';
+import { printJson } from '../formats/json-text.ts';
 import { avroExample } from './avro-example.ts';
 import { AvroReader } from './avro-reader.ts';
 import { AvroWriter } from './avro-writer.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
+import { parseRecord } from './mismatch.ts';
 
 export function avroCodec({ schema, references }: WholeSchema): RecordCodec {
   const { type } = parseSchema(schema, new Map(references.map((one) => [one.name, one.schema])), 'any');
@@ -13,14 +14,14 @@ export function avroCodec({ schema, references }: WholeSchema): RecordCodec {
   return {
     decode(data, { isReadable = false } = {}) {
       const reader = new AvroReader(data, isReadable);
-      const text = isPlain ? reader.bytes(type, data.length) : reader.value(type);
+      const text = isPlain ? reader.bytes(type, data.length) : reader.whole(type);
       reader.end();
       return text;
     },
     encode(json) {
       const writer = new AvroWriter();
-      if (isPlain) writer.plainBytes(type, parseJson(json), '');
-      else writer.value(type, parseJson(json), '');
+      if (isPlain) writer.plainBytes(type, parseRecord(json), '');
+      else writer.value(type, parseRecord(json), '');
       return writer.written();
     },
     example: () => printJson(avroExample(type)),

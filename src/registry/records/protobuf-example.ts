@@ -1,13 +1,14 @@
 /** An example of a Protobuf message: each field with an empty value, and one field of each oneof. */
 import protobuf, { type Field, type Type } from 'protobufjs/light.js';
 import { MOST_EXAMPLE_FIELDS } from './codec.ts';
-import { defaultOf } from './protobuf-defaults.ts';
+import { defaultOf } from './protobuf-to-json.ts';
 
 /** The JSON of these messages is not an object with their fields. */
 const WELL_KNOWN: Readonly<Record<string, unknown>> = {
   Timestamp: '1970-01-01T00:00:00Z',
   Duration: '0s',
   FieldMask: '',
+  Any: {},
   Struct: {},
   Value: null,
   ListValue: [],

@@ -1,17 +1,21 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
-import type { ComparedAs, ParsedSchema, SchemaFormat } from '../format.ts';
+import type { ComparedAs, ParsedSchema, ParseOptions, SchemaFormat } from '../format.ts';
 import { type Difference, differences } from './compatibility.ts';
 import { NORMALIZED } from './normalize.ts';
-import { type Parsed, parseSchema } from './parse.ts';
+import { type AllowedNames, type Parsed, parseSchema } from './parse.ts';
 import { printSchema } from './print.ts';
 import type { AvroType } from './types.ts';
 
 export const avro: SchemaFormat = {
   type: 'AVRO',
-  parse: (text, referenced, { isNew = false } = {}) =>
-    new AvroSchema(parseSchema(text, referenced, isNew ? 'new' : 'registered')),
+  parse: (text, referenced, options = {}) => new AvroSchema(parseSchema(text, referenced, allowedNames(options))),
   incompatibilities,
 };
+
+function allowedNames({ isNew = false, isRegistered = false }: ParseOptions): AllowedNames {
+  if (isRegistered) return 'any';
+  return isNew ? 'new' : 'registered';
+}
 
 class AvroSchema implements ParsedSchema {
   readonly text: string;

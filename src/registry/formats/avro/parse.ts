@@ -36,6 +36,16 @@ export function parseSchema(text: string, referenced: Referenced, names: Allowed
   return { type: parser.schema(text), referencedNames: references.filter(isNamed).map(({ name }) => fullName(name)) };
 }
 
+/** The names of the types that a schema uses but does not define, as it writes them. An invalid schema has none. */
+export function undefinedNames(text: string): readonly string[] {
+  try {
+    return new Parser('any').undefinedNames(text);
+  } catch (error) {
+    if (error instanceof InvalidSchema) return [];
+    throw error;
+  }
+}
+
 const RESERVED = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases'];
 const RESERVED_IN_ENUMS = new Set([...RESERVED, 'default']);
 const RESERVED_IN_SCHEMAS = new Set(RESERVED);
@@ -46,11 +56,19 @@ const MAX_FIXED_SIZE = 2 ** 31 - 1;
 type Replace = (type: AvroType) => void;
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
+interface Unresolved {
+  readonly name: string;
+  readonly written: string;
+  readonly replace: Replace;
+  /** The error if the type is never defined. */
+  readonly problem: string;
+}
+
 class Parser {
   readonly #names: AllowedNames;
   readonly #named = new Map<string, NamedType>();
   /** Names may be used before the type is defined, and by the type itself. */
-  readonly #unresolved: { readonly name: string; readonly replace: Replace }[] = [];
+  readonly #unresolved: Unresolved[] = [];
   readonly #unions: UnionType[] = [];
   readonly #fields: Field[] = [];
 
@@ -62,9 +80,9 @@ class Parser {
     let main = this.#type(parseJson(text, { comments: true }), undefined, (type) => {
       main = type;
     });
-    for (const { name, replace } of this.#unresolved.splice(0)) {
+    for (const { name, replace, problem } of this.#unresolved.splice(0)) {
       const type = this.#named.get(name);
-      if (type === undefined) throw new InvalidSchema(`Undefined schema: ${name}`);
+      if (type === undefined) throw new InvalidSchema(problem);
       replace(type);
     }
     for (const union of this.#unions.splice(0)) checkBranches(union);
@@ -72,20 +90,25 @@ class Parser {
     return main;
   }
 
+  undefinedNames(text: string): readonly string[] {
+    this.#type(parseJson(text, { comments: true }), undefined, () => undefined);
+    return this.#unresolved.filter(({ name }) => !this.#named.has(name)).map(({ written }) => written);
+  }
+
   #type(json: Json, namespace: string | undefined, replace: Replace): AvroType {
     if (typeof json === 'string') return this.#reference(json, namespace, replace);
     if (isArray(json)) return this.#union(json, namespace);
-    if (isObject(json)) return this.#complexType(json, namespace);
+    if (isObject(json)) return this.#complexType(json, namespace, replace);
     throw new InvalidSchema(`Schema not yet supported: ${shown(json)}`);
   }
 
-  #reference(name: string, namespace: string | undefined, replace: Replace): AvroType {
+  #reference(name: string, namespace: string | undefined, replace: Replace, problem?: string): AvroType {
     const kind = primitive(name);
     if (kind !== undefined) return { kind, props: NO_PROPS };
     const full = namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
     const type = this.#named.get(full) ?? this.#named.get(name);
     if (type !== undefined) return type;
-    this.#unresolved.push({ name: full, replace });
+    this.#unresolved.push({ name: full, written: name, replace, problem: problem ?? `Undefined schema: ${full}` });
     return { kind: 'fixed', name: nameOf(full, undefined), doc: undefined, aliases: [], size: 0, props: NO_PROPS };
   }
 
@@ -100,7 +123,7 @@ class Parser {
     return union;
   }
 
-  #complexType(json: JsonObject, namespace: string | undefined): AvroType {
+  #complexType(json: JsonObject, namespace: string | undefined, replaceWhole: Replace): AvroType {
     const type = requiredText(json, 'type', 'No type');
     const kind = primitive(type);
     if (kind !== undefined) return { kind, props: props(json, RESERVED_IN_SCHEMAS) };
@@ -139,7 +162,7 @@ class Parser {
         return map;
       }
       default:
-        throw new InvalidSchema(`Type not supported: ${type}`);
+        return this.#reference(type, namespace, replaceWhole, `Type not supported: ${type}`);
     }
   }
 

@@ -9,6 +9,34 @@ export function isMultiple(number: JsonNumber, of: JsonNumber): boolean {
   return scaled(b) !== 0n && scaled(a) % scaled(b) === 0n;
 }
 
+/** Returns -1, 0 or 1. */
+export function compareNumbers(one: JsonNumber, other: JsonNumber): number {
+  const [a, b] = [decimal(one), decimal(other)];
+  const sign = signOf(a.digits);
+  if (sign === 0 || sign !== signOf(b.digits)) return Math.sign(sign - signOf(b.digits));
+  const longer = String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);
+  if (longer !== 0) return sign * Math.sign(longer);
+  const exponent = Math.min(a.exponent, b.exponent);
+  return signOf(a.digits * 10n ** BigInt(a.exponent - exponent) - b.digits * 10n ** BigInt(b.exponent - exponent));
+}
+
+const signOf = (value: bigint): number => Math.sign(Number(value));
+
+/** Without zeros at the end of its digits. Equal numbers give equal results. */
+export function reduced(number: JsonNumber): Decimal {
+  const { digits, exponent } = decimal(number);
+  if (digits === 0n) return { digits, exponent: 0 };
+  const text = String(digits);
+  const short = text.replace(/0+$/, '');
+  return { digits: BigInt(short), exponent: exponent + text.length - short.length };
+}
+
+/** The number times 10 to the power of `scale`, or undefined if that is no integer. Huge exponents are cut. */
+export function unscaled(number: JsonNumber, scale: number): bigint | undefined {
+  const { digits, exponent } = reduced(number);
+  return exponent + scale < 0 ? undefined : digits * 10n ** BigInt(Math.min(exponent + scale, MAX_EXPONENT));
+}
+
 /** Doubles have smaller exponents. */
 const MAX_EXPONENT = 1000;
 

@@ -13,6 +13,12 @@ const DRAFTS: readonly (readonly [RegExp, Draft])[] = [
 ];
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/(?:draft|schema)/;
 
+/** The draft that a schema names. */
+export function draftOf(json: Json): Draft | undefined {
+  const written = isObject(json) ? json.get('$schema') : undefined;
+  return DRAFTS.find(([uri]) => typeof written === 'string' && uri.test(written))?.[1];
+}
+
 /** A part of a document with its own base URI. */
 export interface Scope {
   readonly draft: Draft;
@@ -98,8 +104,7 @@ export class Documents {
   }
 
   #add(json: Json, base: string, defaultDraft: Draft): Located {
-    const written = isObject(json) ? json.get('$schema') : undefined;
-    const draft = DRAFTS.find(([uri]) => typeof written === 'string' && uri.test(written))?.[1] ?? defaultDraft;
+    const draft = draftOf(json) ?? defaultDraft;
     const outer: Scope = { draft, base, root: json };
     const scope = isObject(json) ? this.enter(json, outer) : outer;
     this.#identify(json, outer);

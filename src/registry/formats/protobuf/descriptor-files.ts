@@ -5,9 +5,9 @@ export const DESCRIPTOR_FILES: Readonly<Record<string, string>> = {
     syntax = "proto3"; package google.protobuf; import "google/protobuf/source_context.proto";
     import "google/protobuf/type.proto";
     message Api { string name = 1; repeated Method methods = 2; repeated Option options = 3; string version = 4;
-      SourceContext source_context = 5; repeated Mixin mixins = 6; Syntax syntax = 7; }
+      SourceContext source_context = 5; repeated Mixin mixins = 6; Syntax syntax = 7; string edition = 8; }
     message Method { string name = 1; string request_type_url = 2; bool request_streaming = 3; string response_type_url = 4;
-      bool response_streaming = 5; repeated Option options = 6; Syntax syntax = 7; }
+      bool response_streaming = 5; repeated Option options = 6; Syntax syntax = 7; string edition = 8; }
     message Mixin { string name = 1; string root = 2; }`,
   'google/protobuf/descriptor.proto': `
     syntax = "proto2"; package google.protobuf;
@@ -109,7 +109,7 @@ export const DESCRIPTOR_FILES: Readonly<Record<string, string>> = {
       enum MessageEncoding { MESSAGE_ENCODING_UNKNOWN = 0; LENGTH_PREFIXED = 1; DELIMITED = 2; }
       optional EnforceNamingStyle enforce_naming_style = 7;
       optional VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8;
-      enum EnforceNamingStyle { ENFORCE_NAMING_STYLE_UNKNOWN = 0; STYLE2024 = 1; STYLE_LEGACY = 2; }
+      enum EnforceNamingStyle { ENFORCE_NAMING_STYLE_UNKNOWN = 0; STYLE2024 = 1; STYLE_LEGACY = 2; STYLE2026 = 3; }
       message VisibilityFeature { enum DefaultSymbolVisibility { DEFAULT_SYMBOL_VISIBILITY_UNKNOWN = 0; EXPORT_ALL = 1;
         EXPORT_TOP_LEVEL = 2; LOCAL_ALL = 3; STRICT = 4; } }
       enum JsonFormat { JSON_FORMAT_UNKNOWN = 0; ALLOW = 1; LEGACY_BEST_EFFORT = 2; } }

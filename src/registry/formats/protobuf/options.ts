@@ -34,7 +34,7 @@ function option(scanner: Scanner): Option {
 
 function optionName(scanner: Scanner): OptionName {
   if (!scanner.take('(')) return { name: scanner.name('the name of an option'), isExtension: false };
-  const name = scanner.word('the name of an extension');
+  const name = scanner.fullName('the name of an extension');
   scanner.expect(')');
   return { name, isExtension: true };
 }

@@ -60,7 +60,7 @@ class Parser {
         if (!isFirst) scanner.fail(`'${keyword}' has to be the first declaration`);
         this.#version(file, keyword);
       } else if (keyword === 'package') {
-        file.package = scanner.word('the name of the package');
+        file.package = scanner.fullName('the name of the package');
         scanner.expect(';');
       } else if (keyword === 'import') this.#import(file);
       else if (keyword === 'option') file.options.push(optionStatement(scanner));
@@ -176,11 +176,11 @@ class Parser {
 
   #type(first: string): string {
     const scanner = this.#scanner;
-    if (first !== 'map' || !scanner.take('<')) return first;
+    if (first !== 'map' || !scanner.take('<')) return scanner.restOfName(first);
     const key = scanner.word('the type of the keys');
     if (!MAP_KEYS.test(key)) scanner.fail(`the keys of a map cannot have the type '${key}'`);
     scanner.expect(',');
-    const value = scanner.word('the type of the values');
+    const value = scanner.fullName('the type of the values');
     scanner.expect('>');
     return `map<${key}, ${value}>`;
   }
@@ -190,13 +190,13 @@ class Parser {
     this.#block(() => {
       const type = this.#scanner.word('a type');
       if (type === 'option') oneof.options.push(optionStatement(this.#scanner));
-      else oneof.fields.push(this.#labelled(type, depth));
+      else oneof.fields.push(this.#labelled(this.#scanner.restOfName(type), depth));
     });
     return oneof;
   }
 
   #extend(depth: number): Extend {
-    const extend: Mutable<Extend> = { name: this.#scanner.word('the name of a message'), fields: [] };
+    const extend: Mutable<Extend> = { name: this.#scanner.fullName('the name of a message'), fields: [] };
     this.#block(() => extend.fields.push(this.#field(this.#scanner.word('a field'), depth)));
     return extend;
   }
@@ -289,7 +289,7 @@ class Parser {
     this.#scanner.expect('(');
     const first = this.#scanner.word('the type of a message');
     const isStream = first === 'stream' && this.#scanner.next() !== ')';
-    const type = isStream ? this.#scanner.word('the type of a message') : first;
+    const type = isStream ? this.#scanner.fullName('the type of a message') : this.#scanner.restOfName(first);
     this.#scanner.expect(')');
     return { type, isStream };
   }

@@ -4,9 +4,8 @@ import { DecodeError } from '../../../wire/decode-error.ts';
 import { type ComparedAs, InvalidSchema, type ParsedSchema, type Referenced, type SchemaFormat } from '../format.ts';
 import { incompatibilities } from './compatibility.ts';
 import type { ProtoFile } from './file.ts';
-import { DESCRIPTOR_FILES } from './descriptor-files.ts';
 import { decodeDescriptor } from './from-descriptor.ts';
-import { KNOWN_FILES } from './known-files.ts';
+import { knownTypes } from './known-types.ts';
 import { normalizedFile } from './normalized.ts';
 import { parseFile } from './parser.ts';
 import { printFile } from './printer.ts';
@@ -17,8 +16,6 @@ import { withoutExtensions } from './without-extensions.ts';
 /** A base64 descriptor. The text of a `.proto` file always contains a space or a semicolon. */
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
 
-let knownTypes: Scope | undefined;
-
 class ProtobufSchema implements ParsedSchema {
   readonly text: string;
   readonly file: ProtoFile;
@@ -26,11 +23,10 @@ class ProtobufSchema implements ParsedSchema {
   readonly #referenced: Referenced;
 
   constructor(text: string, referenced: Referenced) {
-    knownTypes ??= new Scope(Object.values({ ...DESCRIPTOR_FILES, ...KNOWN_FILES }).map(parseFile));
-    this.file = BASE64.test(text) ? decoded(text, knownTypes) : parseFile(text);
+    this.file = BASE64.test(text) ? decoded(text, knownTypes()) : parseFile(text);
     this.text = printFile(this.file);
     this.#referenced = referenced;
-    this.types = new Scope([...referenced].map(([name, text]) => parseReference(name, text)).concat(this.file), knownTypes);
+    this.types = new Scope([...referenced].map(([name, text]) => parseReference(name, text)).concat(this.file), knownTypes());
   }
 
   normalized(): string {

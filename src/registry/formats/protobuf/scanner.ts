@@ -47,6 +47,18 @@ export class Scanner {
     return this.#match(pattern)?.[0] ?? this.fail(`expected ${what} but found ${this.#found()}`);
   }
 
+  /** A name that may have whitespace and comments around its dots. */
+  fullName(what: string): string {
+    return this.restOfName(this.word(what));
+  }
+
+  /** `first`: the word with which the name begins. */
+  restOfName(first: string): string {
+    let name = first;
+    for (let last = first; last.endsWith('.') || this.next() === '.'; name += last) last = this.word('the rest of the name');
+    return name;
+  }
+
   url(what: string): string {
     return this.word(what, URL);
   }
