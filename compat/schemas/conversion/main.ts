@@ -1,0 +1,64 @@
+/** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `run`. */
+import { execFileSync } from 'node:child_process';
+import { isLikeText } from '../../../src/registry/records/avro-reader.ts';
+import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/registry/formats/json-text.ts';
+import { codecOf } from '../../../src/registry/records/codecs.ts';
+import { SEED } from '../../../test/support/property.ts';
+
+interface Printed {
+  readonly schema: string;
+  readonly hex: string;
+  /** The format's own JSON. */
+  readonly json: string;
+  /** Another JSON for the same record. */
+  readonly written: string;
+}
+
+const FOLDER = 'compat/schemas/conversion';
+const MOST_SHOWN = 5;
+const [jars = '', python = ''] = process.argv.slice(2);
+const numbers = [String(SEED), process.env['SCHEMAS'] ?? '500'];
+const PEERS = [
+  ['AVRO', 'java', ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-cp', `${jars}/*`, `${FOLDER}/AvroRecords.java`]],
+  ['PROTOBUF', python, ['-B', `${FOLDER}/protobuf_records.py`]],
+] as const;
+
+/** `known` counts the decimals that we print as numbers, because their bytes look like text. */
+function isSame(ours: Json | undefined, theirs: Json, known: { decimals: number }): boolean {
+  if (isArray(ours) && isArray(theirs))
+    return ours.length === theirs.length && theirs.every((item, index) => isSame(ours[index], item, known));
+  if (isObject(ours) && isObject(theirs))
+    return ours.size === theirs.size && [...theirs].every(([name, value]) => isSame(ours.get(name), value, known));
+  if (!(ours instanceof JsonNumber)) return ours === theirs;
+  if (typeof theirs === 'string') return isLikeText(theirs) && ++known.decimals > 0;
+  if (!(theirs instanceof JsonNumber)) return false;
+  if (ours.isInteger && theirs.isInteger) return ours.text === theirs.text;
+  // Libraries choose different digits for the same float. The comparison of the bytes covers doubles.
+  return Object.is(Math.fround(Number(ours.text)), Math.fround(Number(theirs.text)));
+}
+
+console.log(`SEED=${SEED}`);
+for (const [schemaType, command, options] of PEERS) {
+  const output = execFileSync(command, [...options, ...numbers], { encoding: 'utf8', maxBuffer: 2 ** 29 });
+  const lines = output.trimEnd().split('\n');
+  let [failed, withDecimals] = [0, 0];
+  for (const line of lines) {
+    const { schema, hex, json, written } = JSON.parse(line) as Printed;
+    const known = { decimals: 0 };
+    try {
+      const codec = await codecOf({ schemaType, schema, references: [] });
+      const ours = codec.decode(Buffer.from(hex, 'hex'));
+      if (!isSame(parseJson(ours), parseJson(json), known)) throw new Error(`the JSON is ${ours}`);
+      for (const text of known.decimals > 0 ? [ours, written] : [ours, written, json]) {
+        const bytes = Buffer.from(codec.encode(text)).toString('hex');
+        if (bytes !== hex) throw new Error(`${text} becomes ${bytes}`);
+      }
+      if (known.decimals > 0) withDecimals++;
+    } catch (error) {
+      if (++failed <= MOST_SHOWN) console.log(`${String(error)}\n  schema ${schema}\n  bytes  ${hex}\n  JSON   ${json}\n`);
+      process.exitCode = 1;
+    }
+  }
+  const note = withDecimals === 0 ? '' : `; ${withDecimals} have a decimal that is printed as a number`;
+  console.log(`${schemaType}: ${lines.length - failed} passed, ${failed} failed${note}`);
+}

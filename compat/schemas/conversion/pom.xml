@@ -1,0 +1,11 @@
+<!-- Apache Avro for Java, with which the conversion of records is compared. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>blumfeld.compat</groupId>
+  <artifactId>avro</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <dependencies>
+    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.1</version></dependency>
+  </dependencies>
+</project>
