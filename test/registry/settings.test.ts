@@ -84,6 +84,22 @@ describe('the settings of the schema registry', () => {
     expect(await registry.register('b', 'y')).to.equal(78);
   });
 
+  it('list the default context, take the limit 0 as none, and qualify references', async () => {
+    await registry.register('a', 'x');
+    await registry.register(':.ctx:a', 'x');
+    await registry.register(':.ctx:b', '@a', { references: [{ name: 'a', subject: 'a', version: 1 }] });
+    expect(await valueOf('GET /subjects?subjectPrefix=:.:&limit=0')).to.deep.equal(['a']);
+    expect(await valueOf('GET /subjects/:.ctx:b/versions/1?referenceFormat=qualified')).to.deep.include({
+      references: [{ name: 'a', subject: ':.ctx:a', version: 1 }],
+    });
+  });
+
+  it('give a subject with a config of its own no global metadata', async () => {
+    await valueOf('PUT /config', { normalize: true, defaultMetadata: { properties: { owner: 'all' } } });
+    await valueOf('PUT /config/a', { compatibility: 'NONE' });
+    expect(await valueOf('GET /config/a?defaultToGlobal=true')).to.deep.equal({ normalize: true, compatibilityLevel: 'NONE' });
+  });
+
   it('keep referenced schemas', async () => {
     await registry.register('base', 'x');
     const references = [{ name: 'base', subject: 'base', version: -1 }];

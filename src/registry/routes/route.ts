@@ -6,6 +6,7 @@ import type { Permission } from '../permissions.ts';
 import type { Registry } from '../registry.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { LATEST } from '../schemas/look-ups.ts';
+import { relativeTo } from '../subject.ts';
 
 export interface Call {
   readonly registry: Registry;
@@ -65,7 +66,7 @@ export class Query {
   page<T>(all: readonly T[], most = Number.POSITIVE_INFINITY): readonly T[] {
     const [offset, limit] = [this.#number('offset') ?? 0, this.#number('limit') ?? -1];
     const first = Math.max(0, offset);
-    return all.slice(first, first + Math.min(limit < 0 ? most : limit, most));
+    return all.slice(first, first + Math.min(limit <= 0 ? most : limit, most));
   }
 
   #number(name: string): number | undefined {
@@ -91,6 +92,15 @@ export function formattedText({ registry, state, query }: Call, version: SchemaV
   if (!format) return version.schema;
   const { parser } = registry;
   return parser.formatted(parser.stored(state, version), format).then((text) => text ?? version.schema);
+}
+
+/** With `referenceFormat=qualified`, the subjects of references name their context. */
+export function withReferenceFormat({ query }: Call, version: SchemaVersion): SchemaVersion {
+  if (query.text('referenceFormat') !== 'qualified') return version;
+  return {
+    ...version,
+    references: version.references.map((one) => ({ ...one, subject: relativeTo(version.subject, one.subject) })),
+  };
 }
 
 /** The fields of a schema that all responses contain, in the order of Confluent's registry. JSON leaves out undefined ones. */

@@ -5,7 +5,7 @@ import { forbidden } from '../permissions.ts';
 import { idsWithGuid, sharing, subjectsWithPrefix, withId } from '../schemas/look-ups.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { contextOf, EVERY_CONTEXT, prefixOf, relativeTo } from '../subject.ts';
-import { BareText, type Call, contentIn, entryOf, formattedText, type Route } from './route.ts';
+import { BareText, type Call, contentIn, entryOf, formattedText, type Route, withReferenceFormat } from './route.ts';
 
 /** The most schemas in one response, as in Confluent's registry. */
 const MOST_SCHEMAS = 1000;
@@ -55,12 +55,10 @@ export const SCHEMA_ROUTES: readonly Route[] = [
       const found = wantedIn(call);
       const { subject, version } = found;
       const isNamed = query.text('subject') !== undefined;
-      const isQualified = query.text('referenceFormat') === 'qualified';
-      const references = found.references.map((one) => ({ ...one, subject: relativeTo(subject, one.subject) }));
       return {
         subject: isNamed ? subject : undefined,
         version: isNamed ? version : undefined,
-        ...contentIn(isQualified ? { ...found, references } : found, await formattedText(call, found)),
+        ...contentIn(withReferenceFormat(call, found), await formattedText(call, found)),
         maxId: query.is('fetchMaxId') ? state.ids(contextOf(subject)).highest : undefined,
       };
     },

@@ -12,7 +12,7 @@ import { isInvalidSchema } from '../schemas/parsing.ts';
 import { configInScope } from '../schemas/settings.ts';
 import { referencesOf } from '../state/record-value.ts';
 import { contextOf, EVERY_CONTEXT, isValidSubject, relativeTo } from '../subject.ts';
-import { BareText, type Call, contentIn, entryOf, formattedText, type Route, versionIn } from './route.ts';
+import { BareText, type Call, contentIn, entryOf, formattedText, type Route, versionIn, withReferenceFormat } from './route.ts';
 
 /** The schema in the body of a request. The client must be able to read the schemas to which it refers. */
 export function contentOf({ body, subject, mayRead }: Call): Content {
@@ -134,7 +134,7 @@ export const SUBJECT_ROUTES: readonly Route[] = [
     needs: 'read',
     async answer(call) {
       const found = versionOf(call.state, call.subject, versionIn(call), call.query.is('deleted'));
-      return entryOf(found, await formattedText(call, found));
+      return entryOf(withReferenceFormat(call, found), await formattedText(call, found));
     },
   },
   {

@@ -1,6 +1,7 @@
 /** Compares a schema with earlier versions of its subject, at the configured level. */
 import type { Config, Level, SchemaVersion } from '../entities.ts';
 import type { RegistryState } from '../state/registry-state.ts';
+import { reservationProblems } from './field-validation.ts';
 import type { Candidate } from './matching.ts';
 import type { Parser } from './parsing.ts';
 
@@ -32,7 +33,10 @@ export async function incompatibilitiesOf(comparison: Comparison): Promise<reado
   const groupOf = ({ metadata }: Pick<SchemaVersion, 'metadata'>): string | undefined =>
     group === undefined ? undefined : metadata?.properties?.[group];
   const comparable = versions.filter((version) => groupOf(version) === groupOf(candidate.content));
-  const messages = await messagesOf(comparison, compatibilityLevel, comparable.toReversed());
+  const messages = [
+    ...(validateFields ? reservationProblems(candidate.content, versions.at(-1)) : []),
+    ...(await messagesOf(comparison, compatibilityLevel, comparable.toReversed())),
+  ];
   if (messages.length === 0) return messages;
   return [...messages, `{validateFields: '${validateFields}', compatibility: '${compatibilityLevel}'}`];
 }

@@ -27,6 +27,12 @@ export function versionOf(state: RegistryState, subject: string, version: number
 
 /** Without a subject, the id belongs to the default context. */
 export function withId(state: RegistryState, id: number, subject = ''): SchemaVersion {
+  const found = findWithId(state, id, subject);
+  if (found === undefined) throw schemaNotFound(id);
+  return found;
+}
+
+export function findWithId(state: RegistryState, id: number, subject: string): SchemaVersion | undefined {
   const { context, name } = partsOf(subject);
   if (name !== '') {
     for (const candidate of candidatesFor(state, subject)) {
@@ -36,11 +42,9 @@ export function withId(state: RegistryState, id: number, subject = ''): SchemaVe
         .findLast((one) => one.subject === candidate);
       if (found !== undefined) return found;
     }
-    if (context !== DEFAULT_CONTEXT) throw schemaNotFound(id);
+    if (context !== DEFAULT_CONTEXT) return undefined;
   }
-  const found = state.ids(context).first(id);
-  if (found === undefined) throw schemaNotFound(id);
-  return found;
+  return state.ids(context).first(id);
 }
 
 /** The newest version of each subject that has the same id as the given one. */
@@ -61,10 +65,10 @@ export function idsWithGuid(state: RegistryState, guid: string): readonly { read
 
 /** Subjects by prefix. The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
 export function subjectsWithPrefix(state: RegistryState, prefix: string): readonly string[] {
-  const isEvery = prefix.startsWith(EVERY_CONTEXT);
-  const name = isEvery ? prefix.slice(EVERY_CONTEXT.length) : '';
-  return state
-    .subjects()
-    .filter((subject) => (isEvery ? partsOf(subject).name.startsWith(name) : subject.startsWith(prefix)))
-    .toSorted();
+  const isSelected = (subject: string): boolean => {
+    if (prefix.startsWith(EVERY_CONTEXT)) return partsOf(subject).name.startsWith(prefix.slice(EVERY_CONTEXT.length));
+    if (!prefix.startsWith(`:${DEFAULT_CONTEXT}:`)) return subject.startsWith(prefix);
+    return contextOf(subject) === DEFAULT_CONTEXT && subject.startsWith(partsOf(prefix).name);
+  };
+  return state.subjects().filter(isSelected).toSorted();
 }

@@ -6,13 +6,25 @@ import { contextOf, prefixOf } from '../subject.ts';
 
 export const DEFAULT_MODE: Mode = 'READWRITE';
 
+const INHERITED = new Set<string>([
+  'normalize',
+  'validateFields',
+  'validateNewSchemas',
+  'validateRules',
+  'compatibilityPolicy',
+  'compatibilityGroup',
+] satisfies (keyof Config)[]);
+
 /**
- * The config of a subject inherits missing values from the default context, except the level, which defaults to the registry's. A
- * subject without a config has the config of the next wider scope.
+ * The config of a subject inherits the switches, the policy and the group from the default context, but no metadata, rules or
+ * level. A subject without a config has the config of the next wider scope.
  */
 export function configInScope(state: RegistryState, subject: string | undefined): Config {
   const own = subject === undefined ? undefined : state.config(subject);
-  if (own !== undefined) return { ...state.config(undefined), ...state.defaults, ...own };
+  if (own !== undefined) {
+    const inherited = Object.entries(state.config(undefined) ?? {}).filter(([name]) => INHERITED.has(name));
+    return { ...Object.fromEntries(inherited), ...state.defaults, ...own };
+  }
   for (const scope of scopesOf(subject)) {
     const config = state.config(scope);
     if (config !== undefined) return { ...state.defaults, ...config };
