@@ -11,6 +11,7 @@ import { shellCommand } from '../config/shell-command.ts';
 import type { Files } from '../world/files.ts';
 import { argumentsOf } from './arguments.ts';
 import { recordOfJson } from './client/record-json.ts';
+import { JsonLines, lineText } from './client/record-lines.ts';
 import { optionsFor, RUN_OPTIONS, type RunOptions, splitAtCommand } from './run-options.ts';
 
 const { control: _control, ...OF_RUN } = RUN_OPTIONS;
@@ -113,17 +114,18 @@ function inputOf(text: string, files: Files): InputRecord[] {
   const [, topic, path] = /^([^=]+)=(.+)$/.exec(text) ?? [];
   if (topic === undefined || path === undefined) throw new Error(`--input ${text} has another form than TOPIC=FILE`);
   if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
-  const lines = fileText(files.readFile(path)).split(/\r?\n/);
-  const records = lines.flatMap((line, index) =>
-    line.trim() === '' ? [] : [recordIn(line, `${path}: line ${index + 1}`, topic)],
-  );
+  const lines = new JsonLines();
+  const records = lines
+    .ofFile(files.readFile(path))
+    .map((line) => recordIn(line, `${path}: line ${lines.numberOf(line)}`, topic));
   if (records.length === 0)
     throw new Error(`--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`);
   return records;
 }
 
-function recordIn(line: string, place: string, topic: string): InputRecord {
+function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
   try {
+    const line = lineText(bytes);
     const { key, value, headers } = recordOfJson(line);
     const { partition } = JSON.parse(line) as { readonly partition?: unknown };
     return {

@@ -3,7 +3,7 @@ import type { NewSchema, SchemaRegistry } from '../../registry/client/schema-reg
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
-import { fileText } from '../../config/file-text.ts';
+import { exactFileText } from '../../config/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import type { Files } from '../../world/files.ts';
@@ -25,7 +25,7 @@ export function registrationOf(paths: Readonly<Record<string, string>>, files: P
       };
       if (schemaType === undefined) return refuse('does not end with .avsc, .proto or .json');
       try {
-        return [subject, { file, schemaType, schema: fileText(files.readFile(file)) }];
+        return [subject, { file, schemaType, schema: exactFileText(files.readFile(file)) }];
       } catch (error) {
         return refuse(`cannot be read: ${messageOf(error)}`);
       }

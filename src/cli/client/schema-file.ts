@@ -1,9 +1,10 @@
 /** Reads a new schema from a file, with the flags `--type` and `--reference`. */
-import { fileText } from '../../config/file-text.ts';
+import { exactFileText } from '../../config/file-text.ts';
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
+import { messageOf } from '../../wire/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Values } from './command.ts';
 import { EXIT, Failure } from './failure.ts';
@@ -33,13 +34,18 @@ export async function schemaIn(file: string, values: Values, { registry, signal 
 }
 
 async function textIn(file: string): Promise<string> {
-  if (file === '-') {
-    const pieces: Buffer[] = [];
-    for await (const piece of process.stdin) pieces.push(piece as Buffer);
-    return fileText(Buffer.concat(pieces));
-  }
+  const bytes = await bytesIn(file);
   try {
-    return fileText(new NodeFiles().readFile(file));
+    return exactFileText(bytes);
+  } catch (error) {
+    throw new Failure(`${file === '-' ? 'Standard input' : file}: ${messageOf(error)}`, EXIT.misused);
+  }
+}
+
+async function bytesIn(file: string): Promise<Buffer> {
+  if (file === '-') return Buffer.concat((await process.stdin.toArray()) as Buffer[]);
+  try {
+    return new NodeFiles().readFile(file);
   } catch {
     throw new Failure(`${file} cannot be read`, EXIT.misused);
   }
