@@ -47,7 +47,9 @@ export class Masks {
   text(text: string): string {
     const [all, sign = '', whole = '', fraction, exponent = ''] = NUMBER.exec(text) ?? [];
     if (all !== undefined) {
-      if (fraction === undefined) return `${sign}${this.#integer(whole)}${exponent}`;
+      // The lowest integer of a type has no positive counterpart.
+      const isLowest = sign === '-' && whole.length <= MOST_DIGITS && LIMITS.includes(BigInt(whole) - 1n);
+      if (fraction === undefined) return `${sign}${this.#integer(isLowest ? String(BigInt(whole) - 1n) : whole)}${exponent}`;
       // Shares and probabilities remain below 1.
       return `${sign}${whole === '0' ? whole : this.#integer(whole)}.${this.#replaced(fraction, () => DIGITS)}${exponent}`;
     }

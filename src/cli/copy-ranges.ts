@@ -6,6 +6,7 @@ import { offsetsOfLeaders, placeOf } from '../admin/partition-offsets.ts';
 import { matches } from '../lab/faults/pattern.ts';
 import { EARLIEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { EXIT, Failure } from './client/failure.ts';
+import type { TopicRecord } from './client/record-format.ts';
 import { offsetsOf } from './client/start-position.ts';
 import type { TopicPartitions } from './client/topic-partitions.ts';
 
@@ -18,24 +19,23 @@ export interface CopyRange {
   readonly from: ReadonlyMap<number, number>;
   /** The offset after the last record of each partition. */
   readonly until: ReadonlyMap<number, number>;
+  /** By partition. If given, other records of the range are left out. */
+  readonly offsets?: ReadonlyMap<number, ReadonlySet<number>>;
 }
 
-/** Later than all sensible timestamps: the year 2109. */
-const END_OF_TIME_MS = 2 ** 42;
+export type Read = (range: CopyRange) => AsyncGenerator<TopicRecord[], void>;
 
 export async function rangesOf(
   source: KafkaClient,
   wanted: readonly TopicPartitions[],
   start: Start,
+  read: Read,
 ): Promise<readonly CopyRange[]> {
   const ranges: CopyRange[] = [];
   for (const [topic, partitions] of await partitionsOf(source, wanted)) {
     const until = await offsetsOf(source, topic, partitions, 'latest', 'read_committed');
-    const from =
-      typeof start === 'object' && 'last' in start
-        ? await newestOffsets(source, topic, until, start.last)
-        : await offsetsOf(source, topic, partitions, start, 'read_committed');
-    ranges.push({ topic, from, until });
+    if (typeof start === 'object' && 'last' in start) ranges.push(await newestRange(source, topic, until, start.last, read));
+    else ranges.push({ topic, from: await offsetsOf(source, topic, partitions, start, 'read_committed'), until });
   }
   return ranges;
 }
@@ -68,50 +68,67 @@ function partitionsIn({ name, partitions }: Topic, given: readonly number[] | un
   return given ?? all;
 }
 
+interface Stamp {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+}
+
 /**
- * Returns the offsets from which on the partitions have `count` offsets together, of the records with the latest timestamps.
- * Searches for the time of the first one, because that reads no records.
+ * Finds the `count` records with the latest timestamps. Reads the partitions backwards in growing steps, until the brokers know
+ * no earlier offset with a later timestamp than one of these records.
  */
-async function newestOffsets(
+async function newestRange(
   source: KafkaClient,
   topic: Topic,
   until: ReadonlyMap<number, number>,
   count: number,
+  read: Read,
+): Promise<CopyRange> {
+  const newest: Stamp[] = [];
+  const keepNewest = (): void => void newest.sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset).splice(count);
+  let unreadUntil = until;
+  for (let step = Math.ceil(count / until.size); step > 0; step *= 2) {
+    const oldest = newest[count - 1];
+    const timestamp = oldest === undefined ? EARLIEST_TIMESTAMP : Math.max(0, oldest.timestamp + 1);
+    const firsts = await firstOffsets(source, topic, unreadUntil, timestamp);
+    const from = new Map(
+      [...unreadUntil].map(([partition, end]) => [partition, Math.max(firsts.get(partition) ?? end, end - step)]),
+    );
+    if ([...from].every(([partition, offset]) => offset === unreadUntil.get(partition))) break;
+    for await (const records of read({ topic, from, until: unreadUntil })) {
+      for (const { partition, record } of records) newest.push({ partition, offset: record.offset, timestamp: record.timestamp });
+      if (newest.length > 2 * count) keepNewest();
+    }
+    keepNewest();
+    unreadUntil = from;
+  }
+  const from = new Map(until);
+  const offsets = new Map([...until.keys()].map((partition) => [partition, new Set<number>()]));
+  for (const { partition, offset } of newest) {
+    from.set(partition, Math.min(offset, from.get(partition) ?? offset));
+    offsets.get(partition)?.add(offset);
+  }
+  return { topic, from, until, offsets };
+}
+
+/** Returns the first offset of each partition with this timestamp or a later one, but at most its offset in `until`. */
+async function firstOffsets(
+  source: KafkaClient,
+  topic: Topic,
+  until: ReadonlyMap<number, number>,
+  timestamp: number,
 ): Promise<ReadonlyMap<number, number>> {
   const places = topic.partitions
     .filter(({ partitionIndex }) => until.has(partitionIndex))
     .map(({ partitionIndex: partition, leaderId }) => ({ topic: topic.name, partition, leaderId }));
-  const endOf = (partition: number): number => until.get(partition) ?? 0;
-  const countFrom = (from: ReadonlyMap<number, number>): number =>
-    places.reduce((sum, { partition }) => sum + endOf(partition) - (from.get(partition) ?? 0), 0);
-  const at = async (timestamp: number): Promise<ReadonlyMap<number, number>> => {
-    const found = await offsetsOfLeaders(source, places, ({ leaderId }) => leaderId, timestamp, 'read_committed');
-    return new Map(
-      places.map((place) => {
-        const offset = found.get(placeOf(place));
-        if (offset === undefined) throw new Failure(`The leader of ${placeOf(place)} does not respond; try again`);
-        // The topic may have grown, and has no offset for a time after its last record.
-        return [place.partition, offset < 0 ? endOf(place.partition) : Math.min(offset, endOf(place.partition))];
-      }),
-    );
-  };
-  let tooMany = await at(EARLIEST_TIMESTAMP);
-  if (countFrom(tooMany) <= count) return tooMany;
-  let few = until;
-  for (let [startMs, endMs] = [0, END_OF_TIME_MS]; endMs - startMs > 1 && countFrom(few) < count; ) {
-    const timeMs = Math.floor((startMs + endMs) / 2);
-    const offsets = await at(timeMs);
-    if (countFrom(offsets) > count) [tooMany, startMs] = [offsets, timeMs];
-    else [few, endMs] = [offsets, timeMs];
-  }
-  // All records between these offsets have the same timestamp.
-  let left = count - countFrom(few);
+  const found = await offsetsOfLeaders(source, places, ({ leaderId }) => leaderId, timestamp, 'read_committed');
   return new Map(
-    places.map(({ partition }) => {
-      const end = few.get(partition) ?? 0;
-      const taken = Math.min(left, end - (tooMany.get(partition) ?? end));
-      left -= taken;
-      return [partition, end - taken];
+    places.map((place) => {
+      const [offset, end = 0] = [found.get(placeOf(place)), until.get(place.partition)];
+      if (offset === undefined) throw new Failure(`The leader of ${placeOf(place)} does not respond; try again`);
+      // A partition has no offset for a time after its last record.
+      return [place.partition, offset < 0 ? end : Math.min(offset, end)];
     }),
   );
 }

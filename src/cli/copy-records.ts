@@ -4,13 +4,16 @@ import { messageOf } from '../wire/thrown.ts';
 import type { TopicRecord } from './client/record-format.ts';
 import type { ReadRecord } from './client/record-json.ts';
 import type { KnownSchema, RecordSchemas } from './client/record-schemas.ts';
-import { type FieldMasks, Unmaskable } from './copy-fields.ts';
+import { type MaskedField, RecordMasker, type Traces, Unmaskable } from './copy-fields.ts';
+import type { Masks } from './copy-masks.ts';
 import type { TargetSchemas } from './copy-schemas.ts';
+import { shapeOf } from './copy-shapes.ts';
 
 type Headers = [name: Buffer, value: Buffer | null][];
 
 export interface CopyOptions {
-  readonly masks: FieldMasks;
+  readonly fields: readonly MaskedField[];
+  readonly masks: Masks;
   /** The schemas of the source. */
   readonly schemas: RecordSchemas;
   /** Undefined if the source has no schemas. */
@@ -27,27 +30,29 @@ export class RecordCopier {
   }
 
   /** Throws Unmaskable. */
-  async copied(one: TopicRecord): Promise<ReadRecord> {
+  async copied(one: TopicRecord): Promise<{ readonly copy: ReadRecord; readonly traces: Traces }> {
     const { partition, record } = one;
-    const headers: Headers = record.headers.map(({ key, value }) => [Buffer.from(key), this.#options.masks.header(key, value)]);
-    const key = await this.#part('key', one, headers);
-    const value = await this.#part('value', one, headers);
-    return { key, value, headers, timestamp: record.timestamp, partition };
+    const masks = new RecordMasker(this.#options.fields, this.#options.masks);
+    const headers: Headers = record.headers.map(({ key, value }) => [Buffer.from(key), masks.header(key, value)]);
+    const key = await this.#part('key', one, headers, masks);
+    const value = await this.#part('value', one, headers, masks);
+    const { traces } = masks;
+    // Joins and compaction need all records of a key in the partition where producers put it.
+    return { copy: { key, value, headers, timestamp: record.timestamp, ...(traces.isKeyMasked ? {} : { partition }) }, traces };
   }
 
-  async #part(part: RecordPart, { topic, record }: TopicRecord, headers: Headers): Promise<Buffer | null> {
-    const { masks, schemas, targetSchemas } = this.#options;
+  async #part(part: RecordPart, { topic, record }: TopicRecord, headers: Headers, masks: RecordMasker): Promise<Buffer | null> {
+    const { fields, schemas, targetSchemas } = this.#options;
     const bytes = record[part];
     if (bytes === null) return null;
     const named = schemaIn(record, part);
     if (named === undefined) return masks.plain(part, bytes);
-    const known = await schemas.find(named.id);
-    if (known === undefined)
-      return this.#keep(part, bytes, `names schema ${named.id}, which the source's registry does not have`);
+    const known = await schemas.find(named.id, `${topic}-${part}`);
+    if (known === undefined) return this.#keep(part, bytes, masks, `names schema ${named.id}, but ${schemas.whyUnknown}`);
     const json = decodedBy(known, named.data);
     // Other binary data can look like the id of a schema.
-    if (json === undefined) return this.#keep(part, bytes, `does not match schema ${named.id}`);
-    const data = masks.has(part) ? await this.#masked(part, json, named, known) : named.data;
+    if (json === undefined) return this.#keep(part, bytes, masks, `does not match schema ${named.id}`);
+    const data = fields.length > 0 ? await this.#masked(part, json, named, known, masks) : named.data;
     const id = await (await targetSchemas())?.idOf(named.id, `${topic}-${part}`);
     if (id === undefined) this.keptIds++;
     // The id is before the data, or in a header that belongs before the data.
@@ -62,10 +67,10 @@ export class RecordCopier {
     return copy.subarray(header.length);
   }
 
-  #keep(part: RecordPart, bytes: Buffer, why: string): Buffer {
-    if (this.#options.masks.has(part)) throw new Unmaskable(`the ${part} ${why}`);
+  #keep(part: RecordPart, bytes: Buffer, masks: RecordMasker, why: string): Buffer {
+    if (masks.has(part)) throw new Unmaskable(`the ${part} ${why}`);
     this.keptIds++;
-    return bytes;
+    return masks.plain(part, bytes);
   }
 
   async #masked(
@@ -73,10 +78,13 @@ export class RecordCopier {
     json: string,
     { id, data }: SchemaOfBytes,
     { schema, codec }: KnownSchema,
+    masks: RecordMasker,
   ): Promise<Uint8Array> {
-    const masked = await this.#options.masks.json(part, json, schema);
+    const message = codec.messages?.nameIn(data);
+    const masked = masks.json(part, json, await shapeOf(schema, message));
+    if (!masks.has(part)) return data;
     try {
-      return codec.encode(masked, codec.messages?.nameIn(data));
+      return codec.encode(masked, message);
     } catch (error) {
       throw new Unmaskable(`the mask of the ${part} does not match schema ${id}: ${messageOf(error)}`, { cause: error });
     }

@@ -8,17 +8,17 @@ import type { Command, Session, Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';
 import { shownLines } from './client/output.ts';
 import { READ_COMMITTED, recordsFrom } from './client/partition-reader.ts';
-import type { TopicRecord } from './client/record-format.ts';
 import type { ReadRecord } from './client/record-json.ts';
 import { RecordSchemas } from './client/record-schemas.ts';
 import { RecordSender } from './client/record-sender.ts';
 import { clusterRegistry, namedRegistry, REGISTRY_OPTIONS, registryOf } from './client/registry.ts';
 import { positionOf } from './client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from './client/topic-partitions.ts';
-import { FieldMasks, maskedFieldOf, Unmaskable } from './copy-fields.ts';
+import { maskedFieldOf, Unmaskable } from './copy-fields.ts';
 import { Masks } from './copy-masks.ts';
-import { type CopyRange, rangesOf, type Start } from './copy-ranges.ts';
-import { RecordCopier } from './copy-records.ts';
+import { rangesOf, type Read, type Start } from './copy-ranges.ts';
+import { type CopyOptions, RecordCopier } from './copy-records.ts';
+import { MaskReport, recordsIn } from './copy-report.ts';
 import { SchemaCopies, type TargetSchemas } from './copy-schemas.ts';
 import { openTopic, planFor, requireTwo, type TopicPlan } from './copy-topic.ts';
 import { COPY_HELP } from './help.ts';
@@ -41,6 +41,7 @@ export const COPY: Command = {
     last: { type: 'string' },
     since: { type: 'string' },
     mask: { type: 'string', multiple: true },
+    'mask-all-except': { type: 'string', multiple: true },
     append: { type: 'boolean' },
     ...REGISTRY_OPTIONS,
   },
@@ -53,12 +54,14 @@ export const COPY: Command = {
     const topics = values.texts('topic').map(partitionsOf);
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
     const start = startOf(values);
-    const fields = values.texts('mask').map(maskedFieldOf);
+    const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
+      values.texts(flag).map((text) => maskedFieldOf(flag, text)),
+    );
     const registries = { from: sourceRegistryOf(values), to: namedRegistry(values, process.env) };
     return async (session) => {
       const source = new KafkaClient(config, new NodeClock(), new NodeRandom());
       const key = process.env[MASK_KEY] || source.random.bytes(MASK_KEY_BYTES);
-      const masks = new FieldMasks(fields, new Masks(Buffer.from(key)));
+      const masks = new Masks(Buffer.from(key));
       const advice = 'name the schema registry with --from-schema-registry URL';
       const schemas = new RecordSchemas(source, registries.from, advice, clusterRegistry);
       let copies: Promise<SchemaCopies | undefined> | undefined;
@@ -66,24 +69,24 @@ export const COPY: Command = {
         const from = await schemas.registry();
         return from && new SchemaCopies(from, registries.to ?? (await clusterRegistry(session.client)));
       };
-      const copier = new RecordCopier({ masks, schemas, targetSchemas: () => (copies ??= openCopies()) });
+      const copier = new RecordCopier({ fields, masks, schemas, targetSchemas: () => (copies ??= openCopies()) });
       try {
         const clusters = { source, target: session.client };
         await requireTwo(clusters);
-        const ranges = await rangesOf(source, topics, start);
+        const read = readerOf(source);
+        const ranges = await rangesOf(source, topics, start, read);
         const plans: TopicPlan[] = [];
         for (const range of ranges) plans.push(await planFor(range, session.client, values.has('append')));
-        const read = readerOf(source);
-        await requireFields(ranges.map(read), masks, schemas);
+        await requireFields(ranges.map(read), { fields, masks, schemas });
         for (const plan of plans) {
           const finish = await openTopic(plan, clusters);
-          await copyTopic(session, plan.topic.name, read(plan), copier);
+          await copyTopic(session, plan.topic.name, read(plan), copier, new MaskReport(plan.topic.name, fields));
           await finish();
         }
         await (await copies)?.finish();
         if (copier.keptIds > 0)
           warn(
-            `The schemas of ${copier.keptIds} keys and values were not copied, because they were not found by their ids; name the registry of the source with --from-schema-registry URL`,
+            `The schemas of ${copier.keptIds} keys and values were not copied, because ${schemas.whyUnknown}; name the registry of the source with --from-schema-registry URL`,
           );
       } finally {
         source.close();
@@ -112,16 +115,16 @@ function sourceRegistryOf(values: Values) {
   return registryOf({ schemaRegistry, schemaRegistryCa: values.text('from-schema-registry-ca') });
 }
 
-type Read = (range: CopyRange) => AsyncGenerator<TopicRecord[], void>;
-
 /** Limits the load on the source, even if several topics are read in turns. */
 function readerOf(source: KafkaClient): Read {
   const startMs = source.now();
   let bytes = 0;
-  return async function* ({ topic, from, until }) {
+  return async function* ({ topic, from, until, offsets }) {
     for await (const records of recordsFrom(source, topic, { from, until, isolationLevel: READ_COMMITTED })) {
       for (const { record } of records) bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-      yield records;
+      yield offsets === undefined
+        ? records
+        : records.filter(({ partition, record }) => offsets.get(partition)?.has(record.offset));
       await source.pause(Math.max(0, bytes / MOST_BYTES_PER_MS - (source.now() - startMs)));
     }
   };
@@ -131,13 +134,14 @@ function readerOf(source: KafkaClient): Read {
  * Reads records until each mask has found its field, before anything is written. Throws a Failure if a mask finds none, because
  * its name may be misspelt.
  */
-async function requireFields(topics: readonly ReturnType<Read>[], masks: FieldMasks, schemas: RecordSchemas): Promise<void> {
-  const unused = (): readonly string[] => masks.fields.filter(({ count }) => count === 0).map(({ text }) => text);
+async function requireFields(topics: readonly ReturnType<Read>[], options: Omit<CopyOptions, 'targetSchemas'>): Promise<void> {
+  const unused = new Set(options.fields.filter(({ isKept }) => !isKept));
+  let why = '';
   const sameSchemas: TargetSchemas = { idOf: (id) => Promise.resolve(id) };
-  const copier = new RecordCopier({ masks, schemas, targetSchemas: () => Promise.resolve(sameSchemas) });
+  const copier = new RecordCopier({ ...options, targetSchemas: () => Promise.resolve(sameSchemas) });
   let count = 0;
   // In turns, because the first topic may be large and have no such field.
-  for (const left = new Set(topics); left.size > 0 && unused().length > 0; ) {
+  for (const left = new Set(topics); left.size > 0 && unused.size > 0; ) {
     for (const topic of left) {
       const next = await topic.next();
       if (next.done === true) {
@@ -145,12 +149,21 @@ async function requireFields(topics: readonly ReturnType<Read>[], masks: FieldMa
         continue;
       }
       count += next.value.length;
-      for (const one of next.value) await copier.copied(one).catch(requireUnmaskable);
+      for (const one of next.value) {
+        try {
+          for (const field of (await copier.copied(one)).traces.found) unused.delete(field);
+        } catch (error) {
+          requireUnmaskable(error);
+          why ||= `at offset ${one.record.offset} of ${one.topic}-${one.partition}, ${error.message}`;
+        }
+      }
     }
   }
   for (const topic of topics) await topic.return();
-  if (count > 0 && unused().length > 0)
-    throw new Failure(`No record has ${unused().join(' or ')}, so nothing was copied; check the name`);
+  if (count === 0 || unused.size === 0) return;
+  const names = [...unused].map(({ text }) => text).join(' or ');
+  if (why === '') throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
+  throw new Failure(`No record that can be masked has ${names}, so nothing was copied: ${why}`);
 }
 
 function requireUnmaskable(error: unknown): asserts error is Unmaskable {
@@ -162,6 +175,7 @@ async function copyTopic(
   topic: string,
   records: ReturnType<Read>,
   copier: RecordCopier,
+  report: MaskReport,
 ): Promise<void> {
   const sender = await RecordSender.open(target, { topic, partition: undefined, compression: 'none', acks: -1 });
   let [copied, leftOut] = [0, 0];
@@ -171,7 +185,9 @@ async function copyTopic(
       const copies: ReadRecord[] = [];
       for (const one of some) {
         try {
-          copies.push(await copier.copied(one));
+          const { copy, traces } = await copier.copied(one);
+          copies.push(copy);
+          report.add(traces);
         } catch (error) {
           requireUnmaskable(error);
           leftOut++;
@@ -184,11 +200,10 @@ async function copyTopic(
   } finally {
     await sender.close();
   }
-  if (isJson) await out.json({ topic, copied, leftOut });
-  else await out.line(`Copied ${recordsIn(copied)} of topic ${topic}`);
+  if (isJson) await out.json({ topic, copied, leftOut, ...report.counts() });
+  else for (const line of [`Copied ${recordsIn(copied)} of topic ${topic}`, ...report.lines()]) await out.line(line);
+  for (const warning of report.warnings()) warn(warning);
   if (leftOut > 0) warn(`Left out ${recordsIn(leftOut)} of topic ${topic} that cannot be masked: ${why}`);
 }
-
-const recordsIn = (count: number): string => (count === 1 ? '1 record' : `${count} records`);
 
 const warn = (what: string): void => void process.stderr.write(shownLines(`blumfeld: ${what}\n`));

@@ -136,6 +136,7 @@ export const COPY_HELP = `  blumfeld copy --from HOST:PORT --topic NAME
       --topic NAME[:0,2]        only these partitions; may be repeated, and 'orders-*' copies all topics that match
       --mask FIELD              replaces a field in all records: value.customer.email, key.id, header.authorization, or value or key
                                 for all of it; may be repeated
+      --mask-all-except FIELD   replaces everything in keys, values and headers, except this field; may be repeated
       --append                  also copies to topics that have records
       --from-command-config FILE
                                 as --command-config, for the source

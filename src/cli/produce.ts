@@ -9,7 +9,7 @@ import { shownLines } from './client/output.ts';
 import { ACKS } from './client/java-configs.ts';
 import { COMPRESSIONS } from './client/record-codecs.ts';
 import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
-import { piecesOf } from './client/record-lines.ts';
+import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
 import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
 import { messageOf } from '../wire/thrown.ts';
@@ -41,18 +41,22 @@ export const PRODUCE: Command = {
     const readerWith = values.has('json') ? jsonReader : plainReader(values);
     const encodersFor = encodersOf(values, topic);
     const delimiter = unescaped(values.text('delimiter') ?? '\\n');
-    return async (session) =>
-      produce(
+    return async (session) => {
+      const encoders = await encodersFor(session);
+      const read = readerWith(encoders);
+      if (records.length > 0) return produce(session, options, read, [records.map((text) => Buffer.from(text))]);
+      if (!values.has('json') && encoders.value === undefined)
+        return produce(session, options, read, piecesOf(process.stdin, delimiter));
+      const lines = new JsonLines(delimiter);
+      return produce(
         session,
         options,
-        readerWith(await encodersFor(session)),
-        records.length > 0 ? [records.map((text) => Buffer.from(text))] : piecesOf(process.stdin, delimiter),
+        (line, number) => read(line, lines.numberOf(line) ?? number),
+        lines.ofStream(process.stdin),
       );
+    };
   },
 };
-
-/** Removes the byte-order mark that some programs write before the first line. It is not valid in JSON. */
-const JSON_TEXT = new TextDecoder();
 
 type Read = (piece: Buffer, number: number) => ReadRecord;
 
@@ -84,7 +88,8 @@ function encodersOf(values: Values, topic: string): (session: Session) => Promis
     const schemas = schemasFor(client);
     const encoderOf = async (part: 'key' | 'value'): Promise<Encode | undefined> => {
       const given = values.text(`${part}-schema`);
-      const encode = await schemas?.encoder(given ?? `${topic}-${part}`, part === 'value' ? values.text('message') : undefined);
+      const subject = `${topic}-${part}`;
+      const encode = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.text('message') : undefined);
       if (encode === undefined && given !== undefined) throw new Failure(`There is no schema ${given}`, EXIT.missing);
       return encode;
     };
@@ -96,7 +101,7 @@ function encodersOf(values: Values, topic: string): (session: Session) => Promis
 const jsonReader =
   (encoders: Encoders): Read =>
   (piece, number) =>
-    inLine(number, () => recordOfJson(JSON_TEXT.decode(piece), encoders));
+    inLine(number, () => recordOfJson(lineText(piece), encoders));
 
 function inLine<T>(number: number, read: () => T): T {
   try {
@@ -117,7 +122,7 @@ function plainReader(values: Values): (encoders: Encoders) => Read {
   return (encoders) => {
     // Data that begins with a zero byte is encoded already.
     const bytesOf = (part: 'key' | 'value', bytes: Buffer): Buffer =>
-      bytes[0] === 0 ? bytes : (encoders[part]?.(JSON_TEXT.decode(bytes)) ?? bytes);
+      bytes[0] === 0 ? bytes : (encoders[part]?.(lineText(bytes)) ?? bytes);
     const ofAll = given === undefined ? null : bytesOf('key', Buffer.from(given));
     return (piece, number) => {
       const at = separator.length === 0 ? -1 : piece.indexOf(separator);

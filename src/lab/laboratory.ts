@@ -192,7 +192,7 @@ export class Laboratory {
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
     const { messagesOf } = await import('./messages.ts');
     const messages = await messagesOf(this.services, topic, options);
-    return options?.decoded === true ? this.#withDecoded(messages) : messages;
+    return options?.decoded === true ? this.#withDecoded(topic, messages) : messages;
   }
 
   /** Decodes records by the schemas of the registry. */
@@ -203,13 +203,13 @@ export class Laboratory {
     return this.#decoder;
   }
 
-  async #withDecoded(messages: readonly Message[]): Promise<readonly Message[]> {
+  async #withDecoded(topic: string, messages: readonly Message[]): Promise<readonly Message[]> {
     const records = messages.map(({ keyBytes, valueBytes, headerBytes }) => ({
       key: keyBytes,
       value: valueBytes,
       headers: headerBytes,
     }));
-    const all = await (await this.decoder).decoded(records);
+    const all = await (await this.decoder).decoded(records, topic);
     for (const [index, decoded] of all.entries()) if (decoded !== undefined) Object.assign(messages[index] ?? {}, { decoded });
     return messages;
   }
@@ -217,7 +217,7 @@ export class Laboratory {
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
     const { tailOf } = await import('./messages.ts');
     for await (const message of tailOf(this.services, topic, options)) {
-      if (options?.decoded === true) await this.#withDecoded([message]);
+      if (options?.decoded === true) await this.#withDecoded(topic, [message]);
       yield message;
     }
   }
@@ -227,7 +227,7 @@ export class Laboratory {
     const { waitFor } = await import('./waiting.ts');
     const all = [this, ...others].map(({ running }) => running);
     const met = await waitFor(all, this.#broker.machineClock, condition, options);
-    if ('decoded' in condition && condition.decoded === true) await this.#withDecoded(met as readonly Message[]);
+    if ('decoded' in condition && condition.decoded === true) await this.#withDecoded(condition.topic, met as readonly Message[]);
     return met;
   }
 

@@ -1,5 +1,6 @@
 /** `blumfeld copy` between two brokers. */
 import { expect } from 'chai';
+import { partitionOf } from '../../src/admin/partitioner.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
@@ -100,7 +101,7 @@ describe('blumfeld copy', function () {
       'blumfeld: Topic plain has records in the target already; add --append, or delete the topic in the target\n',
     ]);
     expect((await copy('--topic', 'plain:2', '--last', '2', '--append')).code).to.equal(0);
-    expect((await read(target, 'plain')).filter(({ partition }) => partition === 2)).to.have.length(3);
+    expect((await read(target, 'plain')).filter(({ partition }) => partition === 2)).to.have.length(4);
   });
 
   it('masks fields of JSON, keys and headers, and leaves out what it cannot mask', async () => {
@@ -109,7 +110,16 @@ describe('blumfeld copy', function () {
     await runClient(source.bootstrapServers, ['produce', 'people', '--key', '4711', ...header, person, person, 'no JSON']);
     const masks = ['value.id', 'value.contacts.email', 'key', 'header.authorization'].flatMap((field) => ['--mask', field]);
     const { code, stdout, stderr } = await copy('--topic', 'people', '--last', '1000', ...masks);
-    expect([code, stdout.toString()]).to.deep.equal([0, 'Copied 2 records of topic people\n']);
+    expect([code, ...stdout.toString().split('\n')]).to.deep.equal([
+      0,
+      'Copied 2 records of topic people',
+      '  value.id: masked in 2 of 2 records',
+      '  value.contacts.email: masked in 2 of 2 records',
+      '  key: masked in 2 of 2 records',
+      '  header.authorization: masked in 2 of 2 records',
+      '  masked keys are in the partitions that a Java producer chooses for them',
+      '',
+    ]);
     expect(stderr).to.match(
       /^blumfeld: Left out 1 record of topic people that cannot be masked: at offset 2 of partition 0, the value has no/,
     );
@@ -192,8 +202,13 @@ describe('blumfeld copy', function () {
     expect(await ask(target, '/subjects')).not.to.include('visits-value');
     // Each mask has a field in one of the topics.
     const both = ['--mask', 'value.email', '--mask', 'value.cents'];
-    const { code, stdout } = await copy('--topic', 'visit*', '--last', '9', '--append', ...both);
-    expect([code, stdout.toString()]).to.deep.equal([0, 'Copied 1 record of topic visitors\nCopied 1 record of topic visits\n']);
+    const { code, values, stderr } = await copy('--topic', 'visit*', '--last', '9', '--append', '--json', ...both);
+    expect([code, ...values]).to.deep.equal([
+      0,
+      { topic: 'visitors', copied: 1, leftOut: 0, masked: { 'value.email': 1, 'value.cents': 0 } },
+      { topic: 'visits', copied: 1, leftOut: 0, masked: { 'value.email': 0, 'value.cents': 1 } },
+    ]);
+    expect(stderr).to.include('No record of topic visits has value.email');
   });
 
   it('copies schemas that a header names by their GUID or id, with their references, metadata and rules', async () => {
@@ -271,6 +286,60 @@ describe('blumfeld copy', function () {
       1,
       'blumfeld: Topic taps has records and 1 partition in the target, but 2 partitions in the source; add partitions, or delete the topic in the target\n',
     ]);
+  });
+
+  it('copies the newest records if timestamps are out of order', async () => {
+    await create(source, 'late:2');
+    const producer = client(source.bootstrapServers).producer();
+    await producer.connect();
+    for (const [partition, seconds] of [
+      [99, 1, 2, 3, 4, 5, 6, 7],
+      [50, 51, 0, 52, 8],
+    ].entries()) {
+      const messages = seconds.map((second) => ({
+        partition,
+        value: String(second),
+        timestamp: String(1_600_000_000_000 + second),
+      }));
+      await producer.send({ topic: 'late', messages });
+    }
+    await producer.disconnect();
+    await copy('--topic', 'late', '--last', '4');
+    expect((await read(target, 'late')).map(({ value }) => value)).to.have.members(['99', '50', '51', '52']);
+  });
+
+  it('puts masked keys into the partitions of producers', async () => {
+    await create(source, 'keyed:5');
+    const lines = Array.from({ length: 20 }, (_unused, i) => `user-${i}:x`);
+    await produce('keyed', '--key-separator', ':', ...lines);
+    await copy('--topic', 'keyed', '--last', '20', '--mask', 'key');
+    const copies = await read(target, 'keyed');
+    expect(copies).to.have.lengthOf(20);
+    for (const { key, partition } of copies) expect(partition).to.equal(partitionOf(Buffer.from(key), 5));
+  });
+
+  it('copies schemas that are in a context, soft-deleted, or have hyphens in their names', async () => {
+    await create(source, 'shop');
+    const subject = ':.shop:shop-value';
+    const version = (name: string) => ({ type: 'record', name: 'Row', namespace: 'my-db', fields: [{ name, type: 'Money' }] });
+    const money = { ...MONEY, namespace: 'my-db' };
+    const references = [{ name: 'my-db.Money', subject: 'coins', version: 1 }];
+    await register(source, 'first', 'int');
+    await register(source, 'second', 'long');
+    await ask(source, '/config/:.shop:', 'PUT', { compatibility: 'NONE', validateNewSchemas: false });
+    await register(source, ':.shop:coins', money);
+    await register(source, subject, version('old'), references);
+    expect((await produce('shop', '{"old":{"cents":1}}')).stderr).to.equal('');
+    await register(source, subject, version('young'), references);
+    await ask(source, `/subjects/${subject}/versions/1`, 'DELETE');
+    const { code, stderr } = await copy('--topic', 'shop', '--last', '1');
+    expect([code, stderr]).to.deep.equal([0, '']);
+    for (const broker of [source, target]) {
+      expect((await read(broker, 'shop'))[0]?.decoded.value).to.deep.equal({ old: { cents: 1 } });
+      expect((await broker.messages('shop', { decoded: true }))[0]?.decoded?.value).to.deep.equal({ old: { cents: 1 } });
+      expect((await ask<{ schema: string }>(broker, `/subjects/${subject}/versions/latest`)).schema).to.include('young');
+    }
+    expect(await ask(target, `/config/${subject}`)).to.deep.equal({ compatibilityLevel: 'NONE' });
   });
 
   it('refuses to copy a cluster to itself', async () => {

@@ -88,6 +88,53 @@ describe('blumfeld produce and consume with schemas', function () {
     expect(await shown('consume', 'orders', '--from', '-2')).to.equal(`${LONG}\n${LONG.replace('hi', 'changed')}\n`);
   });
 
+  it('read lines as editors and Windows save them, and refuse other encodings with the line', async () => {
+    await register('cities-value', { schema: '"string"' });
+    const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
+    expect((await run(['produce', 'cities'], utf16('"Zürich"\r\n\r\n'))).code).to.equal(0);
+    expect((await run(['produce', 'cities', '--json'], utf16('\n{"decoded":{"value":"上海"}}\n \n').swap16())).code).to.equal(0);
+    for (const flags of [[], ['--json']]) {
+      const { code, stderr } = await run(['produce', 'cities', ...flags], Buffer.from('\n{"value":"Zürich"}\n', 'latin1'));
+      expect([code, stderr]).to.deep.equal([1, 'blumfeld: Line 2 is not UTF-8; save the file as UTF-8\n']);
+    }
+    expect(await shown('consume', 'cities')).to.equal('"Zürich"\n"上海"\n');
+    const schema = await run(['schema', 'register', 'cities-value', '-'], Buffer.from('{"type":"string",\n"doc":"é"}', 'latin1'));
+    expect([schema.code, schema.stderr]).to.deep.equal([
+      2,
+      'blumfeld: Standard input: line 2 is not UTF-8; save the file as UTF-8\n',
+    ]);
+  });
+
+  it('print the bytes of records whose schema cannot be used, and continue', async () => {
+    await fetch(`${broker.schemaRegistryUrl}/mode/broken-value`, { method: 'PUT', body: '{"mode":"IMPORT"}' });
+    await register('broken-value', {
+      id: 100,
+      schemaType: 'PROTOBUF',
+      schema: 'syntax = "proto3"; message M { Missing m = 1; }',
+    });
+    await run(['produce', 'broken', '--raw'], '\0\0\0\0d\0\n\0\0\0\0z\0\nlast\n');
+    const { code, stdout, stderr } = await run(['consume', 'broken']);
+    expect([code, stdout.toString().endsWith('\0\0\0\0z\0\nlast\n')]).to.deep.equal([0, true]);
+    expect(stderr).to.match(
+      /offset 0 .*schema 100.*its bytes are printed.*\n.*offset 1 .*schema 122, which the registry does not have/,
+    );
+  });
+
+  it('get no schemas with reserved fields if the registry validates fields', async () => {
+    const post = async (path: string, body: object, method = 'POST'): Promise<string> =>
+      (await fetch(`${broker.schemaRegistryUrl}${path}`, { method, body: JSON.stringify(body) })).text();
+    const reserving = (names: string) => ({
+      schema: JSON.stringify(ORDER),
+      metadata: { properties: { 'confluent:reserved': names } },
+    });
+    await post('/config/reserved', { validateFields: true }, 'PUT');
+    expect(await post('/subjects/reserved/versions', reserving('old, note'))).to.include(
+      'conflicts with the reserved field note',
+    );
+    await register('reserved', reserving('old'));
+    expect(await post('/subjects/reserved/versions', reserving('other'))).to.include('reserved field old removed');
+  });
+
   it('refuse records that do not match, and leave topics without schemas alone', async () => {
     const refused = async (...args: string[]) => {
       const { code, stderr } = await run(['produce', ...args]);

@@ -1,10 +1,13 @@
 /** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
 import type { KafkaClient } from '../../admin/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
-import { schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';
+import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { Values } from './command.ts';
 import { shownLines } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
@@ -29,15 +32,17 @@ export interface KnownSchema {
 }
 
 export class RecordSchemas {
+  /** Why `find` has returned undefined. */
+  whyUnknown = 'the schema registry does not have the id';
   readonly #client: KafkaClient;
   readonly #named: SchemaRegistry | undefined;
   readonly #advice: string;
   readonly #find: typeof ownRegistry;
   #registry: Promise<SchemaRegistry | undefined> | undefined;
-  /** By id or GUID. */
-  readonly #known = new Map<number | string, KnownSchema>();
+  /** By id or GUID, and by subject. */
+  readonly #known = new Map<string, Promise<KnownSchema | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
-  readonly #retryAtMs = new Map<number | string, number>();
+  readonly #retryAtMs = new Map<string, number>();
   /** Schemas whose records could not be decoded. */
   readonly #failed = new Set<number | string>();
 
@@ -57,20 +62,21 @@ export class RecordSchemas {
   async decoded(one: TopicRecord): Promise<TopicRecord> {
     const [key, value] = [schemaIn(one.record, 'key'), schemaIn(one.record, 'value')];
     if (key === undefined && value === undefined) return one;
-    return { ...one, decoded: { key: await this.#textOf(key, one), value: await this.#textOf(value, one) } };
+    return { ...one, decoded: { key: await this.#textOf('key', key, one), value: await this.#textOf('value', value, one) } };
   }
 
   /**
    * Returns a function that encodes JSON and puts the schema's id before the data. `schema` is an id, or a subject, whose latest
-   * schema is used. `message` is the name of a Protobuf message. Returns undefined if there is no such schema.
+   * schema is used. `subject` is that of the topic, and selects the context of an id. `message` is the name of a Protobuf
+   * message. Returns undefined if there is no such schema.
    */
-  async encoder(schema: string, message: string | undefined): Promise<Encode | undefined> {
+  async encoder(schema: string, subject: string, message: string | undefined): Promise<Encode | undefined> {
     const registry = await this.registry();
     const { signal } = new AbortController();
     const found = await missingAsUndefined(async () => {
       if (registry === undefined) return undefined;
-      const id = /^\d+$/.test(schema) ? Number(schema) : (await registry.version(schema, 'latest', signal)).id;
-      return registry.schema(id, signal);
+      if (/^\d+$/.test(schema)) return registry.schema(Number(schema), signal, subject);
+      return registry.schema((await registry.version(schema, 'latest', signal)).id, signal, schema);
     });
     if (found === undefined) return undefined;
     const codec = await codecFor(found);
@@ -89,35 +95,53 @@ export class RecordSchemas {
     };
   }
 
-  async #textOf(schema: SchemaOfBytes | undefined, { topic, partition, record }: TopicRecord): Promise<string | undefined> {
+  async #textOf(part: RecordPart, schema: SchemaOfBytes | undefined, one: TopicRecord): Promise<string | undefined> {
     if (schema === undefined) return undefined;
-    const known = await this.find(schema.id);
+    const note = (about: number | string, why: string): undefined => {
+      if (this.#failed.has(about)) return undefined;
+      this.#failed.add(about);
+      const where = `offset ${one.record.offset} of ${one.topic}-${one.partition}`;
+      return void process.stderr.write(shownLines(`blumfeld: The record at ${where} ${why}\n`));
+    };
+    let known: KnownSchema | undefined;
+    try {
+      known = await this.find(schema.id, `${one.topic}-${part}`);
+    } catch (error) {
+      if (error instanceof RejectedLogin || (error instanceof RegistryRefusal && error.kind === 'unavailable')) throw error;
+      return note(schema.id, `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${messageOf(error)}`);
+    }
+    // Binary numbers in keys look like ids, and a cluster without schemas has no records that need them.
+    if (known === undefined && part === 'value' && (await this.registry()) !== undefined)
+      return note('unknown', `names schema ${schema.id}, which the registry does not have, so its bytes are printed`);
     try {
       return known?.codec.decode(schema.data);
     } catch (error) {
-      if (this.#failed.has(schema.id)) return undefined;
-      this.#failed.add(schema.id);
-      const where = `offset ${record.offset} of ${topic}-${partition}`;
-      const why = `does not match schema ${schema.id}, so its bytes are printed: ${messageOf(error)}`;
-      process.stderr.write(shownLines(`blumfeld: The record at ${where} ${why}\n`));
-      return undefined;
+      return note(schema.id, `does not match schema ${schema.id}, so its bytes are printed: ${messageOf(error)}`);
     }
   }
 
-  /** Returns undefined if the registry does not know the schema. */
-  async find(id: number | string): Promise<KnownSchema | undefined> {
-    const known = this.#known.get(id);
+  /** Returns undefined if the registry does not know the schema. `subject` selects the context of an id. */
+  find(id: number | string, subject: string): Promise<KnownSchema | undefined> {
+    const place = `${id} ${subject}`;
     const now = this.#client.clock.monotonic();
-    if (known !== undefined || now < (this.#retryAtMs.get(id) ?? 0)) return known;
+    const before = this.#known.get(place);
+    if (before !== undefined && now < (this.#retryAtMs.get(place) ?? Infinity)) return before;
+    this.#retryAtMs.set(place, now + RETRY_MS);
+    const found = this.#load(id, subject).then((known) => {
+      if (known !== undefined) this.#retryAtMs.delete(place);
+      return known;
+    });
+    this.#known.set(place, found);
+    return found;
+  }
+
+  async #load(id: number | string, subject: string): Promise<KnownSchema | undefined> {
     const registry = await this.registry();
     const { signal } = new AbortController();
     const schema = await missingAsUndefined(async () =>
-      typeof id === 'number' ? registry?.schema(id, signal) : registry?.schemaWithGuid(id, signal),
+      typeof id === 'number' ? registry?.schema(id, signal, subject) : registry?.schemaWithGuid(id, signal),
     );
-    const found = schema && { schema, codec: await codecFor(schema) };
-    if (found === undefined) this.#retryAtMs.set(id, now + RETRY_MS);
-    else this.#known.set(id, found);
-    return found;
+    return schema && { schema, codec: await codecFor(schema) };
   }
 
   /** Returns undefined if the cluster has no schemas. */
@@ -128,12 +152,18 @@ export class RecordSchemas {
 
   async #open(): Promise<SchemaRegistry | undefined> {
     if (this.#named !== undefined) return this.#named;
-    if ((await schemasError(this.#client)) !== 0) return undefined;
+    const errorCode = await schemasError(this.#client);
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      this.whyUnknown = `you may not read topic ${SCHEMAS_TOPIC}, which has the schemas`;
+    else if (errorCode !== 0) this.whyUnknown = 'the cluster has no schemas';
+    if (errorCode !== 0) return undefined;
     try {
       const registry = await this.#find(this.#client);
-      await registry?.subjects(false, new AbortController().signal);
+      // Reads the topic, so that its errors appear here.
+      await registry?.level(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
+      this.whyUnknown = `the schemas of the cluster cannot be read (${messageOf(error)})`;
       const why = `The schemas of this cluster cannot be read (${messageOf(error)})`;
       process.stderr.write(shownLines(`blumfeld: ${why}; ${this.#advice}\n`));
       return undefined;

@@ -36,7 +36,7 @@ export async function undecodable(
       await schemas.read();
     }
     for (const part of ['value', 'key'] as const) {
-      const found = wrongRecord(records, next(one), part, schemas);
+      const found = wrongRecord(records, next(one), part, (id) => schemas?.find(id, `${one.topic}-${part}`) !== undefined);
       if (found === undefined) continue;
       const { offset, problem, evidence } = found;
       return [
@@ -67,13 +67,13 @@ function wrongRecord(
   records: readonly KafkaRecord[],
   next: number,
   part: RecordPart,
-  schemas: RegistrySchemas,
+  isRegistered: (id: number | string) => boolean,
 ): Wrong | undefined {
   const all = records
     .filter((record) => record[part] !== null)
     .map((record) => {
       const id = schemaIn(record, part)?.id;
-      const isKnown = id !== undefined && schemas.find(id) !== undefined;
+      const isKnown = id !== undefined && isRegistered(id);
       return { offset: record.offset, id, isKnown, mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES };
     });
   const known = all.filter(({ isKnown }) => isKnown).length;

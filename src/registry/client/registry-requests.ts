@@ -7,6 +7,9 @@ import type { Random } from '../../world/random.ts';
 /** Tells a missing schema from a missing topic. */
 export class RegistryRefusal extends Refusal {}
 
+/** It concerns all schemas, unlike a refusal of one subject. */
+export class RejectedLogin extends RegistryRefusal {}
+
 export interface RequestOptions {
   /** For each attempt. */
   readonly timeoutMs?: number;
@@ -65,7 +68,7 @@ export class RegistryRequests {
     const { message } = parsed<{ readonly message?: string }>(text) ?? {};
     if (status === 404) throw new RegistryRefusal('missing', `the schema registry at ${this.address} has no ${request.what}`);
     if (status === 401 || (status === 403 && message === undefined))
-      throw new RegistryRefusal(
+      throw new RejectedLogin(
         'conflict',
         `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
       );

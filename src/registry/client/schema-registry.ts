@@ -5,6 +5,7 @@
  */
 import type { Content, Level, Reference } from '../entities.ts';
 import type { WholeSchema } from '../records/codec.ts';
+import { relativeTo } from '../subject.ts';
 import type { HttpCaller } from '../../world/http.ts';
 import { RegistryRefusal, RegistryRequests, type RequestOptions } from './registry-requests.ts';
 
@@ -75,8 +76,10 @@ export class SchemaRegistry {
     return this.#requests.address;
   }
 
-  async schema(id: number, signal: AbortSignal): Promise<Schema> {
-    return { id, ...(await this.#content(`ids/${id}`, `schema ${id}`, signal)) };
+  /** Ids are unique within a context only. With `subject`, the registry looks in the context that has this subject. */
+  async schema(id: number, signal: AbortSignal, subject?: string): Promise<Schema> {
+    const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
+    return { id, ...(await this.#content(`ids/${id}${query}`, `schema ${id}`, signal)) };
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
@@ -91,11 +94,17 @@ export class SchemaRegistry {
     return this.#requests.ask({ path: `/schemas/ids/${id}/versions${query}`, what: `schema ${id}`, signal });
   }
 
-  /** All versions with this schema, in all contexts. */
+  /** All versions with the schema of a record, also deleted ones. `subject` is the one that serializers derive from its topic. */
+  versionsOfRecord(id: number, subject: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
+    const path = `/schemas/ids/${id}/versions?subject=${encodeURIComponent(subject)}&deleted=true`;
+    return this.#requests.ask({ path, what: `schema ${id}`, signal });
+  }
+
+  /** All versions with this schema, in all contexts, also deleted ones. */
   async versionsWithGuid(guid: string, signal: AbortSignal): Promise<readonly SubjectVersion[]> {
     const request = { path: `/schemas/guids/${encodeURIComponent(guid)}/ids`, what: `schema ${guid}`, signal };
     const ids = await this.#requests.ask<readonly { readonly context: string; readonly id: number }[]>(request);
-    return (await Promise.all(ids.map(({ context, id }) => this.versionsWithId(id, signal, `:${context}:`)))).flat();
+    return (await Promise.all(ids.map(({ context, id }) => this.versionsOfRecord(id, `:${context}:`, signal)))).flat();
   }
 
   /** With `isDeletedToo`, also returns subjects that are deleted, but not permanently. */
@@ -198,6 +207,24 @@ export class SchemaRegistry {
     return { id: Number(id), version: Number(version) };
   }
 
+  /** Registers a schema of another registry. That one may not have checked it: Debezium writes names with hyphens. */
+  async registerCopy(subject: string, schema: WholeContent, signal: AbortSignal): Promise<{ id: number; version: number }> {
+    try {
+      return await this.register(subject, schema, signal);
+    } catch (error) {
+      if (!(error instanceof RegistryRefusal) || error.kind !== 'invalid') throw error;
+    }
+    const config = { path: pathOf(subject, 'config'), what: `config of ${subject}`, signal };
+    const before = await this.#requests.find<{ readonly validateNewSchemas?: boolean }>(config);
+    await this.#requests.ask({ ...config, method: 'PUT', body: { validateNewSchemas: false } });
+    try {
+      return await this.register(subject, schema, signal);
+    } finally {
+      const body = { validateNewSchemas: before?.validateNewSchemas ?? null };
+      await this.#requests.ask(before === undefined ? { ...config, method: 'DELETE' } : { ...config, method: 'PUT', body });
+    }
+  }
+
   /** Without a version, deletes the whole subject. */
   async delete(
     { subject, version }: { readonly subject: string; readonly version?: number | undefined },
@@ -216,18 +243,20 @@ export class SchemaRegistry {
   }
 
   async #content(path: string, what: string, signal: AbortSignal): Promise<WholeSchema> {
-    const { schema, schemaType = 'AVRO', references = [] } = await this.#schema(`/schemas/${path}`, what, signal);
+    const answer: Partial<Answered> & Pick<Answered, 'schema'> = await this.#schema(`/schemas/${path}`, what, signal);
+    const { schema, schemaType = 'AVRO', references = [] } = answer;
     const found = new Map<string, string>();
     const seen = new Set<string>();
-    const add = async ({ name, subject, version }: Reference): Promise<void> => {
+    const add = async (parent: string, { name, subject: given, version }: Reference): Promise<void> => {
+      const subject = relativeTo(parent, given);
       if (seen.has(name)) return;
       if (seen.add(name).size > MOST_REFERENCES)
         throw new RegistryRefusal('conflict', `${what} has more than ${MOST_REFERENCES} references, which is too many to show`);
       const one = await this.version(subject, version, signal);
-      for (const inner of one.references) await add(inner);
+      for (const inner of one.references) await add(subject, inner);
       found.set(name, one.schema);
     };
-    for (const reference of references) await add(reference);
+    for (const reference of references) await add(answer.subject ?? '', reference);
     return { schemaType, schema, references: [...found].map(([name, text]) => ({ name, schema: text })) };
   }
 

@@ -27,8 +27,8 @@ export class RecordDecoder {
     this.#schemas = new RegistrySchemas(kafka);
   }
 
-  /** Returns undefined for records without a schema. */
-  async decoded(records: readonly Decodable[]): Promise<readonly (DecodedRecord | undefined)[]> {
+  /** Returns undefined for records without a schema. The subjects of `topic` select the context of ids. */
+  async decoded(records: readonly Decodable[], topic = ''): Promise<readonly (DecodedRecord | undefined)[]> {
     let isRead = false;
     const found: (DecodedRecord | undefined)[] = [];
     for (const record of records) {
@@ -39,7 +39,7 @@ export class RecordDecoder {
         if (!isRead) await this.#schemas.read();
         isRead = true;
         try {
-          decoded[part] = valueOf((await this.#codecOf(schema.id)).decode(schema.data, { isReadable: true }));
+          decoded[part] = valueOf((await this.#codecOf(schema.id, `${topic}-${part}`)).decode(schema.data, { isReadable: true }));
         } catch (error) {
           decoded['error'] ??= `The ${part} cannot be decoded by schema ${schema.id}: ${messageOf(error)}`;
         }
@@ -49,8 +49,8 @@ export class RecordDecoder {
     return found;
   }
 
-  #codecOf(id: number | string): Promise<RecordCodec> {
-    const version = this.#schemas.find(id);
+  #codecOf(id: number | string, subject: string): Promise<RecordCodec> {
+    const version = this.#schemas.find(id, subject);
     if (version === undefined) throw new Error('it is not registered');
     const codec = this.#codecs.get(version) ?? codecOf(this.#schemas.withReferences(version));
     this.#codecs.set(version, codec);

@@ -3,10 +3,9 @@ import type { Kafka } from '../../admin/kafka.ts';
 import type { RecordCheck } from '../../api/context.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { idsWithGuid } from '../schemas/look-ups.ts';
+import { findWithId, idsWithGuid } from '../schemas/look-ups.ts';
 import { closureOf } from '../schemas/parsing.ts';
 import { RegistryState } from '../state/registry-state.ts';
-import { DEFAULT_CONTEXT } from '../subject.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../topic/schemas-topic.ts';
 import type { WholeSchema } from './codec.ts';
 import { type CheckedPart, schemaCheck } from './schema-check.ts';
@@ -48,9 +47,10 @@ export class RegistrySchemas {
     return this.#topic.catchUp();
   }
 
-  /** Finds a schema by its id in the default context, or by its GUID. */
-  find(id: number | string): SchemaVersion | undefined {
-    const known = typeof id === 'number' ? { context: DEFAULT_CONTEXT, id } : idsWithGuid(this.#state, id)[0];
+  /** Finds a schema by its GUID, or by its id in the context that has `subject`, else in the default context. */
+  find(id: number | string, subject: string): SchemaVersion | undefined {
+    if (typeof id === 'number') return findWithId(this.#state, id, subject);
+    const [known] = idsWithGuid(this.#state, id);
     return known && this.#state.ids(known.context).first(known.id);
   }
 

@@ -1,0 +1,154 @@
+/** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
+import { expect } from 'chai';
+import type { TopicRecord } from '../../src/cli/client/record-format.ts';
+import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
+import { maskedFieldOf } from '../../src/cli/copy-fields.ts';
+import { Masks } from '../../src/cli/copy-masks.ts';
+import { RecordCopier } from '../../src/cli/copy-records.ts';
+import { MaskReport } from '../../src/cli/copy-report.ts';
+import type { WholeSchema } from '../../src/registry/records/codec.ts';
+import { codecOf } from '../../src/registry/records/codecs.ts';
+
+const SEED = Number(process.env['SEED'] ?? 1 + (Date.now() % 1_000_000));
+
+interface Given {
+  readonly value: unknown;
+  readonly key?: string;
+  readonly header?: string;
+  readonly schema?: WholeSchema;
+}
+
+async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: 'mask' | 'mask-all-except', ...names: string[]) {
+  const codec = schema && (await codecOf(schema));
+  const json = JSON.stringify(value);
+  const bytes = codec === undefined ? Buffer.from(json) : Buffer.concat([Buffer.of(0, 0, 0, 0, 1), codec.encode(json)]);
+  const fields = names.map((name) => maskedFieldOf(flag, name));
+  const copier = new RecordCopier({
+    fields,
+    masks: new Masks(Buffer.from(String(SEED))),
+    schemas: { find: () => Promise.resolve({ schema, codec }) } as unknown as RecordSchemas,
+    targetSchemas: () => Promise.resolve({ idOf: (id) => Promise.resolve(id) }),
+  });
+  const record = {
+    offset: 0,
+    timestamp: 0,
+    key: Buffer.from(key),
+    value: bytes,
+    headers: [{ key: 'from', value: Buffer.from(header) }],
+  };
+  const { copy, traces } = await copier.copied({ topic: 't', partition: 0, record } as unknown as TopicRecord);
+  const report = new MaskReport('t', fields);
+  report.add(traces);
+  const data = copy.value ?? Buffer.alloc(0);
+  return {
+    all: [copy.key, data, ...copy.headers.flat()].join('\n'),
+    value: JSON.parse(codec?.decode(data.subarray(5), { isReadable: true }) ?? data.toString()) as Record<string, unknown>,
+    warnings: report.warnings(),
+  };
+}
+
+const avro = (type: unknown): WholeSchema => ({
+  schemaType: 'AVRO',
+  references: [],
+  schema: JSON.stringify({
+    type: 'record',
+    name: 'R',
+    fields: [
+      { name: 'id', type: 'int' },
+      { name: 'secret', type },
+    ],
+  }),
+});
+
+describe(`masked fields (SEED=${SEED})`, () => {
+  let state = SEED;
+  const below = (bound: number): number => (state = (state * 48_271) % 2_147_483_647) % bound;
+  const letters = (): string => Array.from({ length: 12 }, () => String.fromCharCode(97 + below(26))).join('');
+  const marker = (): string => [letters(), `${letters()}@example.org`, `Anna ${letters()}`][below(3)] ?? '';
+
+  /** Puts the marker into random objects, arrays and strings of JSON. */
+  function around(marked: string, depth: number): unknown {
+    if (depth === 0) return below(3) === 0 ? { [marked]: 1 } : marked;
+    const inner = around(marked, depth - 1);
+    return [{ inner }, [inner, null], JSON.stringify(inner), JSON.stringify({ inner })][below(4)];
+  }
+
+  it('leave no marked value of JSON without a warning', async () => {
+    let maskedCount = 0;
+    for (let round = 0; round < 500; round++) {
+      const marked = marker();
+      const body = { secret: around(marked, below(4)) };
+      const value = {
+        id: 1,
+        body: [body, [body], JSON.stringify(body)][below(3)],
+        note: below(6) === 0 ? around(marked, 2) : '',
+      };
+      const given = { value, key: below(6) === 0 ? `id-${marked}` : 'k', header: below(6) === 0 ? marked : 'h' };
+      const isSafe = below(2) === 0;
+      const copy = await (isSafe ? copyOf(given, 'mask-all-except', 'value.id') : copyOf(given, 'mask', 'value.body.secret'));
+      expect(copy.value['id']).to.equal(1);
+      if (copy.all.includes(marked))
+        expect(copy.warnings.join(), JSON.stringify(given)).to.match(/still readable|are not masked/);
+      else {
+        maskedCount++;
+        expect(copy.warnings.join(), JSON.stringify(given)).to.not.include(marked);
+      }
+    }
+    expect(maskedCount).to.be.above(250);
+  });
+
+  it('leave no marked value of data with a schema, and no warning', async () => {
+    const proto = `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/protobuf/duration.proto";
+      message R { int32 id = 1; S secret = 2; }
+      message S { map<string, string> by_name = 1; E e = 2; bytes raw = 3; map<bool, int32> flags = 4;
+        google.protobuf.Timestamp at = 5; google.protobuf.Duration took = 6; }
+      enum E { A = 0; B = 1; }`;
+    const json = {
+      properties: { id: {}, secret: { properties: { e: { enum: ['A', 'B'] } }, additionalProperties: { type: 'string' } } },
+    };
+    for (let round = 0; round < 10; round++) {
+      const marked = marker();
+      const map = { [marked]: marked };
+      const others = { e: 'B', raw: btoa(marked), flags: { true: -(2 ** 31) }, at: '2020-01-01T00:00:00Z', took: '1.500s' };
+      const cases: [WholeSchema, unknown][] = [
+        [avro(['null', { type: 'map', values: 'bytes' }]), { map }],
+        [
+          { schemaType: 'PROTOBUF', schema: proto, references: [] },
+          { byName: map, ...others },
+        ],
+        [
+          { schemaType: 'JSON', schema: JSON.stringify(json), references: [] },
+          { e: 'A', ...map },
+        ],
+      ];
+      for (const [schema, secret] of cases) {
+        const given = { schema, value: { id: 7, secret } };
+        for (const copy of [await copyOf(given, 'mask', 'value.secret'), await copyOf(given, 'mask-all-except', 'value.id')])
+          expect([copy.all.includes(marked), copy.value['id'], copy.warnings], schema.schemaType).to.deep.equal([false, 7, []]);
+      }
+    }
+  });
+
+  it('fit the precision of every decimal', async () => {
+    for (let round = 0; round < 300; round++) {
+      const precision = 1 + below(9);
+      const scale = below(precision + 1);
+      const storage = below(2) === 0 ? { type: 'bytes' } : { type: 'fixed', name: 'F', size: 4 };
+      const secret = Number((((below(2) === 0 ? -1 : 1) * below(10 ** precision)) / 10 ** scale).toFixed(Math.min(scale, 5)));
+      if (Math.abs(secret) >= 10 ** (precision - scale)) continue;
+      const schema = avro({ ...storage, logicalType: 'decimal', precision, scale });
+      const { value } = await copyOf({ schema, value: { id: 1, secret } }, 'mask', 'value.secret');
+      expect(Math.abs(Number(value['secret']))).to.be.below(10 ** (precision - scale));
+    }
+  });
+
+  it('name the places that stay readable', async () => {
+    const email = 'anna@example.org';
+    const given = { value: { email, after: { email: 'bob@example.org' } }, key: email, header: `Anna <${email.toUpperCase()}>` };
+    expect((await copyOf(given, 'mask', 'value.email')).warnings).to.deep.equal([
+      'In 1 record of topic t, a masked value of value.email is still readable in header.from',
+      'In 1 record of topic t, a masked value of value.email is still readable in key',
+      'In 1 record of topic t, value.after.email is readable, and has the same name as value.email; add --mask value.after.email',
+    ]);
+  });
+});
