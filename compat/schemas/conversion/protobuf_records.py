@@ -38,7 +38,7 @@ def schema_of(package):
             if label == "map":
                 text += f"map<{any_of(KEYS)}, {kind}> {name} = {number};"
             elif label == "oneof":
-                text += f"oneof of_{number} {{ {kind} {name} = {number}; bool no_{number} = {number % 100 + 100}; }}"
+                text += f"oneof of_{number} {{ {kind} {name} = {number}; bool no_{number} = {min(number, 20) + 100}; }}"
             elif label != "special":
                 text += f"{label} {kind} {name} = {number};"
             elif syntax == "proto2":
