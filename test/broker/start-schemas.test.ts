@@ -9,7 +9,7 @@ import { Cluster } from '../../src/broker/cluster.ts';
 const FILES = {
   'customer.avsc': '{"type": "record", "name": "Customer", "namespace": "shop", "fields": [{"name": "id", "type": "long"}]}',
   'order.avsc':
-    '{"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "customer", "type": ["null", "Customer"]}]}',
+    '{"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "Customer", "type": ["null", "Customer"]}]}',
   'item.proto': 'syntax = "proto3"; package shop; import "money.proto"; message Item { Money price = 1; }',
   'money.proto': 'syntax = "proto3"; package shop; message Money { int64 cents = 1; }',
   'list.json': '{"type": "array", "items": {"$ref": "number.json#/definitions/n"}}',

@@ -1,6 +1,7 @@
 /** Schemas from files, which are registered when a broker starts, and after each reset. */
 import type { NewSchema, SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
+import { undefinedNames } from '../../registry/formats/avro/parse.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
 import { exactFileText } from '../../config/file-text.ts';
@@ -66,6 +67,5 @@ function refersTo(name: string, schemaType: SchemaType, schema: string): boolean
   if (schemaType === 'PROTOBUF') return found(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
   if (schemaType === 'JSON') return found(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
   // Within its namespace, a type needs only its short name.
-  const isNamed = (text: string): boolean => text === name || text === name.slice(name.lastIndexOf('.') + 1);
-  return found(/"([^"]*)"/g).some(isNamed) && !found(/"name"\s*:\s*"([^"]*)"/g).some(isNamed);
+  return undefinedNames(schema).some((text) => text === name || text === name.slice(name.lastIndexOf('.') + 1));
 }
