@@ -39,7 +39,7 @@ function isSame(ours: Json | undefined, theirs: Json, known: { decimals: number 
 
 console.log(`SEED=${SEED}`);
 for (const [schemaType, command, options] of PEERS) {
-  const output = execFileSync(command, [...options, ...numbers], { encoding: 'utf8', maxBuffer: 2 ** 29 });
+  const output = execFileSync(command, [...options, ...numbers], { encoding: 'utf8', maxBuffer: 2 ** 29, stdio: 'pipe' });
   const lines = output.trimEnd().split('\n');
   let [failed, withDecimals] = [0, 0];
   for (const line of lines) {
