@@ -28,7 +28,8 @@ export async function startRegistry(
 ): Promise<TestRegistry> {
   const asked: string[] = [];
   const answer: RequestListener = (request, response) => {
-    const path = request.url ?? '';
+    // This registry has one context, so a subject selects nothing.
+    const path = (request.url ?? '').replace(/\?subject=[^&]*$/, '');
     asked.push(path);
     const isKnown = user === undefined || request.headers.authorization === `Basic ${Buffer.from(user).toString('base64')}`;
     const found = answers[path];

@@ -17,6 +17,8 @@ interface ContentProps {
   readonly title: string;
   readonly base64: string | null;
   readonly schemaHeader?: string | null | undefined;
+  /** Selects the context of the schema's id. */
+  readonly subject?: string | undefined;
   /** File name for saving, without its extension. */
   readonly name: string;
   readonly isSmall?: boolean;
@@ -28,11 +30,11 @@ const HEX_WIDTH = 570;
 const SHOWN_LETTERS = 200_000;
 const TEXT = new TextDecoder();
 
-export function Content({ title, base64, schemaHeader, name, isSmall }: ContentProps): JSX.Element {
+export function Content({ title, base64, schemaHeader, subject, name, isSmall }: ContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
   const isWide = useIsWide(section, HEX_WIDTH);
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const { json, problem } = useDecoded(content, base64, schemaHeader);
+  const { json, problem } = useDecoded(content, base64, schemaHeader, subject);
   const [chosen, setChosen] = useState<View | undefined>();
   const { bytes, schema } = content;
   const hasSchema = content.format === 'schema' || json !== undefined;

@@ -62,8 +62,20 @@ export function MessageDetail({ topic, partitions, id, known }: MessageDetailPro
               <JsonTree value={message.decoded} />
             </section>
           )}
-          <Content title="Key" base64={message.key} schemaHeader={schemaHeaderOf(message, 'key')} name={`${topic}-${id}-key`} />
-          <Content title="Value" base64={message.value} schemaHeader={schemaHeaderOf(message, 'value')} name={`${topic}-${id}`} />
+          <Content
+            title="Key"
+            base64={message.key}
+            schemaHeader={schemaHeaderOf(message, 'key')}
+            subject={`${topic}-key`}
+            name={`${topic}-${id}-key`}
+          />
+          <Content
+            title="Value"
+            base64={message.value}
+            schemaHeader={schemaHeaderOf(message, 'value')}
+            subject={`${topic}-value`}
+            name={`${topic}-${id}`}
+          />
           <section>
             <h3>{message.headers.length === 0 ? 'No headers' : counted(message.headers.length, 'header')}</h3>
             {message.headers.map((header, index) => (

@@ -20,6 +20,7 @@ import { SearchProgress } from './search-progress.tsx';
 import type { Choice } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
+  const columns = useMemo(() => columnsOf(topic.name), [topic.name]);
   const { partition, from = 'newest', key, exactKey, value, header, where, uncommitted, live, open } = here.value.query;
   const [, changed] = useReducer((version: number) => version + 1, 0);
   const [isProducing, setProducing] = useState(false);
@@ -71,7 +72,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       <div class={`split${open === undefined ? '' : ' is-open'}`}>
         <Grid
           label={`Messages of ${topic.name}`}
-          columns={COLUMNS}
+          columns={columns}
           rows={rows}
           keyOf={idOf}
           address={addressFor}
@@ -141,7 +142,7 @@ function Nothing({ reading, topic, isLive }: NothingProps): JSX.Element | null {
 const partOf = (decoded: unknown, part: 'key' | 'value'): unknown =>
   (decoded as Readonly<Record<string, unknown>> | undefined)?.[part];
 
-const COLUMNS: readonly Column<Message>[] = [
+const columnsOf = (topic: string): readonly Column<Message>[] => [
   {
     title: 'Time',
     width: MOMENT_WIDTH,
@@ -159,7 +160,12 @@ const COLUMNS: readonly Column<Message>[] = [
     title: 'Key',
     width: 'minmax(64px, 1fr)',
     cell: ({ key, headers, decoded }) => (
-      <Preview base64={key} schemaHeader={schemaHeaderOf({ headers }, 'key')} decoded={partOf(decoded, 'key')} />
+      <Preview
+        base64={key}
+        schemaHeader={schemaHeaderOf({ headers }, 'key')}
+        subject={`${topic}-key`}
+        decoded={partOf(decoded, 'key')}
+      />
     ),
   },
   {
@@ -168,7 +174,12 @@ const COLUMNS: readonly Column<Message>[] = [
     cell: ({ value, headers, decoded, transaction }) => (
       <>
         {transaction !== undefined && <span class="tag before">{transaction}</span>}
-        <Preview base64={value} schemaHeader={schemaHeaderOf({ headers }, 'value')} decoded={partOf(decoded, 'value')} />
+        <Preview
+          base64={value}
+          schemaHeader={schemaHeaderOf({ headers }, 'value')}
+          subject={`${topic}-value`}
+          decoded={partOf(decoded, 'value')}
+        />
       </>
     ),
   },

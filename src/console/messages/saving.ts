@@ -17,29 +17,32 @@ export async function saveTable(choice: Choice, signal: AbortSignal, progress: (
   let next: string | undefined;
   do {
     const page = await pageOf(choice, { limit: AT_ONCE, next, signal, isWhole: true });
-    parts.push(new Blob([table(await Promise.all(page.messages.map(cellsOf)))]));
+    parts.push(new Blob([table(await Promise.all(page.messages.map((message) => cellsOf(choice.topic, message))))]));
     progress((saved += page.messages.length));
     ({ next } = page);
   } while (next !== undefined);
   save(`${choice.topic}.csv`, 'text/csv', ...parts);
 }
 
-async function cellsOf({ timestamp, partition, offset, key, value, headers }: Message): Promise<readonly string[]> {
+async function cellsOf(
+  topic: string,
+  { timestamp, partition, offset, key, value, headers }: Message,
+): Promise<readonly string[]> {
   const time = new Date(timestamp);
   return [
     Number.isNaN(time.getTime()) ? String(timestamp) : time.toISOString(),
     String(partition),
     String(offset),
-    await cellOf(key, schemaHeaderOf({ headers }, 'key')),
-    await cellOf(value, schemaHeaderOf({ headers }, 'value')),
+    await cellOf(key, schemaHeaderOf({ headers }, 'key'), `${topic}-key`),
+    await cellOf(value, schemaHeaderOf({ headers }, 'value'), `${topic}-value`),
     (await Promise.all(headers.map(async (header) => `${header.key}=${await cellOf(header.value)}`))).join('; '),
   ];
 }
 
-async function cellOf(base64: string | null, schemaHeader?: string | null): Promise<string> {
+async function cellOf(base64: string | null, schemaHeader?: string | null, subject?: string): Promise<string> {
   const { format, text, bytes: all, schema } = detectFormat(base64, schemaHeader);
   if (format === 'json' || format === 'text') return text;
-  const decoded = schema === undefined ? undefined : await decodedContent(schema);
+  const decoded = schema === undefined ? undefined : await decodedContent(schema, subject);
   return decoded?.json ?? hex(all, all.length);
 }
 

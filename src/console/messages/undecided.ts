@@ -11,7 +11,10 @@ const TEXT = new TextDecoder();
 export const needsDecoding = async ({ key, exactKey, value, where }: Filters): Promise<boolean> =>
   (key ?? exactKey ?? value ?? where) !== undefined && (await hasRegistry());
 
-export async function matching(messages: readonly Message[], filters: Filters): Promise<readonly Message[]> {
+export async function matching(
+  messages: readonly Message[],
+  filters: Filters & { readonly topic: string },
+): Promise<readonly Message[]> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return messages;
   const { filterOf } = await import('../../control/filter/message-filter.ts');
   const matches = filterOf(filters);
@@ -19,8 +22,8 @@ export async function matching(messages: readonly Message[], filters: Filters): 
     if (message.isUndecided !== true) return true;
     const { partition, offset, timestamp, headers } = message;
     const [key, value] = await Promise.all([
-      textOf(message.key, schemaHeaderOf(message, 'key')),
-      textOf(message.value, schemaHeaderOf(message, 'value')),
+      textOf(message.key, schemaHeaderOf(message, 'key'), `${filters.topic}-key`),
+      textOf(message.value, schemaHeaderOf(message, 'value'), `${filters.topic}-value`),
     ]);
     const texts = await Promise.all(headers.map(async (header) => ({ key: header.key, value: await textOf(header.value) })));
     return matches({ partition, offset, timestamp, key, value, headers: texts });
@@ -29,10 +32,10 @@ export async function matching(messages: readonly Message[], filters: Filters): 
   return messages.filter((_, index) => isMatching[index]);
 }
 
-async function textOf(base64: string | null, schemaHeader?: string | null): Promise<string | null> {
+async function textOf(base64: string | null, schemaHeader?: string | null, subject?: string): Promise<string | null> {
   if (base64 === null) return null;
   const { text, bytes, schema } = detectFormat(base64, schemaHeader);
   if (text !== '') return text;
-  const { json } = schema === undefined ? {} : await decodedContent(schema);
+  const { json } = schema === undefined ? {} : await decodedContent(schema, subject);
   return json ?? TEXT.decode(bytes);
 }

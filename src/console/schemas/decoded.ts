@@ -17,14 +17,19 @@ const cache = new Map<string, DecodedContent>();
 const NOTHING: DecodedContent = {};
 
 /** Returns an empty object if the bytes have no schema, or are not decoded yet. */
-export function useDecoded({ schema }: FormattedBytes, base64: string | null, schemaHeader?: string | null): DecodedContent {
-  const key = `${schemaHeader ?? ''} ${base64}`;
+export function useDecoded(
+  { schema }: FormattedBytes,
+  base64: string | null,
+  schemaHeader?: string | null,
+  subject?: string,
+): DecodedContent {
+  const key = `${subject} ${schemaHeader ?? ''} ${base64}`;
   const [last, setLast] = useState<{ readonly of: string; readonly content: DecodedContent }>();
   const found = last?.of === key ? last.content : cache.get(key);
   useEffect(() => {
     if (found !== undefined || schema === undefined) return;
     let isGone = false;
-    void decodedContent(schema).then((content) => {
+    void decodedContent(schema, subject).then((content) => {
       if (content.json !== undefined && key.length <= CACHED_LENGTH) keep(key, content);
       if (!isGone) setLast({ of: key, content });
     });
@@ -35,10 +40,10 @@ export function useDecoded({ schema }: FormattedBytes, base64: string | null, sc
   return found ?? NOTHING;
 }
 
-export async function decodedContent({ id, data }: SchemaOfBytes): Promise<DecodedContent> {
+export async function decodedContent({ id, data }: SchemaOfBytes, subject?: string): Promise<DecodedContent> {
   try {
-    const schema = await schemaOf(id);
-    return { json: schema.schemaType === 'JSON' ? new TextDecoder().decode(data) : await decode(id, schema, data.slice()) };
+    const schema = await schemaOf(id, subject);
+    return { json: schema.schemaType === 'JSON' ? new TextDecoder().decode(data) : await decode(schema, data.slice()) };
   } catch (error) {
     return { problem: (error as Error).message };
   }

@@ -15,8 +15,8 @@ export type Work =
 
 export interface Task {
   readonly id: number;
-  /** An id or a GUID. */
-  readonly schemaId: number | string;
+  /** Equal for the tasks of one schema. */
+  readonly schemaId: number;
   readonly schema: WholeSchema;
   readonly work: Work;
 }

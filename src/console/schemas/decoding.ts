@@ -12,43 +12,38 @@ interface Waiting {
 
 let worker: Worker | undefined;
 let lastId = 0;
+const numbers = new WeakMap<WholeSchema, number>();
 const waiting = new Map<number, Waiting>();
 
 /** Resolves with JSON, or rejects if the bytes do not match the schema. The buffer of `bytes` is empty afterwards. */
-export const decode = (schemaId: number | string, schema: WholeSchema, bytes: Uint8Array<ArrayBuffer>): Promise<string> =>
-  convert(schemaId, schema, { decode: bytes }, [bytes.buffer]) as Promise<string>;
+export const decode = (schema: WholeSchema, bytes: Uint8Array<ArrayBuffer>): Promise<string> =>
+  convert(schema, { decode: bytes }, [bytes.buffer]) as Promise<string>;
 
 /** Rejects with an error that names the wrong field. */
-export const encode = (
-  schemaId: number,
-  schema: WholeSchema,
-  json: string,
-  message: string | undefined,
-): Promise<Uint8Array<ArrayBuffer>> => convert(schemaId, schema, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
+export const encode = (schema: WholeSchema, json: string, message: string | undefined): Promise<Uint8Array<ArrayBuffer>> =>
+  convert(schema, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
-export const draftOf = (
-  schemaId: number,
-  schema: WholeSchema,
-  data?: Uint8Array<ArrayBuffer>,
-  message?: string,
-): Promise<Draft> => convert(schemaId, schema, { draft: data, message }) as Promise<Draft>;
+export const draftOf = (schema: WholeSchema, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<Draft> =>
+  convert(schema, { draft: data, message }) as Promise<Draft>;
 
-async function convert(
-  schemaId: number | string,
-  schema: WholeSchema,
-  work: Work,
-  moved: Transferable[] = [],
-): Promise<Converted['content']> {
+async function convert(schema: WholeSchema, work: Work, moved: Transferable[] = []): Promise<Converted['content']> {
   const { content, problem } = await new Promise<Omit<Converted, 'id'>>((resolve) => {
     const id = ++lastId;
     const timer = setTimeout(() => end('The decoder timed out'), TIMEOUT_MS);
     waiting.set(id, { timer, take: resolve });
     worker ??= started();
-    worker.postMessage({ id, schemaId, schema, work } satisfies Task, moved);
+    worker.postMessage({ id, schemaId: numberOf(schema), schema, work } satisfies Task, moved);
   });
   if (content === undefined) throw new Error(problem);
   return content;
+}
+
+/** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
+function numberOf(schema: WholeSchema): number {
+  const number = numbers.get(schema) ?? lastId;
+  numbers.set(schema, number);
+  return number;
 }
 
 function started(): Worker {

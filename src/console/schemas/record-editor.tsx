@@ -41,7 +41,7 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
     latest.current = json;
     onChange(undefined);
     const isLatest = (): boolean => latest.current === json;
-    encode(id, schema, json, message).then(
+    encode(schema, json, message).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
@@ -55,9 +55,9 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
   const begin = async (message?: string): Promise<void> => {
     const { schema: written } = detectFormat(base64);
     const id = typeof written?.id === 'number' ? written.id : await latestId(subject);
-    const schema = await schemaOf(id);
+    const schema = await schemaOf(id, subject);
     const data = message === undefined && written !== undefined ? written.data.slice() : undefined;
-    const draft = { ...(await draftOf(id, schema, data, message)), id, schema };
+    const draft = { ...(await draftOf(schema, data, message)), id, schema };
     const json = readable('JSON', draft.json);
     setOpened(draft);
     if (data === undefined) return write(draft, json, draft.message);

@@ -11,15 +11,17 @@ const NONE = 'To decode this data, start the broker with --schema-registry and t
  */
 const RETRY_MS = 10_000;
 
-const known = new Map<number | string, Promise<WholeSchema>>();
+const known = new Map<string, Promise<WholeSchema>>();
 let registry: Promise<{ readonly registry: string | null }> | undefined;
 
-export function schemaOf(id: number | string): Promise<WholeSchema> {
-  const before = known.get(id);
+/** `subject` selects the context of an id. */
+export function schemaOf(id: number | string, subject?: string): Promise<WholeSchema> {
+  const place = `${id} ${subject}`;
+  const before = known.get(place);
   if (before !== undefined) return before;
-  const schema = loadSchema(id);
-  known.set(id, schema);
-  schema.catch(() => setTimeout(() => known.delete(id), RETRY_MS));
+  const schema = loadSchema(id, subject);
+  known.set(place, schema);
+  schema.catch(() => setTimeout(() => known.delete(place), RETRY_MS));
   return schema;
 }
 
@@ -31,7 +33,7 @@ export async function hasRegistry(): Promise<boolean> {
   return (await registry).registry !== null;
 }
 
-async function loadSchema(id: number | string): Promise<WholeSchema> {
+async function loadSchema(id: number | string, subject: string | undefined): Promise<WholeSchema> {
   if (!(await hasRegistry())) throw new Error(NONE);
-  return ask<WholeSchema>(typeof id === 'number' ? at`schemas/${String(id)}` : at`schemas/guids/${id}`);
+  return typeof id === 'number' ? ask(at`schemas/${String(id)}`, { query: { subject } }) : ask(at`schemas/guids/${id}`);
 }

@@ -270,10 +270,15 @@ async function pageFor(source: Source, parameters: PageParameters, isForward: bo
 
 async function decodedIn(
   found: readonly Found[],
-  { decoded }: Form,
+  { decoded, topic }: Form & { readonly topic: string },
   source: Source,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
-  return decoded === true ? (await source.decoder()).decoded(found.map(({ record }) => record)) : [];
+  return decoded === true
+    ? (await source.decoder()).decoded(
+        found.map(({ record }) => record),
+        topic,
+      )
+    : [];
 }
 
 function sent(

@@ -80,10 +80,13 @@ export const SCHEMA_OPERATIONS = [
     summary: 'Get a schema with its references',
     description: 'Reads it from the configured schema registry. By default, this is the registry of the broker itself.',
     changes: false,
-    parameters: { id: Id },
+    parameters: {
+      id: Id,
+      subject: Type.Optional(Type.String({ description: 'Looks for the id in the context that has this subject' })),
+    },
     example: { parameters: { id: 1 } },
     answer: Schema,
-    run: (registry, { parameters, signal }) => registry.schema(parameters.id, signal),
+    run: (registry, { parameters, signal }) => registry.schema(parameters.id, signal, parameters.subject),
   }),
   operationOfRegistry({
     method: 'GET',
