@@ -1,4 +1,5 @@
 /** Reads a properties file as Apache Kafka does: Java decodes it as ISO 8859-1. */
+import { isAscii, isUtf8 } from 'node:buffer';
 import { fileText } from '../../config/file-text.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { isOnePathThere } from '../storage/data-dir-option.ts';
@@ -10,7 +11,8 @@ const DIRECTORIES = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 /** Reads the settings of a properties file. Throws SettingsError. */
 export function sourceOfFile(files: Files, file: string): SettingsSource {
-  const values = parseProperties(fileText(bytesOf(files, file), 'latin1'), file);
+  const bytes = bytesOf(files, file);
+  const values = parseProperties(fileText(bytes, 'latin1'), file);
   const warnings: string[] = [];
   for (const name of DIRECTORIES) {
     const text = values.get(name);
@@ -23,11 +25,18 @@ export function sourceOfFile(files: Files, file: string): SettingsSource {
       `${name} (${file}): ${inUtf8.join(', ')} exists and stays in use; Apache Kafka reads the name as ISO 8859-1, so write \\uXXXX for non-ASCII characters`,
     );
   }
+  const misread = isAscii(bytes) || !isUtf8(bytes) ? [] : [...values].filter(([, value]) => isUtf8BeyondAscii(value));
+  if (misread.length > 0)
+    warnings.push(
+      `${misread.map(([name]) => name).join(', ')} (${file}): the value is UTF-8, but is read as ISO 8859-1, as Java reads it; write \\uXXXX for non-ASCII characters`,
+    );
   // Properties files cannot escape the commas of a list, and `blumfeld cluster` writes such files for any folder.
   const dirs = values.get('log.dirs') ?? '';
   const isOnePath = dirs.includes(',') && isOnePathThere(dirs, files);
   return { origin: file, values, isFound: true, warnings, ...(isOnePath && { isOnePath }) };
 }
+
+const isUtf8BeyondAscii = (value: string): boolean => /[\x80-\xff]/.test(value) && isUtf8(Buffer.from(value, 'latin1'));
 
 function bytesOf(files: Files, file: string): Buffer {
   try {

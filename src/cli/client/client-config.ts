@@ -54,7 +54,9 @@ export function clientConfig(
   environment: Environment,
   warn: (warning: string) => void = warnOnStandardError,
 ): ClientConfig {
-  const found = o.file === undefined ? [] : sourceOfFile(new NodeFiles(), o.file).values;
+  const source = o.file === undefined ? undefined : sourceOfFile(new NodeFiles(), o.file);
+  for (const warning of source?.warnings ?? []) warn(warning);
+  const found = source?.values ?? [];
   const where = o.file ?? 'property';
   const system = systemPropertiesOf(environment);
   const properties = provided(new Map([...found, ...(o.properties ?? [])]), where, environment, system);

@@ -34,7 +34,8 @@ describe('A properties file', () => {
         ['num.partitions', '3'],
         ['log.dirs', directory],
       ]);
-      expect(warnings).to.deep.equal([]);
+      const warned = warnings?.map((warning) => warning.split(', but')[0]);
+      expect(warned).to.deep.equal(encoding.startsWith('UTF-8') ? ['log.dirs (/server.properties): the value is UTF-8'] : []);
     });
   }
 
