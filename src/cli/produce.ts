@@ -86,6 +86,8 @@ function encodersOf(values: Values, topic: string): (session: Session) => Promis
   const schemasFor = schemasOf(values);
   return async ({ client }) => {
     const schemas = schemasFor(client);
+    const isNamed = (values.text('key-schema') ?? values.text('value-schema')) !== undefined;
+    if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return {};
     const encoderOf = async (part: 'key' | 'value'): Promise<Encode | undefined> => {
       const given = values.text(`${part}-schema`);
       const subject = `${topic}-${part}`;

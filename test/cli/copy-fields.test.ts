@@ -1,6 +1,5 @@
 /** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
 import { expect } from 'chai';
-import type { TopicRecord } from '../../src/cli/client/record-format.ts';
 import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
 import { maskedFieldOf } from '../../src/cli/copy-fields.ts';
 import { Masks } from '../../src/cli/copy-masks.ts';
@@ -36,7 +35,7 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
     value: bytes,
     headers: [{ key: 'from', value: Buffer.from(header) }],
   };
-  const { copy, traces } = await copier.copied({ topic: 't', partition: 0, record } as unknown as TopicRecord);
+  const { copy, traces } = await copier.copied({ topic: 't', partition: 0, record });
   const report = new MaskReport('t', fields);
   report.add(traces);
   const data = copy.value ?? Buffer.alloc(0);

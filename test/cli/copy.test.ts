@@ -1,5 +1,6 @@
 /** `blumfeld copy` between two brokers. */
 import { expect } from 'chai';
+import kafkajs from 'kafkajs';
 import { partitionOf } from '../../src/admin/partitioner.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
@@ -340,6 +341,34 @@ describe('blumfeld copy', function () {
       expect((await ask<{ schema: string }>(broker, `/subjects/${subject}/versions/latest`)).schema).to.include('young');
     }
     expect(await ask(target, `/config/${subject}`)).to.deep.equal({ compatibilityLevel: 'NONE' });
+  });
+
+  it('names missing rights for the schemas as the reason why it cannot mask', async () => {
+    const settings = {
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    };
+    const guarded = await Broker.start({ port: 0, settings, topics: { guarded: 1 } });
+    try {
+      await runClient(guarded.bootstrapServers, ['produce', 'guarded'], '\0\0\0\0\x01data\n');
+      const admin = client(guarded.bootstrapServers).admin();
+      await admin.connect();
+      const acl = {
+        resourceType: kafkajs.AclResourceTypes.TOPIC,
+        resourceName: '_schemas',
+        resourcePatternType: kafkajs.ResourcePatternTypes.LITERAL,
+        host: '*',
+        operation: kafkajs.AclOperationTypes.ALL,
+        permissionType: kafkajs.AclPermissionTypes.ALLOW,
+      };
+      await admin.createAcls({ acl: [{ ...acl, principal: 'User:registry' }] });
+      await admin.disconnect();
+      const args = ['copy', '--from', guarded.bootstrapServers, '--topic', 'guarded', '--last', '1', '--mask', 'value.email'];
+      const { code, stderr } = await runClient(target.bootstrapServers, args);
+      expect([code, stderr.includes('you may not read topic _schemas')], stderr).to.deep.equal([1, true]);
+    } finally {
+      await guarded.stop();
+    }
   });
 
   it('refuses to copy a cluster to itself', async () => {

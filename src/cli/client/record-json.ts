@@ -84,6 +84,8 @@ function parsed(line: string): unknown {
   try {
     return JSON.parse(line) as unknown;
   } catch {
+    if (line.trimEnd().includes('\r')) throw new Error('is not valid JSON; save the file with LF or CRLF as line ends, not CR');
+    if (line.trimStart().startsWith('[')) throw new Error('is not valid JSON; write one object in each line, without an array');
     throw new Error('is not valid JSON');
   }
 }

@@ -12,7 +12,7 @@ import type { Values } from './command.ts';
 import { shownLines } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import type { Encode } from './record-json.ts';
-import { missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_OPTIONS, schemasError } from './registry.ts';
+import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_OPTIONS, schemasError } from './registry.ts';
 
 /** `raw`: without schemas. */
 export const SCHEMA_OPTIONS = { ...REGISTRY_OPTIONS, raw: { type: 'boolean' } } as const;
@@ -93,6 +93,11 @@ export class RecordSchemas {
         throw new Error(`does not match schema ${found.id} (${schema}): ${messageOf(error)}`, { cause: error });
       }
     };
+  }
+
+  /** Returns false if the topic has neither a subject for its keys nor one for its values. */
+  async mayHaveSubjects(topic: string): Promise<boolean> {
+    return this.#named !== undefined || mayHaveSubjects(this.#client, topic);
   }
 
   async #textOf(part: RecordPart, schema: SchemaOfBytes | undefined, one: TopicRecord): Promise<string | undefined> {

@@ -93,6 +93,26 @@ export async function schemasError(client: KafkaClient): Promise<number> {
   return (await client.any('metadata', request)).topics[0]?.errorCode ?? 0;
 }
 
+/**
+ * Returns false if the cluster's topic of schemas has no subject or alias that contains this name of a topic. With many subjects,
+ * that takes much less time than to open the registry.
+ */
+export async function mayHaveSubjects(client: KafkaClient, topic: string): Promise<boolean> {
+  if ((await schemasError(client)) !== 0) return false;
+  const { SchemasTopic } = await import('../../registry/topic/schemas-topic.ts');
+  const subjects = [`${topic}-key"`, `${topic}-value"`];
+  let isFound = false;
+  const follower = {
+    apply: ({ key }: { readonly key: string }) => void (isFound ||= subjects.some((subject) => key.includes(subject))),
+    restart: () => undefined,
+  };
+  // The registry explains why the topic cannot be read.
+  return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, follower).catchUp().then(
+    () => isFound,
+    () => true,
+  );
+}
+
 export async function missingAsUndefined<T>(find: () => Promise<T>): Promise<T | undefined> {
   try {
     return await find();
