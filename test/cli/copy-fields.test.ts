@@ -98,9 +98,11 @@ describe(`masked fields (SEED=${SEED})`, () => {
 
   it('leave no marked value of data with a schema, and no warning', async () => {
     const proto = `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/protobuf/duration.proto";
+      import "google/protobuf/struct.proto"; import "google/protobuf/any.proto";
       message R { int32 id = 1; S secret = 2; }
       message S { map<string, string> by_name = 1; E e = 2; bytes raw = 3; map<bool, int32> flags = 4;
-        google.protobuf.Timestamp at = 5; google.protobuf.Duration took = 6; }
+        google.protobuf.Timestamp at = 5; google.protobuf.Duration took = 6;
+        google.protobuf.Struct free = 7; google.protobuf.Any any = 8; }
       enum E { A = 0; B = 1; }`;
     const json = {
       properties: { id: {}, secret: { properties: { e: { enum: ['A', 'B'] } }, additionalProperties: { type: 'string' } } },
@@ -113,7 +115,7 @@ describe(`masked fields (SEED=${SEED})`, () => {
         [avro(['null', { type: 'map', values: 'bytes' }]), { map }],
         [
           { schemaType: 'PROTOBUF', schema: proto, references: [] },
-          { byName: map, ...others },
+          { byName: map, free: { map }, any: { '@type': 'type.googleapis.com/S', byName: map }, ...others },
         ],
         [
           { schemaType: 'JSON', schema: JSON.stringify(json), references: [] },

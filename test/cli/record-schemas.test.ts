@@ -135,6 +135,13 @@ describe('blumfeld produce and consume with schemas', function () {
     expect(await post('/subjects/reserved/versions', reserving('other'))).to.include('reserved field old removed');
   });
 
+  it('use imported schemas with hyphens in their names', async () => {
+    await fetch(`${broker.schemaRegistryUrl}/mode/rows-value`, { method: 'PUT', body: '{"mode":"IMPORT"}' });
+    await register('rows-value', { id: 200, schema: JSON.stringify({ ...ORDER, namespace: 'my-db.shop' }) });
+    await run(['produce', 'rows', LONG]);
+    expect(await shown('consume', 'rows')).to.equal(`${LONG}\n`);
+  });
+
   it('refuse records that do not match, and leave topics without schemas alone', async () => {
     const refused = async (...args: string[]) => {
       const { code, stderr } = await run(['produce', ...args]);
