@@ -28,7 +28,7 @@ export class RecordDecoder {
   }
 
   /** Returns undefined for records without a schema. The subjects of `topic` select the context of ids. */
-  async decoded(records: readonly Decodable[], topic = ''): Promise<readonly (DecodedRecord | undefined)[]> {
+  async decoded(records: readonly Decodable[], topic: string): Promise<readonly (DecodedRecord | undefined)[]> {
     let isRead = false;
     const found: (DecodedRecord | undefined)[] = [];
     for (const record of records) {
