@@ -115,9 +115,5 @@ async function consumeAsMember(
   const reader = new GroupReader(client, options);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => reader.stop());
   out.onGone(() => reader.stop());
-  try {
-    for await (const record of reader.records()) if (!(await print([record]))) return;
-  } finally {
-    await reader.close();
-  }
+  await reader.read((record) => print([record]));
 }

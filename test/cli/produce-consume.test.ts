@@ -1,5 +1,6 @@
 /** `blumfeld produce` and `consume`: exact bytes, formats like kcat's, and closed pipes. */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
@@ -18,7 +19,10 @@ describe('blumfeld produce and consume', function () {
   let broker: Broker;
 
   before(async () => {
-    broker = await Broker.start({ port: 0, topics: { three: 3, group: 1, follow: 1, lines: 1, exact: 1, again: 1, long: 1 } });
+    broker = await Broker.start({
+      port: 0,
+      topics: { three: 3, group: 1, follow: 1, lines: 1, exact: 1, again: 1, long: 1, waiting: 1, full: 1 },
+    });
   });
 
   after(() => broker.stop());
@@ -133,6 +137,37 @@ describe('blumfeld produce and consume', function () {
     await produce(['group'], '1\n2\n3\n');
     const next = async () => (await run(['consume', 'group', '--group', 'readers', '--max', '1'])).stdout.toString();
     expect([await next(), await next(), await next()]).to.deep.equal(['1\n', '2\n', '3\n']);
+  });
+
+  it('commit the printed records while they wait for more', async () => {
+    await produce(['waiting'], '1\n2\n3\n');
+    const { process: child, done } = startClient(broker.bootstrapServers, ['consume', 'waiting', '--group', 'waiters']);
+    try {
+      await broker.waitFor({ group: 'waiters', lag: 0 }, { timeoutMs: 40 * SECONDS });
+    } finally {
+      child.kill('SIGKILL');
+    }
+    expect((await done).stdout.toString()).to.equal('1\n2\n3\n');
+  });
+
+  it('fail and commit nothing if standard output cannot be written', async function () {
+    if (!existsSync('/dev/full')) this.skip();
+    await produce(['full'], '1\n2\n');
+    const tool = `kafka-console-consumer --bootstrap-server ${broker.bootstrapServers} --topic full --from-beginning`;
+    const env = { ...process.env, KAFKA_BOOTSTRAP_SERVERS: broker.bootstrapServers };
+    for (const args of [
+      'consume full --group full --max 1',
+      `${tool} --group full --max-messages 1`,
+      'consume full',
+      'topic list',
+    ]) {
+      const command = `"${process.execPath}" build/bin/main.cjs ${args} > /dev/full; echo $?`;
+      const { stdout, stderr } = await promisify(execFile)('bash', ['-c', command], { env });
+      expect(stdout, args).to.equal('1\n');
+      expect(stderr, args).to.include('Standard output cannot be written: ENOSPC');
+    }
+    await produce(['full', '3']);
+    expect((await run(['consume', 'full', '--group', 'full', '--max', '1'])).stdout.toString()).to.equal('1\n');
   });
 
   it('print new records with --follow, and end quietly when the pipe is closed', async () => {

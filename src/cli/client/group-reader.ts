@@ -1,10 +1,11 @@
 /**
  * Reads topics as a member of a group, with the client library's consumer. Commits offsets only for records that the caller has
- * received, not for records that the library has prefetched.
+ * written out, also while no further records arrive.
  */
 import { Consumer } from '@platformatic/kafka';
 import type { KafkaClient } from '../../admin/kafka-client.ts';
-import { EXIT, Failure, libraryFailure } from './failure.ts';
+import { pause, type Pause } from '../../world/pause.ts';
+import { Failure, libraryFailure } from './failure.ts';
 import { type ConsumerConfigs, consumerConfigs } from './java-configs.ts';
 import { installCodecs } from './record-codecs.ts';
 import type { TopicRecord } from './record-format.ts';
@@ -23,6 +24,8 @@ export interface GroupReaderOptions {
 }
 
 const COMMIT_MS = 1000;
+/** An interval of 0 would keep an idle command busy. */
+const LEAST_COMMIT_MS = 50;
 const MAX_WAIT_MS = 500;
 /** The library names topics by their ids, which Fetch has from release 3.1 on. */
 const FIRST_FETCH_VERSION = 13;
@@ -31,9 +34,11 @@ export class GroupReader {
   readonly #consumer: Consumer;
   readonly #client: KafkaClient;
   readonly #o: GroupReaderOptions;
-  readonly #taken = new Map<string, { topic: string; partition: number; offset: bigint; leaderEpoch: number }>();
+  readonly #written = new Map<string, { topic: string; partition: number; offset: bigint; leaderEpoch: number }>();
   #stop: () => void = () => undefined;
   #isStopped = false;
+  #hasEnded = false;
+  #untilCommit: Pause | undefined;
 
   constructor(client: KafkaClient, o: GroupReaderOptions) {
     const { clientId, brokers, connection, timeoutMs } = client.config;
@@ -55,14 +60,50 @@ export class GroupReader {
       typeof startAt === 'object' ? new TimeConsumer(options, () => client.clock.now() - startAt.agoMs) : new Consumer(options);
   }
 
-  /** Ends the iteration over `records` after the current record. */
+  /** Ends `read` after the current record. */
   stop(): void {
     this.#isStopped = true;
     this.#stop();
   }
 
-  /** Yields records until `stop` is called. Throws Failure. */
-  async *records(): AsyncGenerator<TopicRecord> {
+  /** Passes records to `write` until it returns false or `stop` is called. Then commits, and leaves the group. Throws Failure. */
+  async read(write: (record: TopicRecord) => Promise<boolean>): Promise<void> {
+    const committing = this.#commitPeriodically();
+    // A failed commit ends the reading, and is thrown below.
+    committing.catch(() => this.stop());
+    try {
+      for await (const one of this.#records()) {
+        const wantsMore = await write(one);
+        const { topic, partition, record } = one;
+        this.#written.set(`${topic}:${partition}`, { topic, partition, offset: BigInt(record.offset + 1), leaderEpoch: -1 });
+        if (!wantsMore) break;
+      }
+    } finally {
+      this.#hasEnded = true;
+      this.#untilCommit?.end();
+      await committing.finally(() => new Promise<void>((resolve) => this.#consumer.close(true, () => resolve())));
+    }
+  }
+
+  /** Ends when `read` has ended. */
+  async #commitPeriodically(): Promise<void> {
+    const { commitMs = COMMIT_MS, group } = this.#o;
+    if (commitMs === Infinity) return;
+    for (let isLast = false; !isLast; ) {
+      this.#untilCommit = pause(this.#client.clock, this.#hasEnded ? 0 : Math.max(commitMs, LEAST_COMMIT_MS));
+      await this.#untilCommit.over;
+      isLast = this.#hasEnded;
+      const offsets = [...this.#written.values()];
+      this.#written.clear();
+      try {
+        if (offsets.length > 0) await this.#consumer.commit({ offsets });
+      } catch (error) {
+        throw libraryFailure(`Group ${group}`, error);
+      }
+    }
+  }
+
+  async *#records(): AsyncGenerator<TopicRecord> {
     await installCodecs();
     const { group, startAt } = this.#o;
     if (!(await this.#client.takes('fetch', FIRST_FETCH_VERSION)))
@@ -78,11 +119,8 @@ export class GroupReader {
       });
       this.#stop = () => void stream.close();
       if (this.#isStopped) return;
-      const { commitMs = COMMIT_MS } = this.#o;
-      let deadline = this.#client.now() + commitMs;
       for await (const { topic, partition, offset, timestamp, key, value, headers } of stream) {
         if (this.#isStopped) break;
-        this.#taken.set(`${topic}:${partition}`, { topic, partition, offset: offset + 1n, leaderEpoch: -1 });
         yield {
           topic,
           partition,
@@ -94,29 +132,9 @@ export class GroupReader {
             headers: [...headers].map(([name, content]) => ({ key: name.toString(), value: content })),
           },
         };
-        if (this.#client.now() < deadline) continue;
-        await this.#commit();
-        deadline = this.#client.now() + commitMs;
       }
     } catch (error) {
-      if (error instanceof Failure && error.exitCode === EXIT.done) throw error;
       throw libraryFailure(`Group ${group}`, error);
     }
-  }
-
-  /** Commits the offsets and leaves the group. */
-  async close(): Promise<void> {
-    try {
-      await this.#commit();
-    } finally {
-      await new Promise<void>((resolve) => this.#consumer.close(true, () => resolve()));
-    }
-  }
-
-  async #commit(): Promise<void> {
-    if (this.#taken.size === 0 || this.#o.commitMs === Infinity) return;
-    const offsets = [...this.#taken.values()];
-    this.#taken.clear();
-    await this.#consumer.commit({ offsets });
   }
 }

@@ -47,42 +47,49 @@ export const shownLines = (text: string): string =>
 export const shownBytes = (bytes: Buffer): string =>
   shownLines(textOf(bytes) ?? bytes.toString('latin1').replaceAll(/[\x80-\xff]/g, escaped));
 
+/** The errors of writes to a closed pipe: on Unix, on a socket, and on Windows. */
+const CLOSED: ReadonlySet<string | undefined> = new Set(['EPIPE', 'ECONNRESET', 'EOF']);
+
 export class Output {
   readonly #stream: NodeJS.WriteStream;
-  #isGone = false;
-  #wake: () => void = () => undefined;
+  #failure: Failure | undefined;
 
   constructor(stream: NodeJS.WriteStream) {
     this.#stream = stream;
-    stream.on('error', () => {
-      this.#isGone = true;
-      this.#wake();
-    });
-    stream.on('drain', () => this.#wake());
+    stream.on('error', (error: Error) => this.#fail(error));
+  }
+
+  #fail(error: NodeJS.ErrnoException): void {
+    this.#failure ??= CLOSED.has(error.code)
+      ? new ReaderGone()
+      : new Failure(`Standard output cannot be written: ${error.message}`);
   }
 
   get isTerminal(): boolean {
     return this.#stream.isTTY;
   }
 
-  /** Whether the reader has closed the pipe. */
+  /** Whether a write has failed. */
   get isGone(): boolean {
-    return this.#isGone;
+    return this.#failure !== undefined;
   }
 
-  /** Runs `run` once, when the reader closes the pipe. */
+  /** Runs `run` once, when a write fails. */
   onGone(run: () => void): void {
     this.#stream.once('error', run);
   }
 
   /**
-   * Writes bytes unchanged, and escapes control characters in text for a terminal. Resolves when the stream accepts more data.
-   * Rejects with ReaderGone if the reader has closed the pipe.
+   * Writes bytes unchanged, and escapes control characters in text for a terminal. Resolves when the operating system has taken
+   * them. Rejects with ReaderGone if the reader has closed the pipe, and with a Failure after any other error.
    */
   async write(bytes: Buffer | string): Promise<void> {
     const shown = typeof bytes === 'string' && this.isTerminal ? shownLines(bytes) : bytes;
-    if (!this.#isGone && !this.#stream.write(shown)) await new Promise<void>((resolve) => void (this.#wake = resolve));
-    if (this.#isGone) throw new ReaderGone();
+    if (this.#failure === undefined) {
+      const error = await new Promise<Error | null | undefined>((resolve) => void this.#stream.write(shown, resolve));
+      if (error) this.#fail(error);
+    }
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   async json(value: unknown): Promise<void> {

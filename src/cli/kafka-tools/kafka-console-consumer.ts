@@ -207,12 +207,8 @@ async function readAsMember(
   if (pattern === undefined && (await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
   const reader = new GroupReader(client, { ...configs, group, topics });
   printer.onOver(() => reader.stop());
-  try {
-    for await (const record of reader.records()) {
-      await printer.print([record]);
-      if (printer.isOver) return;
-    }
-  } finally {
-    await reader.close();
-  }
+  await reader.read(async (record) => {
+    await printer.print([record]);
+    return !printer.isOver;
+  });
 }

@@ -99,9 +99,11 @@ function lineReader(properties: ReadonlyMap<string, string>): (line: string) => 
   };
   const headerOf = (pair: string): [Buffer, Buffer | null] => {
     const at = pair.indexOf(headerKeySeparator);
-    if (at >= 0) return [Buffer.from(pair.slice(0, at)), bytesOf(pair.slice(at + headerKeySeparator.length))];
-    if (ignoresErrors) return [Buffer.from(pair), null];
-    throw new Error(`No header key separator found in pair '${pair}' on line number ${number}`);
+    if (at < 0 && !ignoresErrors) throw new Error(`No header key separator found in pair '${pair}' on line number ${number}`);
+    if (at < 0) return [Buffer.from(pair), null];
+    const key = bytesOf(pair.slice(0, at));
+    if (key === null) throw new Error(`Header keys should not be equal to the null marker '${nullMarker}' as they can't be null`);
+    return [key, bytesOf(pair.slice(at + headerKeySeparator.length))];
   };
   return (line) => {
     number++;

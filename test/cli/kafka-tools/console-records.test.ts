@@ -55,6 +55,16 @@ describe('the console tools of Kafka', function () {
   };
   const countsOf = (batches: Awaited<ReturnType<typeof batchesIn>>) => batches.map((one) => one.lastOffset - one.baseOffset + 1);
 
+  it('refuse the null marker as the key of a header', async () => {
+    const args = `kafka-console-producer --bootstrap-server ${broker.bootstrapServers} --topic marked`.split(' ');
+    const properties = ['parse.headers=true', 'null.marker=NULL'].flatMap((one) => ['--reader-property', one]);
+    const { code, stderr } = await runClient(broker.bootstrapServers, [...args, ...properties], 'NULL:a\tvalue\n');
+    expect([code, stderr]).to.deep.equal([
+      1,
+      "Header keys should not be equal to the null marker 'NULL' as they can't be null\n",
+    ]);
+  });
+
   it('close a batch at batch.size, like Apache Kafka', async () => {
     expect(countsOf(await written({ 'batch.size': '100' }, [lines(10)]))).to.deep.equal([4, 4, 2]);
     expect(countsOf(await written({ 'batch.size': '0' }, [lines(3)]))).to.deep.equal([1, 1, 1]);
@@ -143,9 +153,18 @@ describe('the console tools of Kafka', function () {
       { 'max.poll.interval.ms': '5000', 'group.protocol': 'consumer' },
     ]) {
       const options = { ...consumerConfigs(new Map(Object.entries(configs))), group: 'g', topics: [] };
-      await new GroupReader(client, options).close();
+      expect(() => new GroupReader(client, options)).not.to.throw();
     }
   });
+
+  async function firstValueOf(reader: GroupReader): Promise<string | undefined> {
+    let value: string | undefined;
+    await reader.read(({ record }) => {
+      value = record.value?.toString();
+      return Promise.resolve(false);
+    });
+    return value;
+  }
 
   it('start a group by_duration, where it has no committed offsets', async () => {
     const sender = await RecordSender.open(client, { ...producerConfigs(new Map()), topic: 'times', partition: undefined });
@@ -156,11 +175,7 @@ describe('the console tools of Kafka', function () {
     await sender.close();
     const configs = consumerConfigs(new Map([['auto.offset.reset', 'by_duration:PT1H']]));
     const reader = new GroupReader(client, { ...configs, group: 'timed', topics: ['times'] });
-    for await (const { record } of reader.records()) {
-      expect(record.value?.toString()).to.equal('60000');
-      reader.stop();
-    }
-    await reader.close();
+    expect(await firstValueOf(reader)).to.equal('60000');
   });
 
   it('start by_duration in a group that has a member already', async () => {
@@ -180,17 +195,12 @@ describe('the console tools of Kafka', function () {
       return new GroupReader(client, { ...configs, group: 'sharing', topics: ['shared'] });
     };
     const first = readerOf('latest');
-    const rest = first.records().next();
+    const rest = first.read(() => Promise.resolve(true));
     await broker.waitFor({ group: 'sharing', state: 'Stable' });
     const second = readerOf('by_duration:PT1H');
-    for await (const { record } of second.records()) {
-      expect(record.value?.toString()).to.equal('60000');
-      second.stop();
-    }
-    await second.close();
+    expect(await firstValueOf(second)).to.equal('60000');
     first.stop();
     await rest;
-    await first.close();
   });
 
   it('end after an invalid line, even if more input could arrive', async () => {
