@@ -2,7 +2,7 @@
 import { file, load } from './files.ts';
 
 export function generateErrors(): void {
-  const errors = load<{ code: number; name: string; retriable: boolean }[]>('errors.json');
+  const errors = load<{ code: number; name: string; exception: string | null }[]>('errors.json');
   file('errors.ts', [
     '/** Error codes of the protocol by name. */',
     'export const ErrorCode = {',
@@ -17,7 +17,18 @@ export function generateErrors(): void {
     ');',
     '',
   ]);
+  // A separate file, because only the Kafka tools need it.
+  file('java-exceptions.ts', [
+    "/** The class of the exception that Apache Kafka's Java client throws for each error code. */",
+    'export const JAVA_EXCEPTIONS: ReadonlyMap<number, string> = new Map([',
+    ...errors.flatMap(({ code, exception }) => (exception === null ? [] : [`  [${code}, '${javaClassOf(exception)}'],`])),
+    ']);',
+    '',
+  ]);
 }
+
+const javaClassOf = (exception: string): string =>
+  `org.apache.kafka.common.${exception === 'InvalidRecordException' ? '' : 'errors.'}${exception}`;
 
 export interface Release {
   release: string;

@@ -1,5 +1,6 @@
 /** Formats protocol errors like Java: the class of the exception, and its message. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { JAVA_EXCEPTIONS } from '../../wire/generated/java-exceptions.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 
@@ -24,27 +25,14 @@ const MESSAGES = new Map<number, string>([
   [ErrorCode.OFFSET_OUT_OF_RANGE, 'The requested offset is not within the range of offsets maintained by the server.'],
 ]);
 
-/** Exception classes whose names do not follow from the error. */
-const CLASSES = new Map<number, string>([
-  [ErrorCode.NON_EMPTY_GROUP, 'GroupNotEmpty'],
-  [ErrorCode.GROUP_AUTHORIZATION_FAILED, 'GroupAuthorization'],
-  [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'TopicAuthorization'],
-  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, 'ClusterAuthorization'],
-  [ErrorCode.REQUEST_TIMED_OUT, 'Timeout'],
-  [ErrorCode.UNKNOWN_SERVER_ERROR, 'UnknownServer'],
-  [ErrorCode.RESOURCE_NOT_FOUND, 'ResourceNotFound'],
-]);
-
 const nameOf = (errorCode: number): string => ERROR_NAMES.get(errorCode) ?? 'UNKNOWN_SERVER_ERROR';
 
 export const javaMessage = (errorCode: number, errorMessage?: string | null): string =>
   errorMessage || (MESSAGES.get(errorCode) ?? nameOf(errorCode));
 
 export function javaError(errorCode: number, errorMessage?: string | null): string {
-  const words = nameOf(errorCode).split('_');
-  const name = CLASSES.get(errorCode) ?? words.map((word) => word.slice(0, 1) + word.slice(1).toLowerCase()).join('');
-  const suffix = name.endsWith('Exception') ? '' : 'Exception';
-  return `org.apache.kafka.common.errors.${name}${suffix}: ${javaMessage(errorCode, errorMessage)}`;
+  const exception = JAVA_EXCEPTIONS.get(errorCode) ?? JAVA_EXCEPTIONS.get(ErrorCode.UNKNOWN_SERVER_ERROR);
+  return `${exception}: ${javaMessage(errorCode, errorMessage)}`;
 }
 
 /** Formats an error of one item in a list of changes. */

@@ -1,0 +1,16 @@
+/** The Kafka tools name the exceptions of Apache Kafka's Java client. */
+import { expect } from 'chai';
+import { javaError } from '../../../src/cli/kafka-tools/java-errors.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+
+describe('the exceptions that the Kafka tools print', () => {
+  it("have Java's classes, also where the name of the error differs", () => {
+    const codes = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.INVALID_CONFIG, ErrorCode.INVALID_RECORD, 9999];
+    expect(codes.map((code) => javaError(code, 'why'))).to.deep.equal([
+      'org.apache.kafka.common.errors.RecordTooLargeException: why',
+      'org.apache.kafka.common.errors.InvalidConfigurationException: why',
+      'org.apache.kafka.common.InvalidRecordException: why',
+      'org.apache.kafka.common.errors.UnknownServerException: why',
+    ]);
+  });
+});
