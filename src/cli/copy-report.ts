@@ -1,8 +1,11 @@
 /** Counts what the masks have replaced in the records of a topic, and finds what they have left readable. */
+import { unescape } from 'node:querystring';
 import { isSame, type MaskedField, type Traces } from './copy-fields.ts';
 
-/** Shorter values occur within other text by chance, so only equal values count. */
-const LEAST_LENGTH = 4;
+/** Values of fewer bytes occur within other text by chance. They count only as whole words, and numbers only as equal values. */
+const LEAST_BYTES = 4;
+/** With fewer letters and digits, a value in another spelling is often a coincidence. */
+const LEAST_SPELT_LENGTH = 7;
 /** Keys of maps can give a record any number of paths. */
 const MOST_PLACES = 20;
 
@@ -75,12 +78,26 @@ export class MaskReport {
 
 function* repeatedValues({ masked, readable, names }: Traces): Generator<string> {
   if (masked.size === 0) return;
-  const places = [...readable, ...names].map(([path, texts]) => ({ path, texts, all: [...texts].join('\n') }));
+  const places = [...readable, ...names].map(([path, texts]) => ({ path, contains: searchIn(texts) }));
   for (const [source, values] of masked)
-    for (const { path, texts, all } of places)
-      if ([...values].some((value) => (value.length < LEAST_LENGTH ? texts.has(value) : all.includes(value))))
-        yield `a masked value of ${source} is still readable in ${path}`;
+    for (const { path, contains } of places)
+      if ([...values].some(contains)) yield `a masked value of ${source} is still readable in ${path}`;
 }
+
+function searchIn(texts: ReadonlySet<string>): (value: string) => boolean {
+  const all = [...texts].join('\n');
+  const spelt = lettersOf(all.includes('%') ? unescape(all) : all);
+  let words: ReadonlySet<string> | undefined;
+  return (value) => {
+    if (Buffer.byteLength(value) < LEAST_BYTES)
+      return texts.has(value) || (words ??= new Set(all.match(/\p{L}{2,}/gu))).has(value);
+    const letters = lettersOf(value);
+    return all.includes(value) || (letters.length >= LEAST_SPELT_LENGTH && spelt.includes(letters));
+  };
+}
+
+/** Removes what differs between two spellings of an address or a phone number. */
+const lettersOf = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
 
 const keptNames = ({ withKeptNames }: Traces): readonly string[] =>
   [...withKeptNames].map(

@@ -153,3 +153,24 @@ describe(`masked fields (SEED=${SEED})`, () => {
     ]);
   });
 });
+
+describe('a masked value that is repeated in another field', () => {
+  const warningsFor = async (secret: string, other: string) =>
+    (await copyOf({ value: { secret, other } }, 'mask', 'value.secret')).warnings;
+
+  for (const [secret, other] of [
+    ['Zoe', 'Hi Zoe'],
+    ['王小明', '尊敬的王小明先生'],
+    ['cy@corp.de', 'https://example.com/?e=cy%40corp.de'],
+    ['+49 151 1234567', '+491511234567'],
+  ] as const)
+    it(`gets a warning: ${secret} in ${other}`, async () => {
+      expect(await warningsFor(secret, other)).to.deep.equal([
+        'In 1 record of topic t, a masked value of value.secret is still readable in value.other',
+      ]);
+    });
+
+  it('gets no warning if it is short, and only a part of a word or a number', async () => {
+    expect([await warningsFor('Zoe', 'Zoetrope'), await warningsFor('12', 'room 12')]).to.deep.equal([[], []]);
+  });
+});
