@@ -13,7 +13,7 @@ import {
 import { unscaled } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber } from '../formats/json-text.ts';
 import { isLikeText, logicalTypeOf, precisionOf, scaleOf } from './avro-reader.ts';
-import { timeOf } from './avro-times.ts';
+import { timeOf, timeText } from './avro-times.ts';
 import { anyOf, memberPath, mismatch, textOf, unknownMember, wrongAt } from './mismatch.ts';
 import { isDouble, nearestFloat, NOT_NUMBERS } from './numbers.ts';
 
@@ -329,8 +329,10 @@ function expectedFor(type: AvroType): string {
   const logical = 'props' in type ? logicalTypeOf(type.props) : '';
   switch (type.kind) {
     case 'int':
-    case 'long':
-      return `a whole number (${logical === '' ? type.kind : logical})`;
+    case 'long': {
+      const example = timeText(0n, logical);
+      return `a whole number (${logical === '' ? type.kind : logical})${example === undefined ? '' : `, or text such as "${example}"`}`;
+    }
     case 'float':
     case 'double':
       return 'a number';
