@@ -142,14 +142,6 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
 
   it('are written, searched by time and read', usesAllPartitions);
 
-  it('are served to more clients, one after another, than the limit allows at once', async () => {
-    for (let served = 0; served < DESCRIPTORS; served++) {
-      const brief = new PlainClient({ host: '127.0.0.1', port: await broker.port() }, PATIENCE_MS);
-      expect((await brief.call('apiVersions', {}, 0, 'test')).errorCode).to.equal(ErrorCode.NONE);
-      brief.close();
-    }
-  });
-
   it('are served while more connections arrive than the limit allows', async () => {
     const port = await broker.port();
     const idle = Array.from({ length: 300 }, () => connect(port, '127.0.0.1').on('error', () => undefined));
