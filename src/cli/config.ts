@@ -2,7 +2,7 @@
 import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../admin/kafka.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { type Command, refuseOtherFlags, type Session } from './client/command.ts';
+import { checkOtherFlags, type Command, type Session } from './client/command.ts';
 import { refusal } from './client/failure.ts';
 import { CONFIG_HELP } from './help.ts';
 import { configOf } from './topic.ts';
@@ -30,7 +30,7 @@ export const CONFIG: Command = {
   action(values, [subcommand = '', type = '', name, ...rest]) {
     if (!SUBCOMMANDS.includes(subcommand))
       throw new Error(`Write blumfeld config ${SUBCOMMANDS.join('|')}; see blumfeld config --help`);
-    refuseOtherFlags('config', subcommand, { describe: ['all'] }, values);
+    checkOtherFlags('config', subcommand, { describe: ['all'] }, values);
     const resourceType = Object.hasOwn(TYPES, type) ? TYPES[type] : undefined;
     if (resourceType === undefined || name === undefined)
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);

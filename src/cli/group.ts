@@ -4,7 +4,7 @@ import { findGroup, groupDescription, listedGroups, offsetsOf } from '../admin/g
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { type Action, type Command, refuseOtherFlags, type Session, type Values } from './client/command.ts';
+import { type Action, checkOtherFlags, type Command, type Session, type Values } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { positionOf } from './client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from './client/topic-partitions.ts';
@@ -19,7 +19,8 @@ export const GROUP: Command = {
   action(values, [subcommand = '', ...names]) {
     if (!SUBCOMMANDS.includes(subcommand))
       throw new Error(`Write blumfeld group ${SUBCOMMANDS.join('|')}; see blumfeld group --help`);
-    refuseOtherFlags('group', subcommand, FLAGS, values);
+    // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
+    checkOtherFlags('group', subcommand, FLAGS, values, () => subcommand === 'delete');
     if (subcommand === 'list' && names.length > 0) throw new Error('blumfeld group list takes no names');
     if (subcommand === 'list') return list;
     if (names.length === 0) throw new Error(`Which group? Write blumfeld group ${subcommand} NAME`);

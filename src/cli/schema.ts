@@ -3,7 +3,7 @@ import { RegistryRefusal } from '../registry/client/registry-requests.ts';
 import type { NewSchema, RegisteredSchema } from '../registry/client/schema-registry.ts';
 import { problemsIn } from '../registry/schema-problems.ts';
 import { readable } from '../registry/schema-text.ts';
-import { type Action, type Command, refuseOtherFlags, type Values } from './client/command.ts';
+import { type Action, checkOtherFlags, type Command, type Values } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { clusterRegistry, missingAsUndefined, namedRegistry, REGISTRY_OPTIONS, type RegistrySession } from './client/registry.ts';
 import { schemaIn } from './client/schema-file.ts';
@@ -45,7 +45,7 @@ export const SCHEMA: Command = {
     const subcommand = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
     if (subcommand === undefined)
       throw new Error(`Write blumfeld schema ${Object.keys(SUBCOMMANDS).join('|')}; see blumfeld schema --help`);
-    refuseOtherFlags('schema', name, FLAGS, values);
+    checkOtherFlags('schema', name, FLAGS, values, () => true);
     const forFiles = ['register', 'check', 'diff'].includes(name) ? undefined : OF_FILES.find((flag) => values.has(flag));
     if (forFiles !== undefined) throw new Error(`--${forFiles} describes a file, and blumfeld schema ${name} takes none`);
     const { usage, least, most, run } = subcommand;

@@ -7,7 +7,7 @@ import { MAX_PARTITIONS, MAX_REPLICAS, topicOfText } from '../broker/settings/en
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { type Action, type Command, refuseOtherFlags, type Session, type Values } from './client/command.ts';
+import { type Action, checkOtherFlags, type Command, type Session, type Values } from './client/command.ts';
 import { refusal } from './client/failure.ts';
 import { TOPIC_HELP } from './help.ts';
 
@@ -17,6 +17,8 @@ const FLAGS = {
   create: ['partitions', 'replicas', 'config', 'if-not-exists'],
   delete: ['if-exists'],
 };
+/** These flags name a part of a topic. If `delete` ignored them, it would delete more than the user named. */
+const OF_PARTS = ['partitions', 'replicas', 'config'];
 
 export const TOPIC: Command = {
   help: TOPIC_HELP,
@@ -31,7 +33,7 @@ export const TOPIC: Command = {
   action(values, [subcommand = '', ...names]) {
     if (!SUBCOMMANDS.includes(subcommand))
       throw new Error(`Write blumfeld topic ${SUBCOMMANDS.join('|')}; see blumfeld topic --help`);
-    refuseOtherFlags('topic', subcommand, FLAGS, values);
+    checkOtherFlags('topic', subcommand, FLAGS, values, (flag) => subcommand === 'delete' && OF_PARTS.includes(flag));
     if (subcommand === 'list' && names.length === 0) return (session) => list(session, values.has('internal'));
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
     if (subcommand === 'create') return create(values, names);

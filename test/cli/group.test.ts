@@ -138,18 +138,34 @@ orders          0       3    3    0       -     -
     expect(texts(await run('group', 'describe', 'moved'))).to.deep.equal([4, '', 'blumfeld: Group moved does not exist\n']);
   });
 
-  it('refuses flags of another subcommand, and invalid partitions', async () => {
+  it('warns of flags of another subcommand, and does the same as without them', async () => {
+    expect((await run('group', 'reset', 'warned', '--topic', 'orders', '--to', 'end')).code).to.equal(0);
+    for (const [line, flag, owner] of [
+      ['group describe warned', '--topic orders', 'group reset'],
+      ['topic describe orders', '--internal', 'topic list'],
+      ['topic list', '--if-exists', 'topic delete'],
+      ['topic delete absent --if-exists', '--if-not-exists', 'topic create'],
+      ['config unset topic orders retention.ms', '--all', 'config describe'],
+    ] as const) {
+      const [words, extra] = [line.split(' '), flag.split(' ')];
+      const warning = `blumfeld: ${extra[0]} has no effect on ${words[1]}; it belongs to blumfeld ${owner}\n`;
+      const { stdout } = await run(...words);
+      expect(texts(await run(...words, ...extra)), line).to.deep.equal([0, stdout.toString(), warning]);
+    }
+  });
+
+  it('refuses flags that would limit a deletion, and invalid partitions', async () => {
     expect((await run('group', 'reset', 'kept', '--topic', 'orders', '--to', 'end')).code).to.equal(0);
     for (const [line, problem] of [
       ['group delete kept --dry-run', '--dry-run belongs to blumfeld group reset, not to delete; see blumfeld group --help'],
       ['group delete kept --topic orders', '--topic belongs to blumfeld group reset, not to delete; see blumfeld group --help'],
       [
-        'topic delete orders --if-not-exists',
-        '--if-not-exists belongs to blumfeld topic create, not to delete; see blumfeld topic --help',
+        'topic delete orders --partitions 1',
+        '--partitions belongs to blumfeld topic create, not to delete; see blumfeld topic --help',
       ],
       [
-        'config unset topic orders retention.ms --all',
-        '--all belongs to blumfeld config describe, not to unset; see blumfeld config --help',
+        'topic delete orders --internal --config a=b',
+        '--config belongs to blumfeld topic create, not to delete; see blumfeld topic --help',
       ],
       [
         'group reset kept --to end --topic orders:0,',

@@ -8,7 +8,7 @@ import { argumentsOf } from '../arguments.ts';
 import { clientConfig } from './client-config.ts';
 import { EXIT, Failure, failureOf } from './failure.ts';
 import { insteadOfKcat } from './kcat-flags.ts';
-import { Output, shownLines } from './output.ts';
+import { Output, shownLines, warn } from './output.ts';
 
 type Options = NonNullable<ParseArgsConfig['options']>;
 
@@ -74,18 +74,27 @@ export class Values {
   }
 }
 
-/** Throws an Error if a flag of another subcommand is given. `flags` contains the flags of each subcommand. */
-export function refuseOtherFlags(
+/**
+ * Warns of each flag of another subcommand, or throws an Error if `isRefused` returns true for it. `flags` contains the flags of
+ * each subcommand.
+ */
+export function checkOtherFlags(
   command: string,
   subcommand: string,
   flags: Readonly<Record<string, readonly string[]>>,
   values: Values,
+  isRefused: (flag: string) => boolean = () => false,
 ): void {
-  for (const [owner, names] of Object.entries(flags)) {
-    const other = owner === subcommand ? undefined : names.find((name) => values.has(name));
-    if (other !== undefined)
-      throw new Error(`--${other} belongs to blumfeld ${command} ${owner}, not to ${subcommand}; see blumfeld ${command} --help`);
-  }
+  const others = Object.entries(flags)
+    .filter(([owner]) => owner !== subcommand)
+    .flatMap(([owner, names]) => names.filter((name) => values.has(name)).map((name) => ({ name, owner })));
+  const refused = others.find(({ name }) => isRefused(name));
+  if (refused !== undefined)
+    throw new Error(
+      `--${refused.name} belongs to blumfeld ${command} ${refused.owner}, not to ${subcommand}; see blumfeld ${command} --help`,
+    );
+  for (const { name, owner } of others)
+    warn(`--${name} has no effect on ${subcommand}; it belongs to blumfeld ${command} ${owner}`);
 }
 
 /** Converts `--from -10` to `--from=-10`, because Node's parser takes `-10` for a flag. */

@@ -112,3 +112,6 @@ export class Output {
     await this.write(`${[head, ...texts].map((row) => lineOf(row).trimEnd()).join('\n')}\n`);
   }
 }
+
+/** Writes a line to standard error. The command continues. */
+export const warn = (text: string): void => void process.stderr.write(`blumfeld: ${shownLines(text)}\n`);

@@ -167,7 +167,8 @@ export function checkGroupOptions(options: ToolOptions): void {
     throw new UsageError('Option [describe] does not take a value for [state]');
   if (options.has('delete-offsets') && !(options.has('group') && options.has('topic')))
     throw new UsageError('Option [delete-offsets] takes the following options: [group], [topic]');
-  if (options.has('execute') && options.has('dry-run'))
+  const isReadOnly = options.has('list') || options.has('describe');
+  if (!isReadOnly && options.has('execute') && options.has('dry-run'))
     throw new UsageError('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   const unavailable = Object.entries(AVAILABLE_FOR).filter(
     ([name, of]) => options.has(name) && !of.some((one) => options.has(one)),

@@ -63,7 +63,9 @@ export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = {
       ...CLIENT,
       ...all('flag', 'list create delete alter describe if-exists if-not-exists exclude-internal topics-with-overrides'),
       ...all('flag', 'under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions'),
-      ...all('value', 'topic topic-id partitions replication-factor replica-assignment partition-size-limit-per-response'),
+      ...all('value', 'topic partitions replication-factor replica-assignment'),
+      // As in Apache Kafka, only --describe reads these, and refuses several values.
+      ...all('repeatable', 'topic-id partition-size-limit-per-response'),
       config: 'repeatable',
       'delete-config': { instead: 'kafka-configs --alter --topic NAME --delete-config' },
     },
