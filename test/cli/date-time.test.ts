@@ -20,7 +20,7 @@ describe('dates and durations', () => {
   });
 
   it('are in UTC in blumfeld commands, unless they have a time zone', () => {
-    const of = (text: string) => positionOf('--from', text, 0);
+    const of = (text: string) => positionOf('--from', text, 0, () => undefined);
     for (const [text, timestamp] of [
       ['2026-01-31T12:00', NOON],
       ['2026-01-31 12:00:00', NOON],
@@ -28,6 +28,8 @@ describe('dates and durations', () => {
       ['2026-01-31T12:00:00Z', NOON],
       ['2026-01-31T12:00+02:00', NOON - 2 * HOUR],
       ['2026-01-31T12:00-0530', NOON + 5.5 * HOUR],
+      ['2026-01-31 12:00 UTC', NOON],
+      ['2026-01-31 12:00:00 GMT+0200', NOON - 2 * HOUR],
       ['2026-01-31', NOON - 12 * HOUR],
       ['2026-01', Date.UTC(2026, 0)],
       ['@5', 5],
@@ -35,6 +37,27 @@ describe('dates and durations', () => {
       expect(of(text), text).to.deep.equal({ timeMs: timestamp });
     for (const text of ['2026-02-30', '2026-13-01', '2026-01-31T24:00', '2026-01-31T12', '2026-01-31T12:00 EST'])
       expect(() => of(text), text).to.throw(`--from ${text} is not a position`);
+  });
+
+  it("cause one line if they have no time zone, and the machine's zone is not UTC", () => {
+    const linesOf = (machine: string, text: string): string[] => {
+      const lines: string[] = [];
+      process.env['TZ'] = machine;
+      positionOf('--to', text, 0, (line) => void lines.push(line));
+      process.env['TZ'] = 'America/New_York';
+      return lines;
+    };
+    for (const [machine, text, time, offset] of [
+      ['America/New_York', '2026-01-31T12:00', '2026-01-31T12:00', '-05:00'],
+      ['America/New_York', '2026-07-31 12:00:30', '2026-07-31T12:00:30', '-04:00'],
+      ['Asia/Kolkata', '2026-01-31', '2026-01-31T00:00', '+05:30'],
+    ] as const)
+      expect(linesOf(machine, text)).to.deep.equal([
+        `--to ${text} is read as UTC (${time}Z); for this machine's time zone, write ${time}${offset}`,
+      ]);
+    for (const text of ['2026-01-31T12:00Z', '2026-01-31T12:00+02:00', '2026-01-31 12:00 UTC', '@5', '15m', '2026', 'end'])
+      expect(linesOf('Asia/Kolkata', text), text).to.deep.equal([]);
+    expect(linesOf('UTC', '2026-01-31T12:00')).to.deep.equal([]);
   });
 
   // Utils.getDateTime and Duration.parse return these values for the same text.

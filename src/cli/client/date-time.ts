@@ -28,6 +28,12 @@ export function zoneMinutesOf(zone: string): number {
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes));
 }
 
+/** Whether the text is a date without a time zone. */
+export function lacksZone(text: string): boolean {
+  const parts = DATE.exec(text.trim());
+  return parts !== null && parts.at(-1) === undefined;
+}
+
 /** Parses ISO 8601 dates, from `2026-01` to `2026-01-31T12:00:00.000+02:00`. Returns undefined for other text. */
 export function timestampOfDate(text: string): number | undefined {
   const [all, year, month, day = 1, hours = 0, minutes = 0, seconds = 0, fraction = '', zone = 'Z'] =

@@ -3,22 +3,38 @@ import { LATEST_TIME_MS, newOffsets, type Position } from '../../admin/group-cha
 import type { Kafka } from '../../admin/kafka.ts';
 import type { Topic } from '../../admin/metadata.ts';
 import type { End } from '../../admin/partition-offsets.ts';
-import { timestampOfDate } from './date-time.ts';
+import { lacksZone, timestampOfDate } from './date-time.ts';
+import { warn } from './output.ts';
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+/** The name in `12:00 UTC` and `12:00 GMT+0200`. */
+const UTC_NAME = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
-/** Throws an Error that lists the valid forms. */
-export function positionOf(flag: string, value: string, now: number): Position {
+/** Throws an Error that lists the valid forms. `tell` reports a date that means another time in the machine's zone. */
+export function positionOf(flag: string, value: string, now: number, tell = warn): Position {
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   const [, ago, unit = ''] = /^(\d+)([smhd])$/.exec(value) ?? [];
   if (ago !== undefined) return { timeMs: now - Number(ago) * (UNITS[unit] ?? 0) };
-  const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value);
-  if (timeMs !== undefined && timeMs <= LATEST_TIME_MS) return { timeMs };
+  const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value.replace(UTC_NAME, ''));
+  if (timeMs !== undefined && timeMs <= LATEST_TIME_MS) {
+    if (lacksZone(value)) tellOfZone(`${flag} ${value}`, new Date(timeMs), tell);
+    return { timeMs };
+  }
   throw new Error(
     `${flag} ${value} is not a position; write beginning, end, an offset, -10 for the last 10, 15m for the time 15 minutes ago, or 2026-01-31T12:00 (in UTC; add +02:00 for another zone)`,
   );
+}
+
+function tellOfZone(given: string, date: Date, tell: (text: string) => void): void {
+  const wallClock = date.toISOString().slice(0, -1);
+  // JavaScript reads a time without a zone as local time.
+  const minutes = Math.round((date.getTime() - Date.parse(wallClock)) / 60_000);
+  if (minutes === 0) return;
+  const zone = `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16)}`;
+  const time = wallClock.replace(/(?::00)?\.000$/, '');
+  tell(`${given} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`);
 }
 
 /** Returns the offset of each partition, limited to the range of its log. */
