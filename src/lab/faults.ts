@@ -16,6 +16,8 @@ import {
 } from './faults/checks.ts';
 import type {
   ActiveFault,
+  BasicFault,
+  BasicFaultPoint,
   Fault,
   FaultEffect,
   FaultFrequency,
@@ -35,6 +37,8 @@ interface Installation {
   loaded?: FaultyDispatch;
 }
 
+// `on` and `list` have three signatures each. The second keeps this class assignable to types that know only the basic effects.
+// Calls use the first, and `ReturnType` uses the last, so both have all effects.
 export class Faults {
   readonly #all = new Set<ActiveFault>();
   readonly #installations = new Map<FaultyBroker, Installation>();
@@ -43,7 +47,10 @@ export class Faults {
   #nextId = 1;
 
   /** `api` is Kafka's name of the API, such as `Produce`. */
-  on(api: string, scope: FaultScope = {}): FaultPoint {
+  on(api: string, scope?: FaultScope): FaultPoint;
+  on(api: string, scope?: FaultScope): BasicFaultPoint;
+  on(api: string, scope?: FaultScope): FaultPoint;
+  on(api: string, scope: FaultScope = {}): FaultPoint | BasicFaultPoint {
     return this.onEach(undefined, api, scope);
   }
 
@@ -81,6 +88,9 @@ export class Faults {
   }
 
   /** In the order in which they were set. Finished faults stay with their hits until they are removed. */
+  list(): readonly Fault[];
+  list(): readonly BasicFault[];
+  list(): readonly Fault[];
   list(): readonly Fault[] {
     return [...this.#all];
   }

@@ -83,15 +83,15 @@ export interface Fault extends FaultPlan {
 }
 
 /** Selects which of the matching requests are hit. Each of these functions activates the fault. */
-export interface FaultFrequency {
-  once(): Fault;
+export interface FaultFrequency<F extends Fault = Fault> {
+  once(): F;
   /** Only the nth request. */
-  onCall(n: number): Fault;
+  onCall(n: number): F;
   /** The first n requests. */
-  times(n: number): Fault;
-  everyTime(): Fault;
+  times(n: number): F;
+  everyTime(): F;
   /** The same seed hits the same requests. */
-  withProbability(probability: number, seed?: number): Fault;
+  withProbability(probability: number, seed?: number): F;
 }
 
 export interface FaultPoint {
@@ -109,6 +109,21 @@ export interface FaultPoint {
   disconnect(): FaultFrequency;
   /** The client gets no response, and the connection stays open. */
   silence(): FaultFrequency;
+}
+
+/** A fault that neither holds requests nor pretends. */
+export interface BasicFault extends Fault {
+  readonly effect: Exclude<FaultEffect, { readonly kind: 'hold' | 'pretend' }>;
+}
+
+/** The functions of a `FaultPoint` that set a `BasicFault`. */
+export interface BasicFaultPoint {
+  before(): BasicFaultPoint;
+  after(): BasicFaultPoint;
+  error(error: string | number): FaultFrequency<BasicFault>;
+  delay(ms: number): FaultFrequency<BasicFault>;
+  disconnect(): FaultFrequency<BasicFault>;
+  silence(): FaultFrequency<BasicFault>;
 }
 
 /** A request that waits. */
