@@ -15,6 +15,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
+import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
@@ -267,6 +268,7 @@ export class Broker {
    * }` or a function of your own. After `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
+    for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
     return (await this.laboratory).waitFor(condition, options);
   }
 

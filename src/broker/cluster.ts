@@ -18,6 +18,7 @@ import type { Message, MessagesOptions } from '../lab/messages.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
+import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 
 export type { ClusterBroker } from './clusters/cluster-broker.ts';
@@ -108,6 +109,7 @@ export class Cluster {
 
   /** Resolves when one of the currently running brokers meets the condition. Works like `waitFor` of `Broker`. */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
+    for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
     const { waitForCluster } = await import('./clusters/cluster-queries.ts');
     return waitForCluster(this.brokers, condition, options);
   }

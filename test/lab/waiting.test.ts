@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
+import { Cluster } from '../../src/broker/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, join } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
@@ -75,6 +76,10 @@ describe('waitFor', function () {
     await producer.disconnect();
     const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
     await member.until(() => member.received.length === 2);
+    await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0' }]);
+    expect(await failure(broker.waitFor({ group: 'billing', lag: 0 }, { timeoutMs: 50 }))).to.match(
+      /its lag is 2, including 1 of partitions without a committed offset \(autoOffsetReset: 'latest' /,
+    );
     await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }]);
     expect(await failure(broker.waitFor({ group: 'billing', lag: 0 }, { timeoutMs: 50 }))).to.match(
       /it is Stable with 1 member, and its lag is 1, of partitions without a committed offset \(autoOffsetReset: 'latest' in the condition leaves them out\)$/,
@@ -84,6 +89,36 @@ describe('waitFor', function () {
     await member.consumer.commitOffsets([{ topic: 'orders', partition: 1, offset: '1' }]);
     expect((await waiting).offsets).to.have.length(2);
     await member.stop();
+  });
+
+  it('waits for a request in the version that the condition names', async () => {
+    const other = failure(broker.waitFor({ request: 'Produce', apiVersion: 0 }, { timeoutMs: 1000 }));
+    const any = broker.waitFor({ request: 'Produce', notClientId: 'nobody' });
+    await send('orders', 'one');
+    expect((await any).apiVersion).to.be.above(0);
+    expect(await other).to.include('Produce');
+  });
+
+  it('warns of each property that a condition does not have', async () => {
+    await send('orders', 'one');
+    const warnings: string[] = [];
+    const collect = ({ name, message }: Error): void => {
+      if (name === 'BlumfeldWarning') warnings.push(message);
+    };
+    process.on('warning', collect);
+    try {
+      await broker.waitFor({ topic: 'orders', messages: 1, partition: 0, timeoutMs: 5, lag: 0 });
+      await using cluster = await Cluster.start({ brokers: 1, topics: { orders: 1 } });
+      await cluster.waitFor({ topic: 'orders', messages: 0, partitions: 1 });
+      await broker.waitFor(() => warnings.length > 2);
+    } finally {
+      process.off('warning', collect);
+    }
+    expect(warnings).to.deep.equal([
+      'waitFor ignores timeoutMs in a condition. Write waitFor(condition, { timeoutMs })',
+      'waitFor ignores lag. This condition takes topic, messages, partition, isolation, decoded',
+      'waitFor ignores partitions. This condition takes topic, messages, partition, isolation, decoded',
+    ]);
   });
 
   it('does not take an unknown lag for zero', async () => {

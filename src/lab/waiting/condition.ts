@@ -1,7 +1,7 @@
 /** The conditions of `waitFor`, and their results. */
 import type { Assigned, GroupType, Member } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import type { Fault, FaultHit } from '../faults/fault.ts';
+import type { Fault, FaultScope, FaultHit } from '../faults/fault.ts';
 import type { Message } from '../messages/message.ts';
 import type { Isolation } from '../messages/records.ts';
 import type { ChangeSignal } from '../change-signal.ts';
@@ -42,14 +42,9 @@ export interface GroupView {
   readonly offsets: readonly Progress[];
 }
 
-export interface RequestCondition {
+export interface RequestCondition extends FaultScope {
   /** Kafka's name of the API, such as `Produce`. */
   readonly request: string;
-  readonly topic?: string | undefined;
-  readonly partition?: number | undefined;
-  readonly groupId?: string | undefined;
-  readonly transactionalId?: string | undefined;
-  readonly clientId?: string | undefined;
 }
 
 export interface FaultCondition {

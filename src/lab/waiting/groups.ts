@@ -64,7 +64,9 @@ function described({ state, members }: Group, progress: readonly Progress[]): st
     const unknown = progress.filter((one) => one.lag === null).map(placeOf);
     return `${state} with ${count}, and its lag is unknown, because the leader of ${unknown.join(', ')} does not respond`;
   }
-  const isUncommitted = lag > 0 && lag === lagIn(progress.filter((one) => !hasOffset(one)));
-  const cause = ", of partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)";
-  return `${state} with ${count}, and its lag is ${lag}${isUncommitted ? cause : ''}`;
+  const summary = `${state} with ${count}, and its lag is ${lag}`;
+  const uncommitted = lagIn(progress.filter((one) => !hasOffset(one))) ?? 0;
+  if (uncommitted === 0) return summary;
+  const share = uncommitted === lag ? 'of' : `including ${uncommitted} of`;
+  return `${summary}, ${share} partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)`;
 }

@@ -16,6 +16,7 @@ export function requestCondition(running: RunningBroker, condition: RequestCondi
   const { image } = running.services;
   const isWanted = (head: RequestHead): boolean => {
     if (head.served.name !== name || !isOfClient(scope, head.clientId)) return false;
+    if ((scope.apiVersion ?? head.apiVersion) !== head.apiVersion) return false;
     let isFound = false;
     sift(requestOf(head), PLACES[name].request, { version: head.apiVersion, names: image }, (part) => {
       isFound ||= isWithin(scope, part);
