@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 const SECONDS = 1000;
@@ -60,6 +61,14 @@ admin.connect().then(async () => {
 });`;
     const { stdout } = await run('--like', 'kafka:1.1', '--like-production', '--', process.execPath, '-e', shown);
     expect(stdout).to.equal('1000012,3000\n');
+  });
+
+  it('leaves the port of the debugger in NODE_OPTIONS to its command', async () => {
+    const address = `127.0.0.1:${await freePort()}`;
+    const command = ['run', '--', process.execPath, '-p', "require('node:inspector').url()"];
+    const { code, stdout, stderr } = await runCommand(command, { TMPDIR: folder, NODE_OPTIONS: `--inspect=${address}` }).ended;
+    expect(stdout, stderr).to.include(`ws://${address}/`);
+    expect(code).to.equal(0);
   });
 
   it('exits with the exit code of its command', async () => {
