@@ -19,6 +19,16 @@ function run(program, ...args) {
   if (spawnSync(program, args, { stdio: 'inherit' }).status !== 0) fail(`${program} ${args.join(' ')} failed; see above`);
 }
 
+/** Maven may use another Java than the one in the PATH, so Maven is asked. */
+function checkJdk() {
+  const { stdout } = spawnSync('mvn', ['--batch-mode', '--version'], { encoding: 'utf8' });
+  const [, version, home] = /^Java version: ([^,]+),.* runtime: (.+)$/m.exec(stdout) ?? [];
+  if (home === undefined) return;
+  const remedy = 'install a JDK 17 or newer, or set JAVA_HOME to one';
+  if (Number.parseInt(version, 10) < 17) fail(`Maven uses Java ${version} in ${home}; ${remedy}`);
+  if (!existsSync(`${home}/bin/javac`)) fail(`Maven uses the Java in ${home}, which has no javac; ${remedy}`);
+}
+
 const [language = '', ...rest] = process.argv.slice(2);
 if (!Object.hasOwn(TOOLS, language)) fail('use `node clients/install.mjs java`, or `pip install ./clients/python`', 2);
 
@@ -32,6 +42,7 @@ if (process.platform === 'linux' && process.report.getReport().header.glibcVersi
   fail('the executable needs glibc, which this system lacks; see "Other executables" in clients/README.md');
 for (const tool of TOOLS[language])
   if (spawnSync(tool, ['--version']).status !== 0) fail(`${tool} does not run; install ${NAMES[tool]}`);
+if (language === 'java') checkJdk();
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 if (!existsSync('node_modules/.package-lock.json')) {
