@@ -12,7 +12,7 @@ import {
   withRebalanceFirst,
 } from './groups.ts';
 import { olderListOffsets } from './list-offsets.ts';
-import { lowerCaseText, nullOnSuccess, withMessages, zooKeeperText } from './messages.ts';
+import { lowerCaseText, nullOnSuccess, shortSaslText, withMessages, zooKeeperText } from './messages.ts';
 import { olderOffsetHandlers } from './offsets.ts';
 import { olderProduce, withoutInvalidRecord } from './produce.ts';
 import { withoutWaiting } from './timeouts.ts';
@@ -57,6 +57,8 @@ function withZooKeeper(handlers: HandlerTable, { behaviour }: OlderRelease): Han
   const createTopics = withMessages(zooKeeperText, withoutWaiting('createTopics', handlers.createTopics));
   const describeAcls = afterCatchingUp(handlers.describeAcls);
   const describeConfigs = afterCatchingUp(handlers.describeConfigs);
+  const { saslAuthenticate: authenticating } = handlers;
+  const saslAuthenticate = behaviour.hasShortSaslMessage ? withMessages(shortSaslText, authenticating) : authenticating;
   return {
     ...handlers,
     createPartitions: withMessages(zooKeeperText, withoutWaiting('createPartitions', handlers.createPartitions)),
@@ -66,6 +68,7 @@ function withZooKeeper(handlers: HandlerTable, { behaviour }: OlderRelease): Han
     describeClientQuotas: afterCatchingUp(handlers.describeClientQuotas),
     describeConfigs: behaviour.hasNullConfigMessages ? withMessages(nullOnSuccess, describeConfigs) : describeConfigs,
     describeUserScramCredentials: afterCatchingUp(handlers.describeUserScramCredentials),
+    saslAuthenticate: behaviour.hasNullSaslMessage ? withMessages(nullOnSuccess, saslAuthenticate) : saslAuthenticate,
     ...(behaviour.hasNullAclMessages && {
       createAcls: withMessages(nullOnSuccess, handlers.createAcls),
       deleteAcls: withMessages(nullOnSuccess, handlers.deleteAcls),

@@ -27,6 +27,8 @@ export const zooKeeperText: Rewording = (message) => TEXTS.reduce((text, [today,
 export const lowerCaseText: Rewording = (message) =>
   /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message) ? message.slice(0, -1).toLowerCase() : message;
 
+export const shortSaslText: Rewording = (message) => message.replace(' during authentication due to ', ' due to ');
+
 export const nullOnSuccess: Rewording = (message, errorCode) => (errorCode === ErrorCode.NONE ? null : message);
 
 /** Rewords every error message in the responses of a handler. */

@@ -1,15 +1,25 @@
 /** Tests clusters and secured brokers that imitate an older release. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
+import type { RemoteController } from '../../../src/host/metadata/remote-controller.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { eventually } from '../../support/kafkajs.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
+import { ScramClient } from '../../support/sasl-tokens.ts';
 import { batchOf } from '../../support/small-broker.ts';
 
 const TOPIC = 'orders';
+/** How far a broker's metadata lags behind. A broker that does not wait for it responds much earlier. */
+const LAG_MS = 300;
+const AUTHORIZER = {
+  'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true',
+};
+const ACL = { resourceType: 2, resourceName: TOPIC, principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
 const clientOf = (server: string): PlainClient => new PlainClient(address(server), undefined, ALL_VERSIONS);
 const succeeded = ({ errorCode }: { readonly errorCode: number }): boolean => errorCode === ErrorCode.NONE;
 
@@ -18,8 +28,8 @@ describe('A cluster like a release with ZooKeeper', () => {
   let clients: PlainClient[];
   /** Broker ids begin with 1. */
   const at = (brokerId: number): PlainClient => clients[brokerId - 1] as PlainClient;
-  const start = async (like: string): Promise<void> => {
-    cluster = await Cluster.start({ brokers: 2, like, topics: { [TOPIC]: { replicas: 2 } } });
+  const start = async (like: string, settings = {}): Promise<void> => {
+    cluster = await Cluster.start({ brokers: 2, like, settings, topics: { [TOPIC]: { replicas: 2 } } });
     clients = cluster.bootstrapServers.split(',').map(clientOf);
   };
 
@@ -66,36 +76,74 @@ describe('A cluster like a release with ZooKeeper', () => {
     expect(apiKeys.find(({ apiKey }) => apiKey === ALL_VERSIONS.writeTxnMarkers.key)?.maxVersion).to.equal(0);
   });
 
-  it('shows a new topic at the broker that created it, and changed configs at every broker', async () => {
-    await start('kafka:2.4');
-    const resourceType = ConfigResourceType.TOPIC;
-    const retentionAt = async (brokerId: number, resourceName: string) => {
-      const resources = [{ resourceType, resourceName, configurationKeys: ['retention.ms'] }];
-      return (await at(brokerId).call('describeConfigs', { resources }, 1, 'test')).results[0]?.configs[0]?.value;
+  describe('while the metadata of broker 2 lags behind', () => {
+    const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: TOPIC };
+    /** Holds back the metadata during `write`, and for `LAG_MS` of `read`. */
+    const lagging = async <T>(write: () => Promise<unknown>, read: () => Promise<T>): Promise<T> => {
+      const controller = cluster.brokers[1]?.services.controller as RemoteController;
+      const { reading } = await controller.hold(async () => {
+        await write();
+        const begun = read();
+        await Promise.race([begun, pause(LAG_MS)]);
+        return { reading: begun };
+      });
+      return reading;
     };
-    for (let round = 0; round < 20; round++) {
-      const name = `new-${round}`;
+
+    beforeEach(() => start('kafka:2.8', AUTHORIZER));
+
+    it('shows a topic there as soon as that broker has created it', async () => {
+      const name = 'invoices';
       const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
-      await at(2).call('createTopics', { topics: [topic], timeoutMs: 10_000 }, 2, 'test');
-      const { topics } = await at(2).call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 4, 'test');
+      const { topics } = await lagging(
+        () => Promise.resolve(),
+        async () => {
+          await at(2).call('createTopics', { topics: [topic], timeoutMs: 10_000 }, 2, 'test');
+          return at(2).call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 4, 'test');
+        },
+      );
       expect(topics[0]?.errorCode).to.equal(ErrorCode.NONE);
-      const resources = [{ resourceType, resourceName: name, configs: [{ name: 'retention.ms', value: '5000' }] }];
-      await at(1).call('alterConfigs', { resources, validateOnly: false }, 0, 'test');
-      expect(await Promise.all([retentionAt(1, name), retentionAt(2, name)])).to.deep.equal(['5000', '5000']);
-    }
+    });
+
+    it('describes a config there that broker 1 has changed', async () => {
+      const resources = [{ ...resource, configs: [{ name: 'retention.ms', value: '5000' }] }];
+      const { results } = await lagging(
+        () => at(1).call('alterConfigs', { resources, validateOnly: false }, 0, 'test'),
+        () => at(2).call('describeConfigs', { resources: [{ ...resource, configurationKeys: ['retention.ms'] }] }, 1, 'test'),
+      );
+      expect(results[0]?.configs[0]?.value).to.equal('5000');
+    });
+
+    it('describes an ACL there that broker 1 has created', async () => {
+      const anyName = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
+      const { resources } = await lagging(
+        () => at(1).call('createAcls', { creations: [ACL] }, 1, 'test'),
+        () => at(2).call('describeAcls', { ...anyName, resourceTypeFilter: 1, operation: 1, permissionType: 1 }, 0, 'test'),
+      );
+      expect(resources.map(({ resourceName }) => resourceName)).to.deep.equal([TOPIC]);
+    });
+
+    it('describes a quota there that broker 1 has set', async () => {
+      const ops = [{ key: 'producer_byte_rate', value: 1000, remove: false }];
+      const entries = [{ entity: [{ entityType: 'user', entityName: 'alice' }], ops }];
+      const described = await lagging(
+        () => at(1).call('alterClientQuotas', { entries, validateOnly: false }, 0, 'test'),
+        () => at(2).call('describeClientQuotas', { components: [], strict: false }, 0, 'test'),
+      );
+      expect(described.entries?.map(({ values }) => values[0]?.value)).to.deep.equal([1000]);
+    });
   });
 });
 
 describe('The authorizers of releases with ZooKeeper', () => {
   for (const name of ['kafka.security.auth.SimpleAclAuthorizer', 'kafka.security.authorizer.AclAuthorizer']) {
-    const settings = { 'authorizer.class.name': name, 'allow.everyone.if.no.acl.found': 'true' };
+    const settings = { ...AUTHORIZER, 'authorizer.class.name': name };
 
     it(`${name} enforces ACLs, and successful responses have no message`, async () => {
       const broker = await Broker.start({ port: 0, like: 'kafka:2.4', settings, topics: { [TOPIC]: 1 }, logLevel: 'error' });
       const client = clientOf(broker.bootstrapServers);
       try {
-        const acl = { resourceType: 2, resourceName: TOPIC, principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
-        const { results } = await client.call('createAcls', { creations: [acl] }, 1, 'test');
+        const { results } = await client.call('createAcls', { creations: [ACL] }, 1, 'test');
         expect(results).to.deep.equal([{ errorCode: ErrorCode.NONE, errorMessage: null }]);
         const { topics } = await client.call('metadata', { topics: [{ name: TOPIC }] }, 1, 'test');
         expect(topics[0]?.errorCode).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
@@ -108,6 +156,37 @@ describe('The authorizers of releases with ZooKeeper', () => {
     it(`${name} stops a broker without ZooKeeper, and the error names --like`, async () => {
       const error = await Broker.start({ port: 0, like: 'kafka:3.9-kraft', settings }).catch((reason: unknown) => reason);
       expect((error as Error).message).to.match(/ZooKeeper.*--like/);
+    });
+  }
+});
+
+describe('The messages of SaslAuthenticate', () => {
+  const mechanism = 'SCRAM-SHA-256';
+  const settings = {
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.enabled.mechanisms': mechanism,
+    'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config':
+      'org.apache.kafka.common.security.scram.ScramLoginModule required user_alice="secret";',
+  };
+  for (const [like, ofSuccess, failed] of [
+    ['kafka:2.1', null, 'Authentication failed'],
+    ['kafka:2.2', null, 'Authentication failed during authentication'],
+    ['kafka:2.3', '', 'Authentication failed during authentication'],
+  ] as const) {
+    it(`are those of ${like} for a challenge and a wrong password`, async () => {
+      const broker = await Broker.start({ like, settings, logLevel: 'error' });
+      const client = clientOf(broker.bootstrapServers);
+      try {
+        const scram = new ScramClient('sha256', 'alice', 'wrong');
+        await client.call('saslHandshake', { mechanism }, 1, 'test');
+        const challenge = await client.call('saslAuthenticate', { authBytes: scram.first }, 0, 'test');
+        expect(challenge.errorMessage).to.equal(ofSuccess);
+        const refusal = await client.call('saslAuthenticate', { authBytes: scram.final(challenge.authBytes) }, 0, 'test');
+        expect(refusal.errorMessage).to.equal(`${failed} due to invalid credentials with SASL mechanism ${mechanism}`);
+      } finally {
+        client.close();
+        await broker.stop();
+      }
     });
   }
 });
