@@ -12,6 +12,7 @@ import { type Connection, GaveUp, Refused } from './connection.ts';
 import type { Attempt, Move, Outcome, Poll, Send, Step } from './history.ts';
 import { committedOffset, fetchCommitted } from './reader.ts';
 import { logOf, TransactionalProducer, type Partition, type Style } from './transactional-producer.ts';
+import { IS_OLDER } from './versions.ts';
 
 export interface Setting {
   readonly events: readonly Partition[];
@@ -26,8 +27,8 @@ export interface Setting {
 
 const STEP_PATIENCE_MS = 12_000;
 const FETCH_BYTES = 40_000;
-/** Brokers that imitate an older release, such as with BLUMFELD_LIKE=kafka:3.9, know only the old protocol. */
-export const NEWEST_STYLE: Style = process.env['BLUMFELD_LIKE'] === undefined ? 'new' : 'old';
+/** Brokers that imitate an older release know only the old protocol. */
+export const NEWEST_STYLE: Style = IS_OLDER ? 'old' : 'new';
 const STYLES: readonly Style[] = ['old', NEWEST_STYLE, NEWEST_STYLE];
 
 /** Waits for `ms`, or until the run is over. */

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { NoAnswer, PlainClient, type Address } from '../../test/support/plain-client.ts';
 import { type Route, straight } from './route.ts';
+import { atMost } from './versions.ts';
 import { pause } from '../until.ts';
 
 /** After these errors, the request had no effect, so the client can retry. */
@@ -106,7 +107,7 @@ export class Connection {
     const client = this.clients.get(key) ?? new PlainClient(address, this.patienceMs);
     this.clients.set(key, client);
     try {
-      yield* client.calls(name, drafts, version, this.clientId);
+      yield* client.calls(name, drafts, atMost(name, version), this.clientId);
     } catch (error) {
       client.close();
       if (this.clients.get(key) === client) this.clients.delete(key);

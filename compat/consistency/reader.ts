@@ -10,6 +10,7 @@ import { recordsOf } from '../../src/wire/record.ts';
 import type { Connection } from './connection.ts';
 import type { Entry } from './history.ts';
 import { logOf, type Partition } from './transactional-producer.ts';
+import { STABLE_OFFSET_FETCH } from './versions.ts';
 import { fetchedBatches } from '../../test/support/fetched-batches.ts';
 
 /** A fetch with this size contains the markers of all transactions whose records are in the response. */
@@ -143,10 +144,10 @@ export async function committedOffset(
 ): Promise<number> {
   const response = await connection.settle(
     'offsetFetch',
-    { groups: [{ groupId, topics: [{ name: topic, partitionIndexes: [index] }] }], requireStable: true },
-    8,
-    ({ groups }) => groups[0]?.errorCode || (groups[0]?.topics[0]?.partitions[0]?.errorCode ?? -1),
+    { groupId, topics: [{ name: topic, partitionIndexes: [index] }], requireStable: true },
+    STABLE_OFFSET_FETCH,
+    ({ errorCode, topics }) => errorCode || (topics[0]?.partitions[0]?.errorCode ?? -1),
     untilMs,
   );
-  return Number(response.groups[0]?.topics[0]?.partitions[0]?.committedOffset);
+  return Number(response.topics[0]?.partitions[0]?.committedOffset);
 }

@@ -50,7 +50,6 @@ const COPY_PARTITIONS = 2;
 const COPIERS = ['left', 'right'] as const;
 const HEAL_MS = 120_000;
 const SURVEY_BYTES = 1 << 20;
-const NO_ID = 'A'.repeat(22);
 
 export const partitionsOf = (topic: string, count: number): Partition[] =>
   Array.from({ length: count }, (_, index) => ({ topic, index }));
@@ -126,13 +125,7 @@ export async function createTopics(
   };
   await admin.settle('createTopics', request, 7, ({ topics }) => firstError(topics, ErrorCode.TOPIC_ALREADY_EXISTS), HEAL_MS);
   for (const keyType of [0, 1])
-    await admin.settle(
-      'findCoordinator',
-      { keyType, coordinatorKeys: ['any'] },
-      4,
-      ({ coordinators }) => coordinators[0]?.errorCode ?? -1,
-      HEAL_MS,
-    );
+    await admin.settle('findCoordinator', { keyType, key: 'any' }, 3, ({ errorCode }) => errorCode, HEAL_MS);
 }
 
 /**
@@ -144,11 +137,11 @@ const firstError = (results: readonly { readonly errorCode: number }[], done: Er
 
 /** Deletes the topics of the round, so that the disk does not become full during an hour of rounds. */
 export async function deleteTopics(admin: Connection, round: number, others: readonly string[] = []): Promise<void> {
-  const topics = [`events-${round}`, `copies-${round}`, ...others].map((name) => ({ name, topicId: NO_ID }));
+  const topicNames = [`events-${round}`, `copies-${round}`, ...others];
   await admin.settle(
     'deleteTopics',
-    { topics, timeoutMs: 10_000 },
-    6,
+    { topicNames, timeoutMs: 10_000 },
+    5,
     ({ responses }) => firstError(responses, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     HEAL_MS,
   );

@@ -4,6 +4,7 @@
  */
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { NoAnswer, PlainClient, type Address } from '../../test/support/plain-client.ts';
+import { atMost } from './versions.ts';
 
 export interface Route {
   /** Returns the address of the right broker. Rejects with NoAnswer if no broker knows the leader or coordinator. */
@@ -48,7 +49,7 @@ const PLACES: Drafts = {
   addOffsetsToTxn: ({ transactionalId }) => transaction(transactionalId),
   endTxn: ({ transactionalId }) => transaction(transactionalId),
   txnOffsetCommit: ({ groupId }) => group(groupId),
-  offsetFetch: ({ groups }) => group(groups?.[0]?.groupId),
+  offsetFetch: ({ groupId }) => group(groupId),
 };
 
 const PATIENCE_MS = 1500;
@@ -106,7 +107,7 @@ export class ClusterRoute implements Route {
 
 async function leaderOf(client: PlainClient, { topic, index }: { topic: string; index: number }): Promise<Address> {
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
-  const { brokers, topics } = await client.call('metadata', request, 12, 'route');
+  const { brokers, topics } = await client.call('metadata', request, atMost('metadata', 12), 'route');
   const leader = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === index)?.leaderId;
   const broker = brokers.find(({ nodeId }) => nodeId === leader);
   if (broker === undefined) throw new NoAnswer(`${topic}-${index} has no leader`);
@@ -114,8 +115,7 @@ async function leaderOf(client: PlainClient, { topic, index }: { topic: string; 
 }
 
 async function coordinatorOf(client: PlainClient, { keyType, key }: { keyType: number; key: string }): Promise<Address> {
-  const { coordinators } = await client.call('findCoordinator', { keyType, coordinatorKeys: [key] }, 4, 'route');
-  const [found] = coordinators;
-  if (found === undefined || found.errorCode !== 0) throw new NoAnswer(`${key} has no coordinator`);
+  const found = await client.call('findCoordinator', { keyType, key }, 3, 'route');
+  if (found.errorCode !== 0) throw new NoAnswer(`${key} has no coordinator`);
   return found;
 }
