@@ -1,6 +1,7 @@
 /**
  * Compares a secured cluster of an older release with one of Blumfeld. Each has two brokers and that release's authorizer, and
  * receives the same requests: about topics, configs, ACLs and a transaction whose coordinator does not lead all its partitions.
+ * Then clients log in at the SASL listener of the second broker.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -14,12 +15,14 @@ import { type Broker, FEW_INTERNAL_PARTITIONS, newNode, startBlumfeld } from '..
 import type { Checks } from '../checks.ts';
 import { freePort } from '../free-port.ts';
 import { until } from '../until.ts';
-import { startOlderKafka } from './kafka.ts';
+import { addScramUser, startOlderKafka } from './kafka.ts';
+import { ENABLED_MECHANISMS, loginsAt, TOPIC_OF_USER, USER, writeJaasFile } from './logins.ts';
 
 const TOPIC = 'orders';
 const TIMEOUT_MS = 30_000;
 const CHANGES = 30;
 const BROKER_IDS = [1, 2];
+const ALLOWED_READ = { resourceType: 2, principal: `User:${USER.name}`, host: '*', operation: 3, permissionType: 3 };
 
 type Call = <N extends ApiName>(
   brokerId: number,
@@ -107,7 +110,7 @@ const CASES: Readonly<Record<string, (call: Call, controllerId: number) => Promi
   },
 
   'an ACL that is created, enforced and deleted': async (call, controllerId) => {
-    const acl = { resourceType: 2, resourceName: 'secret', principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
+    const acl = { ...ALLOWED_READ, resourceName: 'secret' };
     const filter = {
       resourceTypeFilter: 2,
       resourceNameFilter: 'secret',
@@ -124,9 +127,16 @@ const CASES: Readonly<Record<string, (call: Call, controllerId: number) => Promi
     const isHidden = process.env['LIKE'] === 'kafka:0.11' && topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return [created, described, isHidden ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : topics[0]?.errorCode, deleted];
   },
+
+  'a topic that only one user may describe': async (call, controllerId) => {
+    const topic = { name: TOPIC_OF_USER, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+    const { topics } = await call(controllerId, 'createTopics', 2, { topics: [topic], timeoutMs: TIMEOUT_MS });
+    const creations = [{ ...ALLOWED_READ, resourceName: TOPIC_OF_USER }];
+    return [topics.map(resultOf), await call(2, 'createAcls', 0, { creations })];
+  },
 };
 
-async function resultsOf(brokers: readonly Broker[]): Promise<unknown[]> {
+async function resultsOf(brokers: readonly Broker[], saslPort: number): Promise<Map<string, unknown>> {
   const clients = brokers.map((broker) => new PlainClient(address(broker.address), 2 * TIMEOUT_MS, ALL_VERSIONS));
   const call: Call = (brokerId, name, version, request) =>
     (clients[brokerId - 1] as PlainClient).call(name, request, version, 'clusters');
@@ -136,13 +146,16 @@ async function resultsOf(brokers: readonly Broker[]): Promise<unknown[]> {
       () => call(2, 'metadata', 1, { topics: [] }),
       (answer) => answer.brokers.length === brokers.length && answer.controllerId > 0,
     );
-    const results = [];
-    for (const run of Object.values(CASES)) results.push(await run(call, controllerId));
-    return results;
+    const results = new Map<string, unknown>();
+    for (const [name, run] of Object.entries(CASES)) results.set(name, await run(call, controllerId));
+    return new Map([...results, ...(await loginsAt({ host: '127.0.0.1', port: saslPort }))]);
   } finally {
     for (const client of clients) client.close();
   }
 }
+
+const listenersAt = (port: number, saslPort: number): string =>
+  `listeners=PLAINTEXT://127.0.0.1:${port},SASL_PLAINTEXT://127.0.0.1:${saslPort}`;
 
 export async function compareClusters(folder: string, jars: string, like: string, checks: Checks): Promise<void> {
   const hasNewerAuthorizer = Number.parseFloat(like.replace('kafka:', '')) >= 2.5;
@@ -151,6 +164,7 @@ export async function compareClusters(folder: string, jars: string, like: string
     'allow.everyone.if.no.acl.found=true',
     'transaction.state.log.replication.factor=1',
     'transaction.state.log.min.isr=1',
+    ENABLED_MECHANISMS,
     ...FEW_INTERNAL_PARTITIONS,
   ];
   const kafka: Broker[] = [];
@@ -158,23 +172,31 @@ export async function compareClusters(folder: string, jars: string, like: string
   try {
     const zooKeeperPort = await freePort();
     const controllerPort = await freePort();
+    const jaasFlag = writeJaasFile(folder);
+    const saslPorts = { kafka: 0, blumfeld: 0 };
     for (const id of BROKER_IDS) {
+      // Release 0.11 cannot respond to Metadata on a listener that another broker lacks.
+      saslPorts.kafka = await freePort();
+      saslPorts.blumfeld = await freePort();
       const zooKeeper = { port: zooKeeperPort, isRunning: id > 1 };
-      kafka.push(
-        await startOlderKafka(join(folder, `kafka-${id}`), jars, await freePort(), [...settings, `broker.id=${id}`], zooKeeper),
-      );
+      const port = await freePort();
+      const ofKafka = [...settings, listenersAt(port, saslPorts.kafka), `broker.id=${id}`];
+      kafka.push(await startOlderKafka(join(folder, `kafka-${id}`), jars, port, ofKafka, zooKeeper, [jaasFlag]));
       const node = {
         id,
         port: await freePort(),
         controllers: `127.0.0.1:${controllerPort}`,
         ...(id === 1 && { controllerPort }),
       };
-      blumfeld.push(await startBlumfeld(newNode(join(folder, 'cluster'), node, settings), [], { BLUMFELD_LIKE: like }));
+      const listeners = listenersAt(node.port, saslPorts.blumfeld) + (id === 1 ? `,CONTROLLER://${node.controllers}` : '');
+      const directory = newNode(join(folder, 'cluster'), node, [...settings, listeners]);
+      blumfeld.push(await startBlumfeld(directory, [], { BLUMFELD_LIKE: like, KAFKA_OPTS: jaasFlag }));
     }
-    const [theirs, own] = await Promise.all([resultsOf(kafka), resultsOf(blumfeld)]);
-    for (const [index, name] of Object.keys(CASES).entries()) {
-      const shown = `Apache Kafka: ${JSON.stringify(theirs[index])}\nBlumfeld: ${JSON.stringify(own[index])}`;
-      checks.check(`in a secured cluster: ${name}`, isDeepStrictEqual(theirs[index], own[index]) ? undefined : shown);
+    await addScramUser(jars, zooKeeperPort, USER.name, USER.password);
+    const [theirs, own] = await Promise.all([resultsOf(kafka, saslPorts.kafka), resultsOf(blumfeld, saslPorts.blumfeld)]);
+    for (const [name, expected] of theirs) {
+      const shown = `Apache Kafka: ${JSON.stringify(expected)}\nBlumfeld: ${JSON.stringify(own.get(name))}`;
+      checks.check(`in a secured cluster: ${name}`, isDeepStrictEqual(expected, own.get(name)) ? undefined : shown);
     }
   } catch (error) {
     checks.broke('the comparison of clusters', error);

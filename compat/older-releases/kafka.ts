@@ -1,8 +1,9 @@
 /** Starts older releases of Apache Kafka. */
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { endsWithThis } from '../../test/support/own-children.ts';
 import { Broker, FEW_INTERNAL_PARTITIONS } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
@@ -17,6 +18,8 @@ const FLAGS = [
   '-XX:TieredStopAtLevel=1',
   // ZooKeeper of older releases registers classes that the log library no longer has.
   '-Dzookeeper.jmx.log4j.disable=true',
+  // With a JAAS file, a broker would first try to log in at ZooKeeper.
+  '-Dzookeeper.sasl.client=false',
   `-Dlog4j.configuration=file:${FOLDER}/log4j.properties`,
 ];
 /** Two brokers at once, of which one also starts ZooKeeper, can take minutes on a busy machine. */
@@ -41,6 +44,14 @@ export interface ZooKeeper {
   readonly isRunning: boolean;
 }
 
+/** Stores the SCRAM credentials of a user in ZooKeeper. Releases before 2.7 have no request for that. */
+export async function addScramUser(jars: string, zooKeeperPort: number, name: string, password: string): Promise<void> {
+  const credentials = ['256', '512'].map((bits) => `SCRAM-SHA-${bits}=[password=${password}]`).join();
+  const change = ['--alter', '--entity-type', 'users', '--entity-name', name, '--add-config', credentials];
+  const program = ['kafka.admin.ConfigCommand', '--zookeeper', `127.0.0.1:${zooKeeperPort}`, ...change];
+  await promisify(execFile)('java', [...FLAGS, ...OPENED, '-cp', `${jars}/*`, ...program], { timeout: PATIENCE_MS });
+}
+
 /** Starts a broker with ZooKeeper, as most clusters of these releases had it. Settings in `more` override all others. */
 export async function startOlderKafka(
   folder: string,
@@ -48,6 +59,7 @@ export async function startOlderKafka(
   port: number,
   more: readonly string[] = [],
   shared?: ZooKeeper,
+  flags: readonly string[] = [],
 ): Promise<Broker> {
   const zooKeeperPort = shared?.port ?? (await freePort());
   const dataDirs = [join(folder, 'data')];
@@ -58,7 +70,7 @@ export async function startOlderKafka(
   const places = [`listeners=PLAINTEXT://127.0.0.1:${port}`, `zookeeper.connect=127.0.0.1:${zooKeeperPort}`];
   writeFileSync(properties, [...SETTINGS, ...places, `log.dirs=${dataDirs.join()}`, ...more, ''].join('\n'));
   const program = shared?.isRunning === true ? ['kafka.Kafka'] : [`${FOLDER}/WithZooKeeper.java`, zooKeeper];
-  const args = [...FLAGS, ...OPENED, '-cp', `${jars}/*`, ...program, properties];
+  const args = [...FLAGS, ...OPENED, ...flags, '-cp', `${jars}/*`, ...program, properties];
   return new Broker('Apache Kafka', { dataDirs, port, patienceMs: PATIENCE_MS }, () => {
     const log = openSync(join(folder, 'log'), 'a');
     const child = spawn('java', args, { stdio: ['ignore', log, process.env['SHOW'] === undefined ? log : 'inherit'] });
