@@ -7,7 +7,7 @@
  * no index lookup.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../wire/record.ts';
+import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
 import { batchRuns } from './batch-scanner.ts';
 import { isBatchFor, mustBeCutOff } from './batch-search.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
@@ -296,8 +296,12 @@ function recordIn(
   batch: RecordBatch,
   isWanted: (record: KafkaRecord) => boolean,
 ): KafkaRecord | undefined {
-  const records = recordsOf(batch);
-  if (records.length > 0 || batch.isValid) return records.find(isWanted);
+  let hasRecords = false;
+  for (const record of eachRecordOf(batch)) {
+    if (isWanted(record)) return record;
+    hasRecords = true;
+  }
+  if (hasRecords || batch.isValid) return undefined;
   throw new CorruptBatch(path, end - batch.sizeInBytes, 'the checksum does not match');
 }
 

@@ -1,7 +1,7 @@
 /**
  * Records as objects, for replaying logs, for tools and for tests. Produce and Fetch do not use them (see record-cursor.ts).
  *
- * Invariants: keys and values are views over the batch or its decompressed bytes. Either all records of a batch are read, or
+ * Invariants: keys and values are views over the batch or its decompressed bytes. A list has all records of its batch, or
  * DecodeError is thrown.
  */
 import { decompress } from './compression/codec.ts';
@@ -40,24 +40,45 @@ export function recordsOf(batch: RecordBatch, maxBytes = DEFAULT_MAX_UNPACKED_BY
   return batch.count === 0 ? [] : recordsOfPlain(batch, recordBytesOf(batch, maxBytes));
 }
 
+/**
+ * As `recordsOf`, but creates one record at a time: a small compressed batch may have more records than fit into the heap. Throws
+ * DecodeError only when it reaches the damage.
+ */
+export function* eachRecordOf(batch: RecordBatch): Generator<KafkaRecord> {
+  if (batch.magic < 2 || batch.count === 0) return yield* recordsOf(batch);
+  const next = readerOf(batch, recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
+  for (let record = next(); record !== undefined; record = next()) yield record;
+}
+
 /** The records of a batch of magic 2, from its decompressed record section. */
 export function recordsOfPlain(batch: RecordBatch, section: Buffer): KafkaRecord[] {
+  const next = readerOf(batch, section);
+  const records: KafkaRecord[] = [];
+  for (let record = next(); record !== undefined; record = next()) records.push(record);
+  return records;
+}
+
+/** Returns a function that reads the next record, and returns undefined after the last. */
+function readerOf(batch: RecordBatch, section: Buffer): () => KafkaRecord | undefined {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, batch.position);
   const cursor = new RecordCursor();
   cursor.open(section);
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
-  const records: KafkaRecord[] = [];
-  for (let i = 0; i < count; i++) {
+  let left = count;
+  return () => {
+    if (left === 0) {
+      if (cursor.atEnd) return undefined;
+      throw new DecodeError(`bytes left after the ${count} records that the batch declares`, batch.position);
+    }
+    left--;
     cursor.next();
-    records.push({
+    return {
       offset: baseOffset + cursor.offsetDelta,
       timestamp: appendTime ?? baseTimestamp + cursor.timestampDelta,
       key: cursor.key,
       value: cursor.value,
       headers: cursor.headerCount === 0 ? NO_HEADERS : cursor.headers(),
-    });
-  }
-  if (!cursor.atEnd) throw new DecodeError(`bytes left after the ${count} records that the batch declares`, batch.position);
-  return records;
+    };
+  };
 }

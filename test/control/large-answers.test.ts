@@ -1,4 +1,8 @@
 /** A broker with a small heap whose topics are larger than the heap. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
@@ -29,6 +33,7 @@ async function produce(server: string, name: string, records: Buffer, times = 1)
 
 describe('answers that grow with the data', function () {
   this.timeout(120_000);
+  let folder: string;
   let child: ChildBroker;
   let server: string;
   let controlUrl: string;
@@ -36,21 +41,33 @@ describe('answers that grow with the data', function () {
   const control = controlOf(() => ({ controlUrl, controlToken: TOKEN }));
 
   before(async () => {
-    const topics = ['many', 'large', 'binary', 'expanding'].flatMap((topic) => ['--topic', topic]);
+    const topics = ['many', 'large', 'binary'].flatMap((topic) => ['--topic', topic]);
     const environment = { BLUMFELD_CONTROL_TOKEN: TOKEN };
     const heap = ['--max-old-space-size=96', '--max-semi-space-size=1'];
-    child = runCommand(['start', '--port', '0', '--control', '0', ...topics], environment, undefined, heap);
+    folder = mkdtempSync(join(tmpdir(), 'blumfeld-large-'));
+    child = runCommand(
+      ['start', '--port', '0', '--control', '0', '--schema-registry', '0', ...topics],
+      environment,
+      folder,
+      heap,
+    );
     for (const stream of [child.process.stdout, child.process.stderr]) stream?.on('data', (text) => (output += String(text)));
     server = `127.0.0.1:${await child.port()}`;
-    controlUrl = /http:\/\/[^\s/]+:\d+/.exec(await child.ready)?.[0] ?? '';
+    controlUrl = /control at (http:\/\/[^\s/]+:\d+)/.exec(await child.ready)?.[1] ?? '';
     await produce(server, 'many', batchOf(10_000, Buffer.from('order')), 30);
     await produce(server, 'large', batchOf(1, Buffer.alloc(MIB, 'a')), 120);
     await produce(server, 'binary', batchOf(1, Buffer.alloc(MIB)), 16);
+    // Even compressed, the batches for these topics may exceed the default.
+    for (const name of ['dense', 'gzip', 'snappy', 'lz4'])
+      await control.ask('POST', 'topics', { name, configs: { 'max.message.bytes': String(16 * MIB) } });
+    await produce(server, 'dense', batchOf(700_000, Buffer.from([0, 0, 0, 0, 7])));
   });
 
   after(async () => {
     child.process.kill();
-    expect((await child.ended).code).to.equal(0);
+    const { code } = await child.ended;
+    rmSync(folder, { recursive: true, force: true });
+    expect(code).to.equal(0);
   });
 
   for (const topic of ['many', 'large', 'binary']) {
@@ -81,13 +98,34 @@ describe('answers that grow with the data', function () {
     });
   }
 
-  it('refuses a batch that expands beyond 256 MiB, and names the limit to the client and in the log', async () => {
-    const answer = await produce(server, 'expanding', batchOf(257, Buffer.alloc(MIB), 1));
-    expect(answer?.errorCode).to.equal(ErrorCode.MESSAGE_TOO_LARGE);
-    const sentence = 'The record batch for expanding-0 has more than 268435456 bytes after decompression';
-    expect(answer?.errorMessage).to.contain(sentence);
-    await control.ask('GET', 'topic-names');
-    expect(output).to.contain(sentence);
+  for (const [name, codec] of [
+    ['gzip', 1],
+    ['snappy', 2],
+    ['lz4', 3],
+  ] as const) {
+    it(`refuses a batch of ${name} that expands beyond 256 MiB, and names the limit to the client and in the log`, async () => {
+      const answer = await produce(server, name, batchOf(257, Buffer.alloc(MIB), codec));
+      expect(answer?.errorCode).to.equal(ErrorCode.MESSAGE_TOO_LARGE);
+      const sentence = `The record batch for ${name}-0 has more than 268435456 bytes after decompression`;
+      expect(answer?.errorMessage).to.contain(sentence);
+      while (!output.includes(sentence)) await once(child.process.stderr ?? child.process, 'data');
+    });
+  }
+
+  it('returns a page of a batch whose records would not fit into the heap as objects', async () => {
+    const { messages } = await control.ask<MessageList>('GET', 'topics/dense/messages?limit=2&from=earliest');
+    expect(messages.map(({ offset }) => offset)).to.deep.equal([0, 1]);
+  });
+
+  it('counts the expiring records of such a batch', async () => {
+    expect(await control.ask('GET', 'expiring?name=dense&setting=retention.ms&value=86400000')).to.deep.equal({ topics: [] });
+  });
+
+  it('explains a group whose unread records would not fit into the heap', async () => {
+    await control.ask('POST', 'subjects/dense-value/versions', { schema: '"string"' });
+    await control.ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'dense' });
+    const { text } = await control.ask<{ text: string }>('GET', 'explain?group=billing');
+    expect(text).to.contain('Consumers cannot decode the value at offset 0 of dense-0: its schema 7 is not registered');
   });
 
   it('follows a topic from its start without reading all of it first', async () => {

@@ -7,13 +7,17 @@ import { placeOf } from '../../admin/partition-offsets.ts';
 import type { RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
 import { batchesOf, wholeBatches } from '../../wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
+import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { contentBytesOf } from '../messages/answer-memory.ts';
 import { type Cause, countOf } from './cause.ts';
 
 /** Earlier records show whether the records of a topic usually have schemas. */
 const EARLIER_RECORDS = 100;
 const MOST_BYTES = 1024 * 1024;
+/** The compressed records of one response may expand to gigabytes, so only the first ones are kept. */
+const MOST_RECORDS = 10_000;
+const MOST_DECOMPRESSED_BYTES = 16 * MOST_BYTES;
 const MOST_PARTITIONS = 10;
 
 /** `behind`: the partitions in which the group has unread records. `next`: the offset at which it continues. */
@@ -118,7 +122,14 @@ async function fetched(
   const request = { maxWaitMs: 0, minBytes: 0, maxBytes: MOST_BYTES, topics: [{ topic, partitions }] };
   const { responses } = await kafka.broker(leaderId, 'fetch', request);
   const records = responses[0]?.partitions[0]?.records ?? Buffer.alloc(0);
-  return [...batchesOf(wholeBatches(records))].flatMap((batch) =>
-    batch.isControl ? [] : recordsOf(batch).filter(({ offset }) => offset >= fetchOffset),
-  );
+  const kept: KafkaRecord[] = [];
+  let bytes = 0;
+  for (const batch of batchesOf(wholeBatches(records))) {
+    for (const record of batch.isControl ? [] : eachRecordOf(batch)) {
+      if (record.offset < fetchOffset) continue;
+      bytes += contentBytesOf(record);
+      if (kept.push(record) >= MOST_RECORDS || bytes >= MOST_DECOMPRESSED_BYTES) return kept;
+    }
+  }
+  return kept;
 }

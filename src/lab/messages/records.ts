@@ -1,7 +1,7 @@
 /** Reads the records that consumers can read in a partition: decompressed, and without control records. */
 import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
+import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
 import { contentBytesOf } from './answer-memory.ts';
 import type { Pace } from './pace.ts';
 
@@ -49,7 +49,7 @@ export async function* recordsIn(
     if (batch.baseOffset >= to) return;
     const transaction = transactionOf(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
-    for (const record of recordsOf(batch)) {
+    for (const record of eachRecordOf(batch)) {
       if (record.offset >= from && record.offset < to) yield { partition: index, record, batch, transaction };
       if (pace.isDue()) await pace.rest();
     }
