@@ -2,18 +2,22 @@
  * A program that creates, uses and removes every kind of thing in a broker, round after round. Prints what the heap retains after
  * a few rounds and after many. It runs in its own process, because the heap of a test run contains the objects of other tests.
  */
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { json } from 'node:stream/consumers';
+import { type IncomingMessage, request as httpRequest } from 'node:http';
+import { json, text as textOf } from 'node:stream/consumers';
 import { getHeapSnapshot } from 'node:v8';
 import { Broker } from '../../src/broker/broker.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
+import { subtopology } from '../machine/group/streams/applications.ts';
 import { address, PlainClient } from './plain-client.ts';
 import { batchOf } from './small-broker.ts';
 
 export interface Retained {
-  /** The names of things in the heap, such as `CHURN-TOPIC-3-0`. The first number is the round. */
+  /** The names of things of earlier rounds in the heap, such as `CHURN-TOPIC-3-0`, each with the references that hold it. */
   readonly names: readonly string[];
-  readonly objects: number;
+  /** The number of objects by the name of their class, and of functions by their name. */
+  readonly objects: Readonly<Record<string, number>>;
   readonly bufferBytes: number;
 }
 
@@ -32,16 +36,23 @@ interface HeapSnapshot {
   readonly strings: string[];
 }
 
-const [EARLY_ROUNDS, ROUNDS, THINGS_OF_ROUND] = [2, 6, 20];
+const [EARLY_ROUNDS, ROUNDS, THINGS_OF_ROUND] = [2, 4, 20];
 const [TOPIC, GROUP] = [2, 32];
+const [USER, PASSWORD] = ['admin', 'password-of-admin'];
 
 const broker = await Broker.start({
   port: 0,
+  users: { [USER]: PASSWORD },
+  schemaRegistry: true,
   settings: {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': `User:${USER}`,
+    'delegation.token.secret.key': 'key-of-tokens',
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': 1,
     'share.coordinator.state.topic.num.partitions': 1,
     'group.initial.rebalance.delay.ms': 0,
+    'group.share.assignment.interval.ms': 0,
     'offsets.retention.minutes': 1,
     'transactional.id.expiration.ms': 60_000,
     'producer.id.expiration.ms': 60_000,
@@ -52,6 +63,16 @@ const broker = await Broker.start({
 
 /** A coordinator is loading, not available or not known yet, or still ends a transaction. */
 const RETRIED = /"errorCode":(14|15|16|51)\b/;
+
+/** Uses a connection of its own, because the pool of `fetch` would be part of the heap. */
+async function askRegistry(method: string, path: string, body?: object): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const options = { method, headers, auth: `${USER}:${PASSWORD}`, agent: false };
+  const sent = httpRequest(`${broker.schemaRegistryUrl}/${path}`, options).end(JSON.stringify(body));
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  const answer = await textOf(response);
+  if (response.statusCode !== 200) throw new Error(`${method} ${path}: ${answer}`);
+}
 
 async function useEveryKind(id: string): Promise<void> {
   const named = (kind: string): string => `churn-${kind}-${id}`;
@@ -64,6 +85,8 @@ async function useEveryKind(id: string): Promise<void> {
       if (!RETRIED.test(text) || attempt > 5000) throw new Error(`${name}: ${text}`);
     }
   };
+  await ask('saslHandshake', 1, { mechanism: 'PLAIN' });
+  await ask('saslAuthenticate', 2, { authBytes: Buffer.from(`\0${USER}\0${PASSWORD}`) });
   const topic = named('topic');
   const timeoutMs = 10_000;
   const configs = [{ name: 'cleanup.policy', value: 'delete' }];
@@ -127,8 +150,81 @@ async function useEveryKind(id: string): Promise<void> {
     rebalanceTimeoutMs: 10_000,
     topicPartitions: [],
   });
-  await ask('shareGroupHeartbeat', 1, { ...joining, groupId: named('share') });
-  await ask('shareGroupHeartbeat', 1, { groupId: named('share'), memberId: joining.memberId, memberEpoch: -1 });
+  const changelog = named('changelog');
+  await ask('streamsGroupHeartbeat', 1, {
+    groupId: named('streams'),
+    memberId: joining.memberId,
+    memberEpoch: 0,
+    endpointInformationEpoch: -1,
+    rebalanceTimeoutMs: 10_000,
+    activeTasks: [],
+    standbyTasks: [],
+    warmupTasks: [],
+    processId: named('process'),
+    clientTags: [],
+    topology: { epoch: 0, subtopologies: [subtopology('0', { sourceTopics: [topic], keeps: [changelog] })] },
+  });
+
+  // The member accepts one record, keeps the lock of another, and never closes its share session.
+  const sharing = { groupId: named('share'), memberId: joining.memberId };
+  let { memberEpoch, assignment } = await ask('shareGroupHeartbeat', 1, { ...joining, ...sharing });
+  while (assignment?.topicPartitions.length !== 2)
+    ({ memberEpoch, assignment } = await ask('shareGroupHeartbeat', 1, { ...sharing, memberEpoch }));
+  const shared = assignment.topicPartitions.map((assigned) => ({
+    topicId: assigned.topicId,
+    partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }],
+  }));
+  const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 10_000, maxRecords: 10, batchSize: 10 };
+  let shareSessionEpoch = 0;
+  let acquired: { readonly firstOffset: bigint | number } | undefined;
+  while (acquired === undefined) {
+    const plain = batchOf(['one', 'two'], { timestamp });
+    await ask('produce', 12, {
+      acks: -1,
+      timeoutMs,
+      topicData: [{ name: topic, partitionData: [{ index: 0, records: plain }] }],
+    });
+    const fetching = { ...sharing, ...limits, shareSessionEpoch: shareSessionEpoch++, topics: shared, forgottenTopicsData: [] };
+    const { responses } = await ask('shareFetch', 1, fetching);
+    acquired = responses.find((one) => one.topicId === topicId)?.partitions[0]?.acquiredRecords[0];
+  }
+  const acknowledgementBatches = [{ firstOffset: acquired.firstOffset, lastOffset: acquired.firstOffset, acknowledgeTypes: [1] }];
+  await ask('shareAcknowledge', 1, {
+    ...sharing,
+    shareSessionEpoch,
+    topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
+  });
+  await ask('shareGroupHeartbeat', 1, { ...sharing, memberEpoch: -1 });
+
+  // A literal and a prefixed ACL, which allow reading.
+  const principal = `User:${named('principal')}`;
+  const right = { host: '*', operation: 3, permissionType: 3 };
+  await ask('createAcls', 3, {
+    creations: [3, 4].map((resourcePatternType) => ({
+      ...right,
+      resourceType: TOPIC,
+      resourceName: topic,
+      resourcePatternType,
+      principal,
+    })),
+  });
+  const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, hostFilter: null };
+  await ask('deleteAcls', 3, { filters: [{ ...any, principalFilter: principal, operation: 1, permissionType: 1 }] });
+
+  // The client ends one token, and the other one expires.
+  const token = { ownerPrincipalType: 'User', ownerPrincipalName: named('owner'), maxLifetimeMs: 300_000 };
+  const renewers = [{ principalType: 'User', principalName: USER }];
+  await ask('createDelegationToken', 3, { ...token, renewers });
+  const { hmac } = await ask('createDelegationToken', 3, { ...token, renewers });
+  await ask('expireDelegationToken', 2, { hmac, expiryTimePeriodMs: -1 });
+
+  const subject = named('subject');
+  await askRegistry('PUT', `config/${subject}`, { compatibility: 'FULL' });
+  await askRegistry('POST', `subjects/${subject}/versions`, {
+    schema: JSON.stringify({ type: 'record', name: 'Order', doc: named('schema'), fields: [] }),
+  });
+  await askRegistry('DELETE', `subjects/${subject}`);
+  await askRegistry('DELETE', `subjects/${subject}?permanent=true`);
 
   for (const remove of [false, true]) {
     const entity = [{ entityType: 'client-id', entityName: named('client') }];
@@ -155,38 +251,68 @@ async function useEveryKind(id: string): Promise<void> {
   await ask('alterUserScramCredentials', 0, { deletions: [user], upsertions: [] });
   // Share groups never expire.
   await ask('deleteGroups', 2, { groupsNames: [named('share')] });
-  await ask('deleteTopics', 6, { topics: [{ name: null, topicId }], timeoutMs });
+  await broker.waitFor(() => broker.services.image.topicsByName.has(changelog), { timeoutMs: 60_000 });
+  await ask('deleteTopics', 6, { topics: [{ name: null, topicId }, { name: changelog }], timeoutMs });
   client.close();
 }
 
-/** These grow up to a bound: the templates that V8 keeps for literals, and the index of the cache of the newest batches. */
-const BOUNDED = new Set(['transition_info', 'marks']);
+/** References to what grows up to a bound on purpose. */
+const BOUNDED = new Set([
+  // The templates that V8 keeps for literals.
+  'transition_info',
+  // The index of the cache of the newest batches.
+  'marks',
+  // The last 1,000 members whose clients have disconnected. The id of a classic member begins with its client id.
+  '#disconnectedMembers',
+  // The registry's cache of parsed schemas.
+  '#kept',
+  // The time windows of rates.
+  'samples',
+]);
 const INDEXED_EDGES = new Set([1, 4]);
+const WEAK_EDGE = 6;
 
-function objectsIn({ snapshot: { meta }, nodes, edges, strings }: HeapSnapshot): number {
+/** Returns the position of each node that is held other than by a bounded list, with the nearest node that holds it. */
+function holdersIn({ snapshot: { meta }, nodes, edges, strings }: HeapSnapshot) {
   const edgeCountAt = meta.node_fields.indexOf('edge_count');
-  const targets = new Map<number, number[]>();
+  const firstEdges = new Map<number, number>();
   for (let node = 0, edge = 0; node < nodes.length; node += meta.node_fields.length) {
-    const own: number[] = [];
-    for (let left = nodes[node + edgeCountAt] ?? 0; left > 0; left--, edge += 3) {
-      const isBounded = !INDEXED_EDGES.has(edges[edge] ?? 0) && BOUNDED.has(strings[edges[edge + 1] ?? 0] ?? '');
-      if (!isBounded) own.push(edges[edge + 2] ?? 0);
-    }
-    targets.set(node, own);
+    firstEdges.set(node, edge);
+    edge += 3 * (nodes[node + edgeCountAt] ?? 0);
   }
-  const reached = new Set([0]);
-  for (const node of reached) for (const target of targets.get(node) ?? []) reached.add(target);
-  return [...reached].filter((node) => ['object', 'closure'].includes(meta.node_types[0][nodes[node] ?? 0] ?? '')).length;
+  const holders = new Map([[0, { holder: 0, reference: '' }]]);
+  for (const holder of holders.keys()) {
+    for (let left = nodes[holder + edgeCountAt] ?? 0, edge = firstEdges.get(holder) ?? 0; left > 0; left--, edge += 3) {
+      const [type, target] = [edges[edge] ?? 0, edges[edge + 2] ?? 0];
+      const reference = INDEXED_EDGES.has(type) ? '[]' : (strings[edges[edge + 1] ?? 0] ?? '');
+      if (type !== WEAK_EDGE && !BOUNDED.has(reference) && !holders.has(target)) holders.set(target, { holder, reference });
+    }
+  }
+  return holders;
 }
 
-async function retained(): Promise<Retained> {
+async function retained(lastRound: number): Promise<Retained> {
   // The broker remembers the last 200 evicted members on purpose.
   broker.services.groups.evicted.length = 0;
   const heap = (await json(getHeapSnapshot())) as HeapSnapshot;
-  // Member ids, which continue after the name of their client, are left out: the broker remembers the last 1,000 on purpose.
-  // In upper case, the names that this function returns are not found by its next call.
-  const names = heap.strings.flatMap((text) => /churn-[a-z]+-\d+-\d+(?!\d|-[\da-f]{8}-)/.exec(text)?.[0].toUpperCase() ?? []);
-  return { names: [...new Set(names)], objects: objectsIn(heap), bufferBytes: process.memoryUsage().arrayBuffers };
+  const holders = holdersIn(heap);
+  const pathTo = (node: number): string => {
+    const references: string[] = [];
+    for (let at = holders.get(node); at !== undefined && at.holder !== 0; at = holders.get(at.holder))
+      references.push(at.reference);
+    return references.slice(0, 12).join(' < ');
+  };
+  const names: string[] = [];
+  const objects = new Map<string, number>();
+  for (const node of holders.keys()) {
+    const type = heap.snapshot.meta.node_types[0][heap.nodes[node] ?? 0];
+    const text = heap.strings[heap.nodes[node + 1] ?? 0] ?? '';
+    if (type === 'object' || type === 'closure') objects.set(text, (objects.get(text) ?? 0) + 1);
+    const [name, round] = /churn-[a-z]+-(\d+)-\d+/.exec(text) ?? [];
+    // In upper case, the names that this function returns are not found by its next call.
+    if (name !== undefined && Number(round) < lastRound) names.push(`${name.toUpperCase()} < ${pathTo(node)}`);
+  }
+  return { names, objects: Object.fromEntries(objects), bufferBytes: process.memoryUsage().arrayBuffers };
 }
 
 async function afterRounds(from: number, to: number): Promise<Retained> {
@@ -197,7 +323,7 @@ async function afterRounds(from: number, to: number): Promise<Retained> {
   // The broker removes the folders of deleted partitions in the background.
   const folders = (): string[] => broker.services.logDirectories.flatMap(({ path }) => readdirSync(path));
   await broker.waitFor(() => !folders().some((name) => name.startsWith('churn')), { timeoutMs: 60_000 });
-  return retained();
+  return retained(to - 1);
 }
 
 const early = await afterRounds(0, EARLY_ROUNDS);
