@@ -43,6 +43,14 @@ const SECURITY = /^(?:ssl|sasl|security)\./;
 
 const warnOnStandardError = (warning: string): void => void process.stderr.write(`Warning: ${shownLines(warning)}\n`);
 
+/** Reads a properties file, and warns about values that are not read as they were meant. */
+export function propertiesIn(file: string | undefined, warn = warnOnStandardError): Properties {
+  if (file === undefined) return new Map();
+  const { values, warnings = [] } = sourceOfFile(new NodeFiles(), file);
+  for (const warning of warnings) warn(warning);
+  return values;
+}
+
 /** Throws a Failure that names the config. */
 export function clientConfig(
   o: {
@@ -54,9 +62,7 @@ export function clientConfig(
   environment: Environment,
   warn: (warning: string) => void = warnOnStandardError,
 ): ClientConfig {
-  const source = o.file === undefined ? undefined : sourceOfFile(new NodeFiles(), o.file);
-  for (const warning of source?.warnings ?? []) warn(warning);
-  const found = source?.values ?? [];
+  const found = propertiesIn(o.file, warn);
   const where = o.file ?? 'property';
   const system = systemPropertiesOf(environment);
   const properties = provided(new Map([...found, ...(o.properties ?? [])]), where, environment, system);

@@ -4,8 +4,7 @@ import { listedGroups } from '../../admin/groups.ts';
 import type { KafkaClient } from '../../admin/kafka-client.ts';
 import { topicsOf } from '../../admin/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { propertiesIn } from '../client/client-config.ts';
 import { refusal } from '../client/failure.ts';
 import { alterQuotas, type Changes, type ConfigEntity, describeQuotas, QUOTA_TYPES } from './kafka-configs-quotas.ts';
 import { tell, type Tool, type ToolCall } from './tool.ts';
@@ -182,7 +181,7 @@ async function alter({ client }: ToolCall, { type, name = '' }: ConfigEntity, ch
 
 function fileConfigs(options: ToolOptions): [string, string][] {
   const file = options.value('add-config-file');
-  return file === undefined ? [] : [...sourceOfFile(new NodeFiles(), file).values];
+  return [...propertiesIn(file)];
 }
 
 /** Parses `k1=v1,k2=[v2,v3]`. Commas in brackets belong to the value. */

@@ -4,11 +4,10 @@
  */
 import type { Position } from '../../admin/group-changes.ts';
 import { type Topic, topicsOf } from '../../admin/metadata.ts';
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { propertiesIn } from '../client/client-config.ts';
 import { statusOf } from '../../world/node-program.ts';
 import { refusal } from '../client/failure.ts';
 import { GroupReader } from '../client/group-reader.ts';
@@ -67,7 +66,7 @@ function formatterOf(options: ToolOptions): (record: TopicRecord) => Buffer {
     const name = options.value(`${what}-deserializer`);
     return name === undefined ? [] : [[`${what}.deserializer`, name] as const];
   });
-  const found = config === undefined ? [] : sourceOfFile(new NodeFiles(), config).values;
+  const found = propertiesIn(config);
   return recordFormatter(new Map([...found, ...classes, ...options.pairs('property', 'formatter-property')]));
 }
 

@@ -1,6 +1,5 @@
 /** `kafka-console-producer`: Apache Kafka's ConsoleProducer with its line reader. */
-import { sourceOfFile } from '../../broker/settings/properties-file.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { propertiesIn } from '../client/client-config.ts';
 import { producerConfigs } from '../client/java-configs.ts';
 import { piecesOf } from '../client/record-lines.ts';
 import type { ReadRecord } from '../client/record-json.ts';
@@ -35,10 +34,7 @@ export const KAFKA_CONSOLE_PRODUCER: Tool = {
     if (reader !== undefined && !reader.endsWith('LineMessageReader'))
       throw new Error(`The line reader ${reader} is not supported`);
     const config = options.value('reader-config');
-    const properties = new Map([
-      ...(config === undefined ? [] : sourceOfFile(new NodeFiles(), config).values),
-      ...options.pairs('property', 'reader-property'),
-    ]);
+    const properties = new Map([...propertiesIn(config), ...options.pairs('property', 'reader-property')]);
     const read = lineReader(properties);
     const topic = options.value('topic') ?? '';
     // As in Apache Kafka, only the option selects a codec, and not the config.

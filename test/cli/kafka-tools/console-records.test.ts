@@ -1,4 +1,7 @@
 /** How flags and client configs of the console tools change the batches that they write, and the records that they read. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { KafkaClient } from '../../../src/admin/kafka-client.ts';
 import { Broker } from '../../../src/broker/broker.ts';
@@ -54,6 +57,19 @@ describe('the console tools of Kafka', function () {
     return batchesIn(topic);
   };
   const countsOf = (batches: Awaited<ReturnType<typeof batchesIn>>) => batches.map((one) => one.lastOffset - one.baseOffset + 1);
+
+  it('warn about UTF-8 in the file of the line reader', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'blumfeld-reader-'));
+    writeFileSync(`${folder}/reader.properties`, 'key.separator=§\n');
+    const args = `kafka-console-producer --bootstrap-server ${broker.bootstrapServers} --topic marked`.split(' ');
+    const { code, stderr } = await runClient(broker.bootstrapServers, [
+      ...args,
+      '--reader-config',
+      `${folder}/reader.properties`,
+    ]);
+    rmSync(folder, { recursive: true });
+    expect([code, stderr]).to.match(/^0,Warning: key\.separator .*the value is UTF-8/);
+  });
 
   it('refuse the null marker as the key of a header', async () => {
     const args = `kafka-console-producer --bootstrap-server ${broker.bootstrapServers} --topic marked`.split(' ');
