@@ -9,7 +9,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Failure, refusal } from './client/failure.ts';
-import { shownLines } from './client/output.ts';
+import { warn } from './client/output.ts';
 import type { CopyRange } from './copy-ranges.ts';
 
 const TIMESTAMP_TYPE = 'message.timestamp.type';
@@ -113,7 +113,7 @@ async function configsToCopy(name: string, source: Kafka): Promise<Configs> {
   const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED);
   if (errorCode !== 0) {
     const why = refusal(`The configs of topic ${name} cannot be read`, errorCode).message;
-    process.stderr.write(shownLines(`blumfeld: ${why}; the copy has the defaults of the target\n`));
+    warn(`${why}; the copy has the defaults of the target`);
   }
   return valuesOf(configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG));
 }

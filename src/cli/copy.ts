@@ -6,7 +6,7 @@ import { NodeRandom } from '../world/node-random.ts';
 import { clientConfig } from './client/client-config.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';
-import { shownLines } from './client/output.ts';
+import { warn } from './client/output.ts';
 import { READ_COMMITTED, recordsFrom } from './client/partition-reader.ts';
 import type { ReadRecord } from './client/record-json.ts';
 import { RecordSchemas } from './client/record-schemas.ts';
@@ -205,5 +205,3 @@ async function copyTopic(
   for (const warning of report.warnings()) warn(warning);
   if (leftOut > 0) warn(`Left out ${recordsIn(leftOut)} of topic ${topic} that cannot be masked: ${why}`);
 }
-
-const warn = (what: string): void => void process.stderr.write(shownLines(`blumfeld: ${what}\n`));

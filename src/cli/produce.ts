@@ -5,7 +5,7 @@ import { nearestName } from '../config/nearest-name.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
-import { shownLines } from './client/output.ts';
+import { warn } from './client/output.ts';
 import { ACKS } from './client/java-configs.ts';
 import { COMPRESSIONS } from './client/record-codecs.ts';
 import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
@@ -78,7 +78,7 @@ async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<v
     (await topicsOf(client)).map(({ name }) => name),
   );
   const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
-  process.stderr.write(shownLines(`blumfeld: Topic ${topic} does not exist, so the broker is asked to create it${hint}\n`));
+  warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);
 }
 
 /** By default, the topic determines the subjects of its schemas. */
