@@ -21,11 +21,17 @@ const PACKAGES = [
   'tini',
 ];
 
+/** The package with the texts of the GPL and other licences, to which the `copyright` files refer. */
+const COMMON_LICENSES = 'base-files';
+
 /** Keeps only runtime files and licences of the packages. */
 const WANTED = [
   /^lib(?:64)?\/(?:(?:x86_64|aarch64)-linux-gnu\/)?(?:ld-|lib)[^/]*\.so[^/]*$/,
   /^bin\/(?:bash|busybox|env|nc\.openbsd|timeout|tini)$/,
   /^share\/doc\/[^/]+\/copyright$/,
+  // A package's folder can be a link to the folder of another package.
+  /^share\/doc\/[^/]+$/,
+  /^share\/common-licenses\//,
 ];
 
 /**
@@ -42,18 +48,22 @@ const TOOLS = (
 /** Needs apt and dpkg; the machine can have any architecture. `folder`: a cache for downloads. */
 export function debianFiles(architecture: Architecture, folder: string): Entry[] {
   const root = join(folder, 'root');
+  const licenses = join(folder, 'licenses');
   const complete = join(folder, 'complete');
-  if (!existsSync(complete) || readFileSync(complete, 'utf8') !== PACKAGES.join()) {
+  const contents = [...PACKAGES, COMMON_LICENSES].join();
+  if (!existsSync(complete) || readFileSync(complete, 'utf8') !== contents) {
     rmSync(folder, { recursive: true, force: true });
-    download(architecture, folder);
-    mkdirSync(root, { recursive: true });
-    const packages = readdirSync(folder).filter((name) => name.endsWith('.deb'));
-    for (const name of packages) execFileSync('dpkg-deb', ['-x', join(folder, name), root]);
-    writeFileSync(complete, PACKAGES.join());
+    for (const name of ['lists/partial', 'archives/partial']) mkdirSync(join(folder, name), { recursive: true });
+    writeFileSync(join(folder, 'status'), '');
+    runApt(architecture, folder, 'update');
+    extract(architecture, folder, PACKAGES, root);
+    extract(architecture, folder, [COMMON_LICENSES, ...packagesLinkedFrom(root)], licenses);
+    writeFileSync(complete, contents);
   }
   return [
     ...['bin', 'lib', 'lib64'].map((name) => ({ path: name, to: `usr/${name}` })),
     ...foundIn(root),
+    ...foundIn(licenses, 'usr/share'),
     ...TOOLS.map((name) => ({ path: `usr/bin/${name}`, to: 'busybox' })),
     { path: 'usr/bin/sh', to: 'bash' },
     ...['nc', 'netcat'].map((name) => ({ path: `usr/bin/${name}`, to: 'nc.openbsd' })),
@@ -65,10 +75,23 @@ export function debianFiles(architecture: Architecture, folder: string): Entry[]
 
 const textFile = (path: string, content: string): Entry => ({ path, content, mode: 0o644 });
 
+/** The packages that contain the `copyright` files of others, such as that of GCC for its libraries. */
+function packagesLinkedFrom(root: string): Set<string> {
+  const docs = join(root, 'usr/share/doc');
+  const links = readdirSync(docs, { withFileTypes: true }).filter((entry) => entry.isSymbolicLink());
+  return new Set(links.map(({ name }) => readlinkSync(join(docs, name))));
+}
+
+function extract(architecture: Architecture, folder: string, packages: readonly string[], target: string): void {
+  runApt(architecture, folder, 'download', ...packages);
+  for (const name of readdirSync(folder).filter((one) => one.endsWith('.deb'))) {
+    execFileSync('dpkg-deb', ['-x', join(folder, name), target]);
+    rmSync(join(folder, name));
+  }
+}
+
 /** Runs apt with separate lists and caches, so that it needs no root rights and changes nothing on the machine. */
-function download(architecture: Architecture, folder: string): void {
-  for (const name of ['lists/partial', 'archives/partial']) mkdirSync(join(folder, name), { recursive: true });
-  writeFileSync(join(folder, 'status'), '');
+function runApt(architecture: Architecture, folder: string, ...command: string[]): void {
   const settings = {
     'Dir::State': folder,
     'Dir::State::status': join(folder, 'status'),
@@ -78,13 +101,13 @@ function download(architecture: Architecture, folder: string): void {
     'APT::Sandbox::User': 'root',
   };
   const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-  for (const command of [['update'], ['download', ...PACKAGES]])
-    execFileSync('apt-get', [...options, '-qq', ...command], { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
+  execFileSync('apt-get', [...options, '-qq', ...command], { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
 }
 
 /** Returns the wanted files of the extracted packages, with all paths below `usr`, as in Debian. */
-function foundIn(root: string): Entry[] {
-  return readdirSync(root, { recursive: true, encoding: 'utf8' }).flatMap((path): Entry[] => {
+function foundIn(root: string, below = ''): Entry[] {
+  return readdirSync(join(root, below), { recursive: true, encoding: 'utf8' }).flatMap((name): Entry[] => {
+    const path = join(below, name);
     const inUsr = path.replace(/^usr\//, '');
     const source = join(root, path);
     const status = lstatSync(source);
