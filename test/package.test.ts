@@ -17,7 +17,7 @@ import { expect } from 'chai';
 import { packed } from '../packaging/packed.ts';
 
 /** Native add-ons for Linux system calls, one package for each architecture. */
-const KOFFI = ['arm', 'arm64', 'ppc64', 'riscv64', 'x64'].map((arch) => `@koromix/koffi-linux-${arch}`);
+const KOFFI = ['arm64', 'ppc64', 'riscv64', 'x64'].map((arch) => `@koromix/koffi-linux-${arch}`);
 const DEPENDENCIES = [
   '@hpcc-js/wasm-zstd',
   '@node-rs/crc32',
@@ -63,6 +63,11 @@ describe('the npm package', function () {
       'package.json',
     ]);
     expect(readdirSync(join(modules, 'blumfeld/build'))).to.deep.equal(['bin']);
+  });
+
+  it('has an executable command, which prints the notices of the bundled packages', () => {
+    for (const root of ['.', join(modules, 'blumfeld')])
+      expect(execFileSync(resolve(root, 'build/bin/main.cjs'), ['--licenses'], { encoding: 'utf8' })).to.match(/^preact \d/m);
   });
 
   it('needs no install scripts, because npm would print warnings about them', () => {
