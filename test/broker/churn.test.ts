@@ -7,7 +7,14 @@ describe('a broker whose topics, groups, transactional ids, clients, users, ACLs
   this.timeout(360_000);
 
   it('retains no more after four rounds than after two', async () => {
-    const program = runCommand([], {}, undefined, [], fileURLToPath(new URL('../support/churn.js', import.meta.url)));
+    // In so short a run, the optimizing compiler and the collector's threads cost more CPU time than they save.
+    const program = runCommand(
+      [],
+      {},
+      undefined,
+      ['--no-opt', '--single-threaded-gc'],
+      fileURLToPath(new URL('../support/churn.js', import.meta.url)),
+    );
     const { code, stdout, stderr } = await program.ended;
     expect(code, stderr).to.equal(0);
     const { early, late, things } = JSON.parse(stdout) as Churned;

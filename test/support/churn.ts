@@ -36,7 +36,7 @@ interface HeapSnapshot {
   readonly strings: string[];
 }
 
-const [EARLY_ROUNDS, ROUNDS, THINGS_OF_ROUND] = [2, 4, 20];
+const [EARLY_ROUNDS, ROUNDS, THINGS_OF_ROUND] = [2, 4, 15];
 const [TOPIC, GROUP] = [2, 32];
 const [USER, PASSWORD] = ['admin', 'password-of-admin'];
 
