@@ -83,7 +83,7 @@ export interface Fault extends FaultPlan {
 }
 
 /** Selects which of the matching requests are hit. Each of these functions activates the fault. */
-export interface FaultFrequency<F extends Fault = Fault> {
+export interface FrequencyOf<F extends Fault> {
   once(): F;
   /** Only the nth request. */
   onCall(n: number): F;
@@ -93,6 +93,8 @@ export interface FaultFrequency<F extends Fault = Fault> {
   /** The same seed hits the same requests. */
   withProbability(probability: number, seed?: number): F;
 }
+
+export type FaultFrequency = FrequencyOf<Fault>;
 
 export interface FaultPoint {
   /** The fault acts before the broker processes the request, which then has no effect. This is the default. */
@@ -120,10 +122,10 @@ export interface BasicFault extends Fault {
 export interface BasicFaultPoint {
   before(): BasicFaultPoint;
   after(): BasicFaultPoint;
-  error(error: string | number): FaultFrequency<BasicFault>;
-  delay(ms: number): FaultFrequency<BasicFault>;
-  disconnect(): FaultFrequency<BasicFault>;
-  silence(): FaultFrequency<BasicFault>;
+  error(error: string | number): FrequencyOf<BasicFault>;
+  delay(ms: number): FrequencyOf<BasicFault>;
+  disconnect(): FrequencyOf<BasicFault>;
+  silence(): FrequencyOf<BasicFault>;
 }
 
 /** A request that waits. */
