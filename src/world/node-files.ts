@@ -45,6 +45,8 @@ export class NodeFile implements OpenFile, Suspendable {
   readonly path: string;
   /** The current path, which differs from `path` after a renaming. */
   place: string;
+  /** The sets of open files contain this object, while `this` is a proxy in a node that can be killed. */
+  private readonly self: NodeFile = this;
   private readonly flags: number;
   private current: number | undefined;
   /** Identifies the file while it has no descriptor. */
@@ -59,7 +61,7 @@ export class NodeFile implements OpenFile, Suspendable {
     this.flags = mode === 'read' ? FLAGS.read : FLAGS.write;
     this.current = descriptor;
     this.enter();
-    countFile(this);
+    countFile(this.self);
   }
 
   /** Valid only until another file is used. */
@@ -87,7 +89,7 @@ export class NodeFile implements OpenFile, Suspendable {
       this.closeDescriptor();
       throw new StorageFailure('open', this.place, 'replaced by another program');
     }
-    countFile(this);
+    countFile(this.self);
     return descriptor;
   }
 
@@ -107,19 +109,19 @@ export class NodeFile implements OpenFile, Suspendable {
 
   private enter(): void {
     const directory = dirname(this.place);
-    openIn.set(directory, (openIn.get(directory) ?? new Set<NodeFile>()).add(this));
+    openIn.set(directory, (openIn.get(directory) ?? new Set<NodeFile>()).add(this.self));
   }
 
   private leave(): void {
     const directory = dirname(this.place);
     const neighbours = openIn.get(directory);
-    if (neighbours?.delete(this) === true && neighbours.size === 0) openIn.delete(directory);
+    if (neighbours?.delete(this.self) === true && neighbours.size === 0) openIn.delete(directory);
   }
 
   private closeDescriptor(): void {
     const { current } = this;
     this.current = undefined;
-    forgetFile(this);
+    forgetFile(this.self);
     if (current !== undefined) attempt('close', this.path, () => fs.closeSync(current));
   }
 
