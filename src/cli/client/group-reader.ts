@@ -81,7 +81,15 @@ export class GroupReader {
     } finally {
       this.#hasEnded = true;
       this.#untilCommit?.end();
-      await committing.finally(() => new Promise<void>((resolve) => this.#consumer.close(true, () => resolve())));
+      await this.#leaveAfter(committing);
+    }
+  }
+
+  async #leaveAfter(committing: Promise<void>): Promise<void> {
+    try {
+      await committing;
+    } finally {
+      await new Promise<void>((resolve) => this.#consumer.close(true, () => resolve()));
     }
   }
 
