@@ -65,7 +65,7 @@ const CODEC_HALVES: Plugin = {
   setup: (build) => {
     build.onResolve({ filter: /\/[a-z-]+\.js$/ }, ({ path, importer, resolveDir }) => {
       const codec = join(resolveDir, path);
-      const isClient = /wire\/generated\/apis\.js$|peer\/peer-apis\.js$/.test(importer);
+      const isClient = /wire\/generated\/apis\.js$|connections\/peer-apis\.js$/.test(importer);
       return isClient && CODEC.test(codec) ? { path: codec, suffix: '?client' } : undefined;
     });
   },

@@ -137,7 +137,7 @@ function groupByFile(all: readonly Import[]): Map<string, Import[]> {
 
 const roomOf = (path: string): string => path.split('/')[1] ?? '';
 
-const BELOW_BROKER = 'world wire log config machine peer security partition host api admin metrics lab control registry'.split(
+const BELOW_BROKER = 'world wire log config machine client security partition host api admin metrics lab control registry'.split(
   ' ',
 );
 
@@ -148,23 +148,26 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   log: { values: ['wire'], types: ['world'] },
   config: { values: ['wire'], types: [] },
   machine: { values: ['wire', 'config'], types: [] },
-  peer: { values: ['wire'], types: ['world'] },
+  client: { values: ['wire'], types: ['world'] },
   security: { values: ['wire', 'config'], types: ['world', 'machine'] },
   partition: { values: ['wire', 'log'], types: ['world', 'machine'] },
-  host: { values: ['wire', 'config', 'log', 'partition', 'machine', 'peer'], types: ['world'] },
+  host: { values: ['wire', 'config', 'log', 'partition', 'machine', 'client'], types: ['world'] },
   api: { values: ['wire', 'config'], types: ['machine'] },
   metrics: { values: ['wire', 'config', 'machine', 'host'], types: ['world', 'log', 'partition', 'api'] },
-  admin: { values: ['wire', 'config', 'machine'], types: ['world', 'host', 'api'] },
+  admin: { values: ['wire', 'config', 'machine', 'client'], types: ['world', 'host', 'api'] },
   lab: {
-    values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'admin', 'metrics', 'registry'],
+    values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry'],
     types: ['world'],
   },
-  control: { values: ['wire', 'config', 'machine', 'api', 'admin', 'metrics', 'lab', 'registry'], types: ['world', 'host'] },
-  registry: { values: ['wire', 'config', 'admin'], types: ['world', 'api'] },
+  control: {
+    values: ['wire', 'config', 'machine', 'api', 'client', 'admin', 'metrics', 'lab', 'registry'],
+    types: ['world', 'host'],
+  },
+  registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world', 'api'] },
   console: { values: ['registry'], types: ['control'] },
   broker: { values: BELOW_BROKER, types: [] },
-  prove: { values: ['wire', 'admin'], types: ['world', 'lab', 'broker'] },
-  cli: { values: [...BELOW_BROKER.filter((room) => room !== 'peer'), 'broker', 'prove'], types: [] },
+  prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'broker'] },
+  cli: { values: [...BELOW_BROKER, 'broker', 'prove'], types: [] },
 };
 
 /** Files that may import types from more rooms than their own room allows. */
@@ -176,7 +179,7 @@ const FURTHER: Record<string, { readonly types: readonly string[] }> = {
 };
 
 /** Every room may import the values of these files, which access no system. Apart from them, world/ exports only interfaces. */
-const SHARED_VALUES = new Set(['src/world/files.ts', 'src/world/work-thread.ts']);
+const SHARED_VALUES = new Set(['src/world/files.ts', 'src/world/pause.ts', 'src/world/work-thread.ts']);
 /** The console decodes some messages that the broker cannot decode, and compares them with the same filters. */
 const VALUES_FOR_CONSOLE = new Set(['src/control/filter/message-filter.ts']);
 

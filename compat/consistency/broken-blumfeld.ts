@@ -8,7 +8,7 @@ import { METADATA_TOPIC_ID } from '../../src/log/metadata-topic.ts';
 import { ProducerAppend } from '../../src/log/producer-append.ts';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import { Partition } from '../../src/partition/partition.ts';
-import { Peer } from '../../src/peer/peer.ts';
+import { Peer } from '../../src/client/connections/peer.ts';
 import type { ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';

@@ -5,7 +5,7 @@
  */
 import type { Browser } from 'playwright-core';
 import { moveOffsets } from '../../src/admin/group-changes.ts';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';

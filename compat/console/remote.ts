@@ -6,9 +6,9 @@
 import { join as joined } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
-import { topicsOf } from '../../src/admin/metadata.ts';
-import { offsetsAt } from '../../src/admin/partition-offsets.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
+import { topicsOf } from '../../src/client/metadata.ts';
+import { offsetsAt } from '../../src/client/partition-offsets.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';
 import type { ReadCluster } from '../../src/control/reading.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';

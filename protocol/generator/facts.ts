@@ -2,7 +2,7 @@
 import { file, load } from './files.ts';
 
 export function generateErrors(): void {
-  const errors = load<{ code: number; name: string; exception: string | null }[]>('errors.json');
+  const errors = load<{ code: number; name: string; retriable: boolean; exception: string | null }[]>('errors.json');
   file('errors.ts', [
     '/** Error codes of the protocol by name. */',
     'export const ErrorCode = {',
@@ -15,6 +15,11 @@ export function generateErrors(): void {
     'export const ERROR_NAMES: ReadonlyMap<number, ErrorName> = new Map(',
     '  Object.entries(ErrorCode).map(([name, code]) => [code, name as ErrorName]),',
     ');',
+    '',
+  ]);
+  file('retriable-errors.ts', [
+    "/** The error codes after which Apache Kafka's Java client sends a request again. */",
+    `export const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([${errors.flatMap((e) => (e.retriable ? [e.code] : [])).join(', ')}]);`,
     '',
   ]);
   // A separate file, because only the Kafka tools need it.

@@ -11,8 +11,8 @@ import {
   ResourceType,
 } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Kafka } from './kafka.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };

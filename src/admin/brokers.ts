@@ -1,7 +1,7 @@
 /** Lists the brokers of a cluster with the number and size of their replicas. */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
-import type { Kafka } from './kafka.ts';
-import { topicsOf } from './metadata.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { topicsOf } from '../client/metadata.ts';
 import { replicaSizes } from './replica-sizes.ts';
 
 /**

@@ -3,10 +3,10 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { coordinatorPartition } from '../wire/java-hash.ts';
 import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import type { Kafka } from './kafka.ts';
-import { topicOf } from './metadata.ts';
-import { byTopic, type TopicPartition } from './partition-offsets.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { topicOf } from '../client/metadata.ts';
+import { byTopic, type TopicPartition } from '../client/partition-offsets.ts';
+import { refuse } from '../client/refused.ts';
 
 const TIMEOUT_MS = 30_000;
 export const ELECTIONS = { PREFERRED: 0, UNCLEAN: 1 } as const;

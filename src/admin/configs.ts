@@ -1,7 +1,7 @@
 /** Describes and alters the configs of one resource, such as a topic, broker or group. */
 import { ConfigOperation, ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Ask, Kafka } from './kafka.ts';
+import type { Ask, Kafka } from '../client/kafka.ts';
 
 export interface ConfigOwner {
   /** The type of the resource, from ConfigResourceType. */

@@ -3,10 +3,10 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-times
 import { Refusal } from '../wire/refusal.ts';
 import type { Committed } from './group-kinds.ts';
 import { findGroup, missingGroup, offsetsOf, progressOf } from './groups.ts';
-import type { Kafka } from './kafka.ts';
-import { missingPartition, topicOf } from './metadata.ts';
-import { byPlace, byTopic, type End, offsetsAt, placeOf, type TopicPartition } from './partition-offsets.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { missingPartition, topicOf } from '../client/metadata.ts';
+import { byPlace, byTopic, type End, offsetsAt, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { refuse } from '../client/refused.ts';
 
 /** The end of the time that JavaScript's dates can have. */
 export const LATEST_TIME_MS = 8.64e15;

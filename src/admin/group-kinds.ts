@@ -5,8 +5,8 @@ import { assignmentIn, subscriptionOf } from '../machine/group/consumer-protocol
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { StreamsGroupDescribeResponseTopology } from '../wire/generated/streams-group-describe.ts';
-import type { Ask, Kafka } from './kafka.ts';
-import type { TopicPartition } from './partition-offsets.ts';
+import type { Ask, Kafka } from '../client/kafka.ts';
+import type { TopicPartition } from '../client/partition-offsets.ts';
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 

@@ -3,9 +3,9 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { type Committed, committedOffsets, describedGroups, type Group } from './group-kinds.ts';
-import type { Ask, Kafka } from './kafka.ts';
-import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from './partition-offsets.ts';
-import { missing, refusalFor, refuse } from './refused.ts';
+import type { Ask, Kafka } from '../client/kafka.ts';
+import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { missing, refusalFor, refuse } from '../client/refused.ts';
 
 export interface ListedGroup {
   readonly groupId: string;

@@ -17,8 +17,8 @@ import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 import { Writer } from '../wire/writer.ts';
 import type { Chunk } from '../world/files.ts';
-import { type Answer, type Ask, type Draft, type Kafka, versionOf } from './kafka.ts';
-import { missing } from './refused.ts';
+import { type Answer, type Ask, type Draft, type Kafka, versionOf } from '../client/kafka.ts';
+import { missing } from '../client/refused.ts';
 
 export interface OwnBroker {
   readonly services: Services;

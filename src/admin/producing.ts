@@ -1,11 +1,11 @@
 /** Produces records, which the broker validates like the records of any client. */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
-import type { Kafka } from './kafka.ts';
-import { missingPartition, topicOf } from './metadata.ts';
-import type { TopicPartition } from './partition-offsets.ts';
-import { partitionOf } from './partitioner.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { missingPartition, topicOf } from '../client/metadata.ts';
+import type { TopicPartition } from '../client/partition-offsets.ts';
+import { partitionOf } from '../client/partitioner.ts';
+import { refuse } from '../client/refused.ts';
 
 export interface NewRecord {
   readonly key: Buffer | null;

@@ -1,6 +1,6 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
-import type { Draft, Kafka } from './kafka.ts';
-import { refuse } from './refused.ts';
+import type { Draft, Kafka } from '../client/kafka.ts';
+import { refuse } from '../client/refused.ts';
 
 /** A null name means the default quota, which applies to all entities without their own quota. */
 export interface QuotaEntity {

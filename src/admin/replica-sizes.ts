@@ -1,8 +1,8 @@
 /** Reads the sizes of replicas on the disks of their brokers. */
-import type { Kafka } from './kafka.ts';
-import type { Topic } from './metadata.ts';
-import { placeOf } from './partition-offsets.ts';
-import { allAvailable } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import type { Topic } from '../client/metadata.ts';
+import { placeOf } from '../client/partition-offsets.ts';
+import { allAvailable } from '../client/refused.ts';
 
 /**
  * Returns the size of each replica of the topics in bytes: a map by broker id, then by `placeOf`. Omits brokers that do not

@@ -6,8 +6,8 @@ import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-res
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { alterConfigs, describedConfigs } from './configs.ts';
-import type { Kafka } from './kafka.ts';
-import { refusalFor, refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { refusalFor, refuse } from '../client/refused.ts';
 
 export const SETTINGS_KINDS = ['topics', 'brokers', 'groups', 'client-metrics', 'loggers'] as const;
 export type SettingsKind = (typeof SETTINGS_KINDS)[number];

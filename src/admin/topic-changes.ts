@@ -2,9 +2,9 @@
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { describedConfigs } from './configs.ts';
-import type { Kafka } from './kafka.ts';
-import { missingPartition, topicOf } from './metadata.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { missingPartition, topicOf } from '../client/metadata.ts';
+import { refuse } from '../client/refused.ts';
 
 const TIMEOUT_MS = 30_000;
 const DEFAULT = -1;

@@ -1,9 +1,9 @@
 /** Lists and describes topics with their configs, and with the offsets and sizes that partition leaders report. */
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import type { Kafka } from './kafka.ts';
-import { type Topic, topicOf, topicsOf } from './metadata.ts';
-import { type End, offsetsOfLeaders, placeOf, type TopicPartition } from './partition-offsets.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { type Topic, topicOf, topicsOf } from '../client/metadata.ts';
+import { type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { replicaSizes } from './replica-sizes.ts';
 
 /** Number of topics per turn of the event loop, so that requests of clients are processed in between. */

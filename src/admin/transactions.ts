@@ -2,10 +2,10 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../wire/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import type { Kafka } from './kafka.ts';
-import { topicsOf } from './metadata.ts';
-import { byTopic, offsetsAt, placeOf, type TopicPartition } from './partition-offsets.ts';
-import { allAvailable, refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { topicsOf } from '../client/metadata.ts';
+import { byTopic, offsetsAt, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { allAvailable, refuse } from '../client/refused.ts';
 
 const OPEN = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']);
 

@@ -2,8 +2,8 @@
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Kafka } from './kafka.ts';
-import { refuse } from './refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { refuse } from '../client/refused.ts';
 
 export const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 type Mechanism = (typeof MECHANISMS)[number];

@@ -3,7 +3,7 @@
  * dedicated controller. A quorum always has a single voter here, so settings for several voters are refused.
  */
 import type { BrokerConfigs } from '../config/reader.ts';
-import type { PeerAddress } from '../peer/peer-connection.ts';
+import type { PeerAddress } from '../client/connections/peer-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
 const has = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);

@@ -7,7 +7,7 @@
  *     colour = red
  */
 import { dirname, resolve } from 'node:path';
-import { KafkaClient } from '../admin/kafka-client.ts';
+import { KafkaClient } from '../client/kafka-client.ts';
 import { propertiesIn, type Property } from '../broker/settings/properties.ts';
 import { fileText } from '../config/file-text.ts';
 import { nearestName } from '../config/nearest-name.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster. */
 import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/configs.ts';
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { checkOtherFlags, type Command, type Session } from './client/command.ts';
 import { refusal } from './client/failure.ts';

@@ -1,6 +1,6 @@
 /** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
 import type { Position } from '../admin/group-changes.ts';
-import { type Topic, topicsOf } from '../admin/metadata.ts';
+import { type Topic, topicsOf } from '../client/metadata.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import type { Action, Command, Session } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';

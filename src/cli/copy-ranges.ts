@@ -1,8 +1,8 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
 import type { Position } from '../admin/group-changes.ts';
-import type { KafkaClient } from '../admin/kafka-client.ts';
-import { type Topic, topicOf, topicsOf } from '../admin/metadata.ts';
-import { offsetsOfLeaders, placeOf } from '../admin/partition-offsets.ts';
+import type { KafkaClient } from '../client/kafka-client.ts';
+import { type Topic, topicOf, topicsOf } from '../client/metadata.ts';
+import { offsetsOfLeaders, placeOf } from '../client/partition-offsets.ts';
 import { matches } from '../lab/faults/pattern.ts';
 import { EARLIEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { EXIT, Failure } from './client/failure.ts';

@@ -1,8 +1,8 @@
 /** Prepares the topics of the target: their partitions, and the configs that matter to copied records. */
 import { alterConfigs, describedConfigs } from '../admin/configs.ts';
-import type { Kafka } from '../admin/kafka.ts';
-import type { Topic } from '../admin/metadata.ts';
-import { offsetsAt, placeOf } from '../admin/partition-offsets.ts';
+import type { Kafka } from '../client/kafka.ts';
+import type { Topic } from '../client/metadata.ts';
+import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, growTopics } from '../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';

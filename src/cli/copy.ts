@@ -1,5 +1,5 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
-import { KafkaClient } from '../admin/kafka-client.ts';
+import { KafkaClient } from '../client/kafka-client.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from '../broker/laboratory/registry-config.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeRandom } from '../world/node-random.ts';

@@ -2,7 +2,7 @@
  * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works with any cluster, and a control
  * interface for details about clients that only Blumfeld records.
  */
-import { KafkaClient } from '../admin/kafka-client.ts';
+import { KafkaClient } from '../client/kafka-client.ts';
 import type { Explanation } from '../lab/explain/cause.ts';
 import type { Question } from '../lab/explain/question.ts';
 import { explainWithKafka } from '../lab/explain/with-kafka.ts';

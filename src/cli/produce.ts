@@ -1,6 +1,6 @@
 /** `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any Kafka cluster. */
-import type { KafkaClient } from '../admin/kafka-client.ts';
-import { topicsOf } from '../admin/metadata.ts';
+import type { KafkaClient } from '../client/kafka-client.ts';
+import { topicsOf } from '../client/metadata.ts';
 import { nearestName } from '../config/nearest-name.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';

@@ -1,7 +1,7 @@
 /** `blumfeld topic`: lists, creates, describes and deletes topics in any Kafka cluster. */
 import { describedConfigs } from '../admin/configs.ts';
-import { type Topic, topicsOf } from '../admin/metadata.ts';
-import { offsetsAt, placeOf } from '../admin/partition-offsets.ts';
+import { type Topic, topicsOf } from '../client/metadata.ts';
+import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, topicOfText } from '../broker/settings/environment.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';

@@ -1,5 +1,5 @@
 /** Serves several Kafka clusters at one address: each has its pages and its API below `/clusters/NAME`. */
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { FAILURES } from './failure.ts';
 import { type CommonOptions, control } from './control.ts';

@@ -17,7 +17,7 @@
  * An operation reports an error to the user by throwing a `Refusal`.
  */
 import { type Static, type TObject, type TProperties, type TSchema, Type } from 'typebox';
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';

@@ -1,7 +1,7 @@
 /** The part of the control interface that `blumfeld console` serves for any Kafka cluster. */
 import { type Static, Type } from 'typebox';
 import { hasGroups, missingGroup } from '../admin/groups.ts';
-import type { Answer, Ask, Draft, Kafka, ReadRate } from '../admin/kafka.ts';
+import type { Answer, Ask, Draft, Kafka, ReadRate } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { messageOf } from '../wire/thrown.ts';

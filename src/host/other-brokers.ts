@@ -1,6 +1,6 @@
 /** Connections to the other brokers of the cluster, through the inter-broker listener (inter.broker.listener.name). */
 import type { MetadataImage } from '../machine/metadata/image.ts';
-import { Peer, type PeerOptions } from '../peer/peer.ts';
+import { Peer, type PeerOptions } from '../client/connections/peer.ts';
 
 export interface OtherBrokersOptions extends Omit<PeerOptions, 'address'> {
   readonly image: MetadataImage;

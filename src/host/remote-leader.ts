@@ -1,6 +1,6 @@
 /** Sends a follower's requests to its leader. The cluster's metadata.version determines their versions (KIP-584). */
-import type { Peer } from '../peer/peer.ts';
-import { PeerGone } from '../peer/peer-connection.ts';
+import type { Peer } from '../client/connections/peer.ts';
+import { PeerGone } from '../client/connections/peer-connection.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { LeaderEndPoint } from '../partition/replica-fetcher.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';

@@ -1,5 +1,5 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from '../admin/own-broker.ts';
 import type { Services } from '../api/context.ts';
 import { NO_LEADER } from '../machine/metadata/topic-image.ts';

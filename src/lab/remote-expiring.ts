@@ -2,10 +2,10 @@
  * Counts the records of any Kafka cluster that retention and compaction may delete. Kafka's protocol does not describe segments,
  * so the number of records beyond `retention.bytes` is computed from the average size of a record.
  */
-import type { Kafka } from '../admin/kafka.ts';
-import { type Topic, topicsOf } from '../admin/metadata.ts';
-import { offsetsOfLeaders, placeOf, type TopicPartition } from '../admin/partition-offsets.ts';
-import { refuse } from '../admin/refused.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { type Topic, topicsOf } from '../client/metadata.ts';
+import { offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { refuse } from '../client/refused.ts';
 import { replicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
 import { topicConfigValue } from '../config/topic-configs.ts';

@@ -1,7 +1,7 @@
 /** The catalogue of events. Each one strikes while the application writes. */
 import { addPartitions } from '../admin/topic-changes.ts';
-import { partitionOf } from '../admin/partitioner.ts';
-import { topicsOf } from '../admin/metadata.ts';
+import { partitionOf } from '../client/partitioner.ts';
+import { topicsOf } from '../client/metadata.ts';
 import type { Fault, FaultFrequency, FaultPoint } from '../lab/faults.ts';
 import { COMMITS, OF_MEMBERS } from './requests.ts';
 import type { Quiet } from './run.ts';

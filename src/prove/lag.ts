@@ -1,8 +1,8 @@
 /** How much of the input the application has not committed. */
 import { listedGroups, offsetsOf } from '../admin/groups.ts';
-import type { Kafka } from '../admin/kafka.ts';
-import { topicsOf } from '../admin/metadata.ts';
-import { offsetsAt, placeOf } from '../admin/partition-offsets.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { topicsOf } from '../client/metadata.ts';
+import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 
 export interface Reader {

@@ -1,5 +1,5 @@
 /** Reads the writes and commits in recorded requests. */
-import { placeOf } from '../admin/partition-offsets.ts';
+import { placeOf } from '../client/partition-offsets.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 
 export const ALL_REPLICAS = -1;

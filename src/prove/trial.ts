@@ -2,11 +2,11 @@
 import { describedGroups } from '../admin/group-kinds.ts';
 import { moveOffsets } from '../admin/group-changes.ts';
 import { listedGroups } from '../admin/groups.ts';
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../admin/producing.ts';
-import { partitionOf } from '../admin/partitioner.ts';
-import { topicsOf } from '../admin/metadata.ts';
-import { placeOf } from '../admin/partition-offsets.ts';
+import { partitionOf } from '../client/partitioner.ts';
+import { topicsOf } from '../client/metadata.ts';
+import { placeOf } from '../client/partition-offsets.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';

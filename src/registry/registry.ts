@@ -2,7 +2,7 @@
  * The registry: its state, and the topic that stores it. Reads wait until all records of the topic are applied. Changes run one
  * after another, so that no id is assigned twice.
  */
-import type { Kafka } from '../admin/kafka.ts';
+import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';
 import type { Level } from './entities.ts';
 import type { SchemaFormat } from './formats/format.ts';

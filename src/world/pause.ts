@@ -4,7 +4,7 @@ import type { Clock } from './clock.ts';
 export interface Pause {
   readonly over: Promise<void>;
   /** Ends the pause, with its timer, which would keep the process running. */
-  end(): void;
+  readonly end: () => void;
 }
 
 /** `ms` can be infinite. */

@@ -1,7 +1,7 @@
 /** Operations that work with any Kafka cluster return the same results within the broker's process and over TCP. */
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
-import type { Kafka } from '../../src/admin/kafka.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';

@@ -1,7 +1,7 @@
 /** Changes of clusters whose release lacks the requests or the defaults of today. */
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
-import { topicOf } from '../../src/admin/metadata.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
+import { topicOf } from '../../src/client/metadata.ts';
 import { changeSettings, type SettingsKind, settingsOf } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import { Broker } from '../../src/broker/broker.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 

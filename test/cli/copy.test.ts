@@ -1,7 +1,7 @@
 /** `blumfeld copy` between two brokers. */
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
-import { partitionOf } from '../../src/admin/partitioner.ts';
+import { partitionOf } from '../../src/client/partitioner.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';

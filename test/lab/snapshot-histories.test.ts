@@ -3,7 +3,7 @@
  */
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import type { Ask } from '../../src/admin/kafka.ts';
+import type { Ask } from '../../src/client/kafka.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../sim/fake-files.ts';

@@ -1,7 +1,7 @@
 /** Starts the nodes of a cluster in this process: first the controller, then all brokers at once. Then creates the topics. */
 import type * as clusterAdmin from '../../admin/cluster.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { Faults } from '../../lab/faults.ts';

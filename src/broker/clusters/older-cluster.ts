@@ -1,7 +1,7 @@
 /** The versions that a broker of a cluster serves while it imitates an older release. */
 import type { Handler, HandlerTable } from '../../api/context.ts';
 import { advertisedApis } from '../../api/table.ts';
-import { PEER_APIS } from '../../peer/peer-apis.ts';
+import { PEER_APIS } from '../../client/connections/peer-apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { servedApi, type ServedApis } from '../../wire/header.ts';
 

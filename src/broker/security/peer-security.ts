@@ -1,5 +1,5 @@
 /** Authentication and TLS for connections to other nodes. Loaded only if the listeners of these nodes do not use PLAINTEXT. */
-import type { PeerOptions } from '../../peer/peer.ts';
+import type { PeerOptions } from '../../client/connections/peer.ts';
 import { type NodeMechanism, nodeLogin } from '../../security/node-login.ts';
 import { tlsToNodes } from '../../security/tls-caller.ts';
 import { type SecurityProtocol, usesSasl, usesTls } from '../../wire/security-protocol.ts';

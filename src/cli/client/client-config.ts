@@ -4,7 +4,7 @@
  * Java clients do.
  */
 import type { Broker, ConnectionOptions } from '@platformatic/kafka';
-import type { ClientConfig } from '../../admin/kafka-client.ts';
+import type { ClientConfig } from '../../client/kafka-client.ts';
 import { withProvidedValues } from '../../broker/settings/config-providers.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';

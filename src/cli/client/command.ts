@@ -1,6 +1,6 @@
 /** Runs the commands for any Kafka cluster: parses common flags, connects, and returns the exit code. */
 import type { ParseArgsConfig } from 'node:util';
-import { type ClientConfig, KafkaClient } from '../../admin/kafka-client.ts';
+import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeRandom } from '../../world/node-random.ts';

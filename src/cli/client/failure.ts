@@ -1,7 +1,7 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import { causesOf } from '../../admin/kafka-client.ts';
+import { causesOf } from '../../client/kafka-client.ts';
 import { Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
 export const EXIT = {

@@ -3,7 +3,7 @@
  * written out, also while no further records arrive.
  */
 import { Consumer } from '@platformatic/kafka';
-import type { KafkaClient } from '../../admin/kafka-client.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import { pause, type Pause } from '../../world/pause.ts';
 import { Failure, libraryFailure } from './failure.ts';
 import { type ConsumerConfigs, consumerConfigs } from './java-configs.ts';

@@ -4,7 +4,7 @@
  */
 import { callbackify, promisify } from 'node:util';
 import { type Base, kGetApi, kListApis, NetworkError, protocolAPIsById, ResponseError } from '@platformatic/kafka';
-import type { KafkaClient } from '../../admin/kafka-client.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import { APIS } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';

@@ -1,6 +1,6 @@
 /** Reads partitions from given offsets without a group, which changes nothing on the brokers. */
-import type { KafkaClient } from '../../admin/kafka-client.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
 import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';

@@ -1,5 +1,5 @@
 /** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
-import type { KafkaClient } from '../../admin/kafka-client.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';

@@ -1,7 +1,7 @@
 /** Produces records with the client library's producer, in requests below the default size limit of brokers. */
 import { Producer } from '@platformatic/kafka';
-import type { KafkaClient } from '../../admin/kafka-client.ts';
-import { partitionOf } from '../../admin/partitioner.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import { partitionOf } from '../../client/partitioner.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
 import { EXIT, Failure, libraryFailure, refusal } from './failure.ts';

@@ -2,7 +2,7 @@
  * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of schemas itself. So it finds
  * the schemas of Blumfeld's registry with the connection that it has already.
  */
-import type { KafkaClient } from '../../admin/kafka-client.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
 import { registryCa } from '../../broker/laboratory/registry-config.ts';
 import { callerOf } from '../../broker/registry/own-caller.ts';

@@ -1,8 +1,8 @@
 /** Parses positions in a topic: `beginning`, `end`, an offset, the last N records, or a time. */
 import { LATEST_TIME_MS, newOffsets, type Position } from '../../admin/group-changes.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import type { Topic } from '../../admin/metadata.ts';
-import type { End } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import type { Topic } from '../../client/metadata.ts';
+import type { End } from '../../client/partition-offsets.ts';
 import { lacksZone, timestampOfDate } from './date-time.ts';
 import { warn } from './output.ts';
 

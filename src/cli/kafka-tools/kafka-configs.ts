@@ -1,8 +1,8 @@
 /** `kafka-configs`: Apache Kafka's ConfigCommand. */
 import { alterConfigs, type ConfigChanges, describedConfigs } from '../../admin/configs.ts';
 import { listedGroups } from '../../admin/groups.ts';
-import type { KafkaClient } from '../../admin/kafka-client.ts';
-import { topicsOf } from '../../admin/metadata.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import { topicsOf } from '../../client/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { propertiesIn } from '../client/client-config.ts';
 import { refusal } from '../client/failure.ts';

@@ -3,7 +3,7 @@
  * joins a new group with a random name instead.
  */
 import type { Position } from '../../admin/group-changes.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';

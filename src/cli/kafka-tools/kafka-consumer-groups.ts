@@ -10,9 +10,9 @@ import {
 } from '../../admin/group-changes.ts';
 import type { Committed, Group, Member } from '../../admin/group-kinds.ts';
 import { findGroup, listedGroups, offsetsOf, progressOf } from '../../admin/groups.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { topicOf } from '../../admin/metadata.ts';
-import { byPlace, placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { topicOf } from '../../client/metadata.ts';
+import { byPlace, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { patternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';

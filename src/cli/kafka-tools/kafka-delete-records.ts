@@ -1,5 +1,5 @@
 /** `kafka-delete-records`: Apache Kafka's DeleteRecordsCommand. */
-import { byTopic, placeOf } from '../../admin/partition-offsets.ts';
+import { byTopic, placeOf } from '../../client/partition-offsets.ts';
 import { deleteRecords } from '../../admin/topic-changes.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaError, javaReason } from './java-errors.ts';

@@ -1,5 +1,5 @@
 /** `kafka-features`: Apache Kafka's FeatureCommand. */
-import { CLIENT_SOFTWARE } from '../../admin/kafka-client.ts';
+import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { featureDependencies, levelOf, levelsOf, versionMapping, versionName } from '../format-features.ts';
 import { javaMessage } from './java-errors.ts';

@@ -1,6 +1,6 @@
 /** `kafka-get-offsets`: Apache Kafka's GetOffsetShell. */
-import { topicsOf } from '../../admin/metadata.ts';
-import { offsetsAt, placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import { topicsOf } from '../../client/metadata.ts';
+import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { tell, type Tool, type ToolCall } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
 

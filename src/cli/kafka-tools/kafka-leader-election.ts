@@ -1,6 +1,6 @@
 /** `kafka-leader-election`: Apache Kafka's LeaderElectionCommand. */
 import { ELECTIONS, electLeaders, type Elected } from '../../admin/cluster.ts';
-import { placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaError } from './java-errors.ts';
 import { partitionsOfFile } from './partitions-file.ts';

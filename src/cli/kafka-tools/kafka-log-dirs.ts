@@ -1,5 +1,5 @@
 /** `kafka-log-dirs`: Apache Kafka's LogDirsCommand. */
-import { placeOf } from '../../admin/partition-offsets.ts';
+import { placeOf } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaError } from './java-errors.ts';
 import type { Tool } from './tool.ts';

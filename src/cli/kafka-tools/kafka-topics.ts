@@ -1,8 +1,8 @@
 /** `kafka-topics`: Apache Kafka's TopicCommand. */
 import { describedConfigs } from '../../admin/configs.ts';
-import type { Answer } from '../../admin/kafka.ts';
-import type { KafkaClient } from '../../admin/kafka-client.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
+import type { Answer } from '../../client/kafka.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { createTopics, deleteTopics, growTopics } from '../../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

@@ -1,5 +1,5 @@
 /** Reads a list of partitions from a JSON file: `{"partitions": [{"topic": "orders", "partition": 1}]}`. */
-import { placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { fileText } from '../../config/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 

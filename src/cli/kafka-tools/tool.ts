@@ -2,7 +2,7 @@
  * Runs the commands with the names and flags of Apache Kafka's tools. Scripts depend on the output and the exit codes of these
  * tools, so both are the same as in Apache Kafka, except that stack traces are omitted.
  */
-import { KafkaClient } from '../../admin/kafka-client.ts';
+import { KafkaClient } from '../../client/kafka-client.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';

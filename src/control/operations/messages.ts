@@ -1,6 +1,6 @@
 /** Reads the messages of topics, and follows new ones. */
 import { type Static, Type } from 'typebox';
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { type Followed, followedHere, foundLater, merged } from '../../lab/messages.ts';
 import { besideClients, type Pace, slices } from '../../lab/messages/pace.ts';

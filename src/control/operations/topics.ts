@@ -1,7 +1,7 @@
 /** Lists, describes, creates, changes and deletes topics. */
 import { type Static, Type } from 'typebox';
 import { moveLeader } from '../../admin/cluster.ts';
-import { topicsOf } from '../../admin/metadata.ts';
+import { topicsOf } from '../../client/metadata.ts';
 import { addPartitions, createTopic, deleteRecords, deleteTopic } from '../../admin/topic-changes.ts';
 import { topicDescription, topicSummaries } from '../../admin/topics.ts';
 import { operationOfKafka, operationOfRestorable } from '../operation.ts';

@@ -1,6 +1,6 @@
 /** Lists the open transactions that hold back the records of a topic, and aborts transactions. */
 import { type Static, Type } from 'typebox';
-import { topicOf } from '../../admin/metadata.ts';
+import { topicOf } from '../../client/metadata.ts';
 import { abortTransaction, heldPartitions, transactionsHolding } from '../../admin/transactions.ts';
 import { operationOfKafka } from '../operation.ts';
 

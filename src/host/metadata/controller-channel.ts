@@ -4,8 +4,8 @@
  * Every controller returns the leader's id in its responses. An unreachable leader is skipped, even if other controllers still
  * return its id.
  */
-import { Peer, type PeerOptions } from '../../peer/peer.ts';
-import { type PeerAddress, PeerGone } from '../../peer/peer-connection.ts';
+import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
+import { type PeerAddress, PeerGone } from '../../client/connections/peer-connection.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { pause } from '../pauses.ts';
 

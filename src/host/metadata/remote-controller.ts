@@ -8,7 +8,7 @@ import type { ControllerOperation, ControllerOperations } from '../../machine/me
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { Peer } from '../../peer/peer.ts';
+import type { Peer } from '../../client/connections/peer.ts';
 import { type Controller, ControllerUnavailable, type ForwardedBy, type Metadata } from './controller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import { MetadataObserver, type MetadataObserverOptions, type ObservedMetadata } from './metadata-observer.ts';

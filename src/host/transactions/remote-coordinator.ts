@@ -1,7 +1,7 @@
 /** Verifies transactions with their coordinator (KIP-890), which may be on another broker. */
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { PeerGone } from '../../peer/peer-connection.ts';
+import { PeerGone } from '../../client/connections/peer-connection.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { failed } from '../coordinator-answer.ts';

@@ -1,6 +1,6 @@
 /** Writes markers to partitions of other brokers. All markers of one turn for a broker share a WriteTxnMarkers request. */
 import type { TransactionEnd } from '../../partition/transaction-end.ts';
-import { PeerGone } from '../../peer/peer-connection.ts';
+import { PeerGone } from '../../client/connections/peer-connection.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';

@@ -1,7 +1,7 @@
 /** Finds problems of connected clients: ACLs, quotas and wrong advertised addresses. */
 import type { Group } from '../../admin/group-kinds.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { topicsOf } from '../../admin/metadata.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { topicsOf } from '../../client/metadata.ts';
 import { AclOperation } from '../../wire/acl.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';

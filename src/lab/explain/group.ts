@@ -1,9 +1,9 @@
 /** Uses Kafka's protocol to find out why the consumers of a group get no records. */
 import type { Group, GroupType, Member } from '../../admin/group-kinds.ts';
 import { findGroup, type Progress, progressOf } from '../../admin/groups.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
-import { placeOf } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
 import { shellCommand } from '../../config/shell-command.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';

@@ -1,7 +1,7 @@
 /** Finds consumers that skipped the records of a topic, in the recorded requests. These consumers may have ended. */
-import type { Kafka } from '../../admin/kafka.ts';
-import { topicsOf } from '../../admin/metadata.ts';
-import { offsetsAt, placeOf } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { topicsOf } from '../../client/metadata.ts';
+import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type Cause, countOf, some } from './cause.ts';

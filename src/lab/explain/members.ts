@@ -1,8 +1,8 @@
 /** Observes the members of a group for a short time: their fetches, and whether they are still connected. */
 import type { Group, Member } from '../../admin/group-kinds.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { topicsOf } from '../../admin/metadata.ts';
-import { offsetsAt, placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { topicsOf } from '../../client/metadata.ts';
+import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';

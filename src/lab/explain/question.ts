@@ -1,7 +1,7 @@
 /** Answers a question with data from Kafka's protocol, and with the broker's own observations of its clients. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
 import { causesInGroup, causesOfAbsence, causesOfRest, type Watch } from './group.ts';

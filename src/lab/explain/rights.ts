@@ -3,7 +3,7 @@
  * may read the group also has to read its topics.
  */
 import { aclsLike } from '../../admin/acls.ts';
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import { shellCommand } from '../../config/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
 import { Refusal } from '../../wire/refusal.ts';

@@ -1,9 +1,9 @@
 /** Finds records that the consumers of a group cannot decode, because the schema registry does not know their schemas. */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
-import { placeOf } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { placeOf } from '../../client/partition-offsets.ts';
 import type { RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
 import { batchesOf, wholeBatches } from '../../wire/record-batch.ts';

@@ -1,8 +1,8 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
 import { describedConfigs } from '../../admin/configs.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { type Topic, topicsOf } from '../../admin/metadata.ts';
-import { offsetsAt, placeOf } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../config/nearest-name.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';

@@ -1,6 +1,6 @@
 /** Explains open transactions that block read_committed consumers. */
-import type { Kafka } from '../../admin/kafka.ts';
-import { placeOf, type TopicPartition } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
   type Held,
   heldPartitions,

@@ -1,6 +1,6 @@
 /** Explains problems in any Kafka cluster, only with Kafka's protocol. */
 import { progressOf } from '../../admin/groups.ts';
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { hostAndPort } from '../../wire/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';

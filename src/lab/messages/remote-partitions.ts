@@ -2,10 +2,10 @@
  * Reads the partitions of any Kafka cluster with Fetch requests to their leaders. Joins no group, and changes nothing in the
  * cluster.
  */
-import type { Kafka, ReadRate } from '../../admin/kafka.ts';
-import { missingPartition, topicOf } from '../../admin/metadata.ts';
-import { type End, offsetsOfLeaders, placeOf } from '../../admin/partition-offsets.ts';
-import { refuse } from '../../admin/refused.ts';
+import type { Kafka, ReadRate } from '../../client/kafka.ts';
+import { missingPartition, topicOf } from '../../client/metadata.ts';
+import { type End, offsetsOfLeaders, placeOf } from '../../client/partition-offsets.ts';
+import { refuse } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';

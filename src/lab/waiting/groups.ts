@@ -1,7 +1,7 @@
 /** Waits for the state, the members or the lag of a group. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.ts';
-import { placeOf } from '../../admin/partition-offsets.ts';
+import { placeOf } from '../../client/partition-offsets.ts';
 import { kafkaOf } from '../../admin/own-broker.ts';
 import { isKnownElsewhere } from '../explain.ts';
 import type { RunningBroker } from '../broker-access.ts';

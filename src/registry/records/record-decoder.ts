@@ -1,5 +1,5 @@
 /** Decodes records for tests, by the schemas of the registry's topic. */
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import type { SchemaVersion } from '../entities.ts';

@@ -1,5 +1,5 @@
 /** The schemas of the registry's topic, for code that reads records and changes no schemas. */
-import type { Kafka } from '../../admin/kafka.ts';
+import type { Kafka } from '../../client/kafka.ts';
 import type { RecordCheck } from '../../api/context.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { SchemaVersion } from '../entities.ts';

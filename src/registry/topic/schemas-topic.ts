@@ -3,11 +3,11 @@
  * registry see what other programs write, and whether the topic was deleted, emptied or restored in the meantime.
  */
 import { describedConfigs } from '../../admin/configs.ts';
-import type { Kafka } from '../../admin/kafka.ts';
-import { offsetsAt } from '../../admin/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { offsetsAt } from '../../client/partition-offsets.ts';
 import { produceBatch, type ProducerState } from '../../admin/producing.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
-import { refuse } from '../../admin/refused.ts';
+import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { KafkaClient } from '../../../src/admin/kafka-client.ts';
+import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import type { Output } from '../../../src/cli/client/output.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';

@@ -1,7 +1,7 @@
 /** How a partition leader handles the responses of a transaction coordinator on another broker. */
 import { expect } from 'chai';
 import { RemoteCoordinator, type RemoteCoordinatorOptions } from '../../../src/host/transactions/remote-coordinator.ts';
-import { PeerGone } from '../../../src/peer/peer-connection.ts';
+import { PeerGone } from '../../../src/client/connections/peer-connection.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { TransactionalBroker } from '../../support/transactional-broker.ts';
 

@@ -14,6 +14,7 @@ import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 import { type Answer, type Draft, type Kafka, versionOf } from './kafka.ts';
 import { refuse } from './refused.ts';
+import { isRetriable, Retries } from './retries.ts';
 
 export interface ClientConfig {
   readonly clientId: string;
@@ -98,16 +99,16 @@ export class KafkaClient implements Kafka {
 
   /** Sends a request to the coordinator of a group, and retries while it is not ready. */
   async coordinator<N extends ApiName>(group: string, name: N, draft: Draft<N>): Promise<Answer<N>> {
-    const deadline = this.deadline();
+    const retries = new Retries(this, this.config.timeoutMs);
     for (;;) {
       const found = await this.any('findCoordinator', { key: group, keyType: GROUP_KEY });
       if (found.errorCode === ErrorCode.NONE) {
         const answer = await this.#request(await this.#connected(found), name, draft);
-        if (!errorsIn(answer).some((code) => BE_PATIENT.includes(code)) || deadline.isOver()) return answer;
-      } else if (!BE_PATIENT.includes(found.errorCode) || deadline.isOver()) {
+        if (!errorsIn(answer).some((code) => BE_PATIENT.includes(code)) || retries.isOver) return answer;
+      } else if (!isRetriable(found.errorCode) || retries.isOver) {
         refuse(`coordinator of group ${group}`, 'cannot be found', found.errorCode, found.errorMessage);
       }
-      await this.pause(RETRY_MS);
+      await retries.pause();
     }
   }
 

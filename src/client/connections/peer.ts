@@ -3,11 +3,11 @@
  * that both nodes support, unless the caller sets a version. Brokers set it: the cluster's metadata.version determines the
  * versions of their requests (KIP-584).
  */
-import type { ApiTypes } from '../wire/generated/apis.ts';
-import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Clock } from '../world/clock.ts';
-import type { Connection, Network, TlsCaller } from '../world/network.ts';
-import { messageOf } from '../wire/thrown.ts';
+import type { ApiTypes } from '../../wire/generated/apis.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { Connection, Network, TlsCaller } from '../../world/network.ts';
+import { messageOf } from '../../wire/thrown.ts';
 import { PEER_APIS, type PeerApi } from './peer-apis.ts';
 import { type PeerAddress, PeerConnection, PeerGone } from './peer-connection.ts';
 import { logIn, type PeerLogin } from './peer-login.ts';

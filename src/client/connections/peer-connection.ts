@@ -2,13 +2,13 @@
  * A client connection to another node. Requests are sent immediately, and responses arrive in the same order. When the connection
  * ends, all pending requests fail with PeerGone. This class does not retry them.
  */
-import { FrameReader } from '../wire/frame.ts';
-import type { ApiTypes } from '../wire/generated/apis.ts';
-import { writeRequestHeader } from '../wire/generated/request-header.ts';
-import { Reader } from '../wire/reader.ts';
-import { Writer } from '../wire/writer.ts';
-import type { Clock } from '../world/clock.ts';
-import type { Connection } from '../world/network.ts';
+import { FrameReader } from '../../wire/frame.ts';
+import type { ApiTypes } from '../../wire/generated/apis.ts';
+import { writeRequestHeader } from '../../wire/generated/request-header.ts';
+import { Reader } from '../../wire/reader.ts';
+import { Writer } from '../../wire/writer.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { Connection } from '../../world/network.ts';
 import { PEER_APIS, type PeerApi } from './peer-apis.ts';
 
 /** The node is unreachable, has closed the connection, or has not responded in time. It may have processed the request. */

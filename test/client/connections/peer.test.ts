@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { Peer } from '../../src/peer/peer.ts';
-import type { Connection, Network } from '../../src/world/network.ts';
-import { Scheduler, SimulatedClock } from '../sim/scheduler.ts';
-import { SeededRandom } from '../sim/seeded-random.ts';
-import { Trace } from '../sim/trace.ts';
+import { Peer } from '../../../src/client/connections/peer.ts';
+import type { Connection, Network } from '../../../src/world/network.ts';
+import { Scheduler, SimulatedClock } from '../../sim/scheduler.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+import { Trace } from '../../sim/trace.ts';
 
 describe('Peer', () => {
   it('retries if a connection attempt times out, and closes a connection that opens too late', async () => {

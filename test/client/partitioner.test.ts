@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { partitionOf } from '../../src/admin/partitioner.ts';
+import { partitionOf } from '../../src/client/partitioner.ts';
 
 describe('a record that is produced over HTTP', () => {
   it("goes to the partition that Kafka's clients choose for its key", () => {

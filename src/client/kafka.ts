@@ -1,7 +1,7 @@
 /**
- * The interface through which `src/admin` sends requests. `own-broker.ts` implements it for the broker of this process, without a
- * connection, and `kafka-client.ts` for any cluster over TCP. Both use the same API versions, so callers need not distinguish
- * them.
+ * The interface through which clients send requests. `kafka-client.ts` implements it for any cluster over TCP, and
+ * `admin/own-broker.ts` for the broker of this process, without a connection. Both use the same API versions, so callers need not
+ * distinguish them.
  */
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
 import type { Clock } from '../world/clock.ts';
@@ -19,6 +19,18 @@ export type Answer<N extends ApiName> = ApiTypes[N]['response'];
 /** Sends a request. Protocol errors are part of the response. */
 export type Ask = <N extends ApiName>(name: N, request: Draft<N>) => Promise<Answer<N>>;
 
+export interface RequestOptions {
+  /** How long the broker may hold the request, as it does with Fetch and JoinGroup. The request timeout grows by this time. */
+  readonly waitsMs?: number;
+  /**
+   * Requests with a lane have their own connection to the broker. Brokers respond in order, so a request that waits would delay
+   * all others on its connection.
+   */
+  readonly lane?: string;
+  /** Rejects the request at once. The broker may still process it. */
+  readonly signal?: AbortSignal;
+}
+
 export interface Kafka {
   readonly clock: Pick<Clock, 'now' | 'monotonic' | 'after' | 'endOfTurn'>;
   readonly random: Random;
@@ -26,10 +38,13 @@ export interface Kafka {
   readonly any: Ask;
   /** Sends a request to the controller. */
   readonly controller: Ask;
-  /** Sends a request to one broker, such as the leader of a partition. Rejects with a Refusal if the broker is unavailable. */
-  broker<N extends ApiName>(nodeId: number, name: N, request: Draft<N>): Promise<Answer<N>>;
+  /**
+   * Sends a request once to one broker, such as the leader of a partition. Each lane sends in the order of the calls.
+   * Rejects with a Refusal if the broker is unavailable; `isTransient` tells whether another attempt can succeed.
+   */
+  broker<N extends ApiName>(nodeId: number, name: N, request: Draft<N>, options?: RequestOptions): Promise<Answer<N>>;
   /** Sends a request to the coordinator of a group. Rejects with a Refusal if the coordinator is unavailable. */
-  coordinator<N extends ApiName>(groupId: string, name: N, request: Draft<N>): Promise<Answer<N>>;
+  coordinator<N extends ApiName>(groupId: string, name: N, request: Draft<N>, options?: RequestOptions): Promise<Answer<N>>;
   /**
    * The ids of the brokers to ask for data that is spread over all brokers, such as groups or log directories. Within a broker's
    * process, this is only the broker itself, because the control interface runs the operation on every broker and merges the

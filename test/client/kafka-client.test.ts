@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/admin/kafka-client.ts';
-import type { Ask } from '../../src/admin/kafka.ts';
-import { offsetsAt } from '../../src/admin/partition-offsets.ts';
+import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { Ask } from '../../src/client/kafka.ts';
+import { offsetsAt } from '../../src/client/partition-offsets.ts';
 import { topicSummaries } from '../../src/admin/topics.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig } from '../../src/cli/client/client-config.ts';

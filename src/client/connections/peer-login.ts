@@ -1,5 +1,5 @@
 /** Authenticates this node to another node by SASL, before any other request. */
-import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { type PeerConnection, PeerGone } from './peer-connection.ts';
 
 export interface PeerLogin {

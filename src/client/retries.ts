@@ -1,0 +1,73 @@
+/** Decides which failures are worth another attempt, how long to pause before it, and when to give up. */
+import { RETRIABLE_ERRORS } from '../wire/generated/retriable-errors.ts';
+import { Refusal } from '../wire/refusal.ts';
+import { pause } from '../world/pause.ts';
+import type { Kafka } from './kafka.ts';
+
+/** The defaults of `retry.backoff.ms` and `retry.backoff.max.ms`. */
+const BACKOFF_MS = 100;
+const MAX_BACKOFF_MS = 1000;
+const JITTER_PERCENT = 20;
+
+export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(errorCode);
+
+/**
+ * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the code NETWORK_EXCEPTION, and a
+ * missing response has REQUEST_TIMED_OUT.
+ */
+const isTransient = (thrown: unknown): thrown is Refusal =>
+  thrown instanceof Refusal && thrown.error !== undefined && isRetriable(thrown.error.errorCode);
+
+type Timing = Pick<Kafka, 'clock' | 'random'>;
+
+/** The attempts of one operation. The pauses between them double, and none lasts beyond the deadline. */
+export class Retries {
+  readonly #timing: Timing;
+  readonly #endMs: number;
+  #backoffMs: number;
+
+  /** `timeoutMs` can be infinite. */
+  constructor(timing: Timing, timeoutMs: number, backoffMs = BACKOFF_MS) {
+    this.#timing = timing;
+    this.#endMs = timing.clock.monotonic() + timeoutMs;
+    this.#backoffMs = backoffMs;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#endMs - this.#timing.clock.monotonic());
+  }
+
+  get isOver(): boolean {
+    return this.leftMs === 0;
+  }
+
+  /** The length of the next pause, for callers that wait in another way. */
+  nextPauseMs(): number {
+    const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
+    const pauseMs = (this.#backoffMs * percent) / 100;
+    this.#backoffMs = Math.max(this.#backoffMs, Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS));
+    return Math.min(Math.ceil(pauseMs), this.leftMs);
+  }
+
+  /** Waits before the next attempt. The signal ends the pause early. */
+  async pause(signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted) return;
+    const { over, end } = pause(this.#timing.clock, this.nextPauseMs());
+    signal?.addEventListener('abort', end);
+    await over;
+    signal?.removeEventListener('abort', end);
+  }
+
+  /** Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline, or after the signal. */
+  async run<T>(attempt: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (thrown) {
+        if (!isTransient(thrown) || this.isOver) throw thrown;
+        await this.pause(signal);
+        if (signal?.aborted) throw thrown;
+      }
+    }
+  }
+}
