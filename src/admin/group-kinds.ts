@@ -1,7 +1,7 @@
 /**
  * Describes groups of each type in a common form, which the commands, tools, control interface and console use.
  */
-import { assignmentIn, subscriptionOf } from '../machine/group/consumer-protocol.ts';
+import { assignmentIn, subscriptionOf } from '../wire/consumer-protocol.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { StreamsGroupDescribeResponseTopology } from '../wire/generated/streams-group-describe.ts';

@@ -2,7 +2,7 @@
  * The members of a long-lived consumer group. One member has joined in each possible way, and each member tracks its own state.
  */
 import type { PlainClient } from '../../../test/support/plain-client.ts';
-import { subscriptionOf } from '../../../src/machine/group/consumer-protocol.ts';
+import { subscriptionOf } from '../../../src/wire/consumer-protocol.ts';
 import type { ApiTypes } from '../../../src/wire/generated/apis.ts';
 import { GroupMembers } from '../differential/stream/group-members.ts';
 import { plain, type Plain } from '../differential/plain.ts';

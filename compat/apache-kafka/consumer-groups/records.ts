@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readRecord } from '../../../src/host/groups/group-records.ts';
-import { assignmentIn } from '../../../src/machine/group/consumer-protocol.ts';
+import { assignmentIn } from '../../../src/wire/consumer-protocol.ts';
 import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { readMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import type { RecordBatch } from '../../../src/wire/record-batch.ts';

@@ -7,7 +7,7 @@
  */
 import type { GroupMetadataValue, GroupMetadataValueMemberMetadata } from '../../wire/generated/records/group-metadata.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { CONSUMER_PROTOCOL_TYPE, topicsIn } from './consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, topicsIn } from '../../wire/consumer-protocol.ts';
 import { type GroupRecord, groupRecord } from './record.ts';
 import { TRANSITIONS } from './transitions.ts';
 

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaHashMapOrder } from '../../wire/java-hash.ts';
 import { type ClassicGroup, checkMember, isSubscribedToTopic, metadataOf } from './classic-group.ts';
 import { isAnonymous } from './commit-errors.ts';
-import { CONSUMER_PROTOCOL_TYPE } from './consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
 import type { Group, RetainedSince, Sessions } from './group.ts';
 import { type GroupRecord, groupRecord } from './record.ts';
 import { renewSession } from './turn.ts';

@@ -1,6 +1,6 @@
 /** Cases for consumer groups (KIP-848): timeouts, balanced assignments, and members that change their protocol. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { assignmentBytes } from '../../../../src/machine/group/consumer-protocol.ts';
+import { assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import type { ApiTypes } from '../../../../src/wire/generated/apis.ts';
 import { type Case, many, one } from '../case.ts';

@@ -1,5 +1,5 @@
 /** Finds the differences between two responses in a stream. */
-import { assignmentIn } from '../../../../src/machine/group/consumer-protocol.ts';
+import { assignmentIn } from '../../../../src/wire/consumer-protocol.ts';
 import { ACCEPTED } from '../../accepted.ts';
 import { differences, maskedAnswer } from '../compare.ts';
 import type { Plain } from '../plain.ts';

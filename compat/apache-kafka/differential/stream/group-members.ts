@@ -1,5 +1,5 @@
 /** Tracks the epochs and assigned partitions of the members of consumer groups. */
-import { assignmentIn } from '../../../../src/machine/group/consumer-protocol.ts';
+import { assignmentIn } from '../../../../src/wire/consumer-protocol.ts';
 import { writeConsumerProtocolSubscription } from '../../../../src/wire/generated/records/consumer-protocol-subscription.ts';
 import { Writer } from '../../../../src/wire/writer.ts';
 import type { Plain } from '../plain.ts';

@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { MemberState, staticMember, withChanges } from '../epoch-group.ts';
 import { admittedMember, existingMember, refusalWhenFull, unknownMember } from '../epochs/members.ts';

@@ -12,7 +12,7 @@ import {
   selectProtocol,
   storedGroup,
 } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, assignmentBytes, subscriptionOf } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { prepareRebalance } from '../rebalance.ts';
 import { type Turn, endDeadline, endDeadlines, renewSession } from '../turn.ts';

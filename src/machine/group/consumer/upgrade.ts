@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { type Assignment, NO_PARTITIONS } from '../assignor/assignor.ts';
 import { type ClassicGroup, type ClassicMember, metadataOf } from '../classic-group.ts';
-import { CONSUMER_PROTOCOL_TYPE, assignmentIn, subscriptionOf } from '../consumer-protocol.ts';
+import { CONSUMER_PROTOCOL_TYPE, assignmentIn, subscriptionOf } from '../../../wire/consumer-protocol.ts';
 import { assignmentEpochRecord, groupEpochRecord } from '../epochs/records.ts';
 import { resumeRebalance } from '../rebalance.ts';
 import { groupRecord } from '../record.ts';

@@ -1,16 +1,16 @@
 /** Subscriptions and assignments that consumers of the classic protocol exchange through the coordinator. */
-import { DecodeError } from '../../wire/decode-error.ts';
+import { DecodeError } from './decode-error.ts';
 import {
   type ConsumerProtocolAssignment,
   readConsumerProtocolAssignment,
   writeConsumerProtocolAssignment,
-} from '../../wire/generated/records/consumer-protocol-assignment.ts';
+} from './generated/records/consumer-protocol-assignment.ts';
 import {
   type ConsumerProtocolSubscription,
   readConsumerProtocolSubscription,
-} from '../../wire/generated/records/consumer-protocol-subscription.ts';
-import { Reader } from '../../wire/reader.ts';
-import { Writer } from '../../wire/writer.ts';
+} from './generated/records/consumer-protocol-subscription.ts';
+import { Reader } from './reader.ts';
+import { Writer } from './writer.ts';
 
 export const CONSUMER_PROTOCOL_TYPE = 'consumer';
 
