@@ -6,7 +6,7 @@ import type { Command, Session, Values } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
-import { ACKS } from './client/java-configs.ts';
+import { ACKS } from './client/producer-configs.ts';
 import { COMPRESSIONS } from './client/record-codecs.ts';
 import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
 import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';

@@ -1,24 +1,13 @@
 /** Reads the configs of Java's producer and consumer from a client's properties. Invalid values cause Java's messages. */
 import { durationMs } from './java-time.ts';
-import { COMPRESSIONS } from './record-codecs.ts';
 
-/** Undefined values were not set. */
-export type ProducerConfigs = ReturnType<typeof producerConfigs>;
-
-export const ACKS: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
-
-const ROUND_ROBIN = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
-/** Classes of Apache Kafka 3 that files still name. Without `partitioner.class`, producers now work like these. */
-const BUILT_IN = /^(?:org\.apache\.kafka\.clients\.producer\.internals\.(?:Default|(UniformSticky))Partitioner)?$/;
-/** The default of Java's producer. Without this limit, a large number of `retries` would never end. */
-const DELIVERY_MS = 120_000;
 /** Shorter than in Java, because people wait for the tools. */
 const [HEARTBEAT_MS, SESSION_MS, REBALANCE_MS] = [3000, 10_000, 60_000];
 
-type Configs = ReadonlyMap<string, string>;
+export type Configs = ReadonlyMap<string, string>;
 
 /** Parses the values of configs. The functions throw an Error with Java's message. */
-function readerOf(configs: Configs) {
+export function readerOf(configs: Configs) {
   const invalid = (name: string, why: string): Error =>
     new Error(`Invalid value ${configs.get(name)} for configuration ${name}: ${why}`);
   const oneOf = (name: string, values: readonly string[], otherwise: string, ignoresCase = false): string => {
@@ -77,37 +66,4 @@ export function consumerConfigs(configs: Configs) {
 function startIn(configs: Configs): { readonly agoMs: number } | undefined {
   const [, duration] = /^by_duration:(?!-)(.*)$/.exec(configs.get('auto.offset.reset') ?? '') ?? [];
   return duration === undefined ? undefined : { agoMs: durationMs(duration) };
-}
-
-/**
- * `acks` is 0, 1, or -1 for all in-sync replicas. With `isRoundRobin`, each record without a key goes to the next partition,
- * instead of each batch. Throws an Error.
- */
-export function producerConfigs(configs: Configs) {
-  const { invalid, oneOf, flag, count } = readerOf(configs);
-  const partitioner = configs.get('partitioner.class') ?? '';
-  const builtIn = BUILT_IN.exec(partitioner);
-  if (builtIn === null && partitioner !== ROUND_ROBIN) throw invalid('partitioner.class', `only ${ROUND_ROBIN} is supported`);
-  if (configs.has('transactional.id'))
-    throw invalid('transactional.id', 'the tool does not start transactions; remove this config');
-  const acks = ACKS[oneOf('acks', ['all', '-1', '0', '1'], 'all')] as number;
-  const compression = oneOf('compression.type', COMPRESSIONS, 'none');
-  const isIdempotent = flag('enable.idempotence');
-  if (isIdempotent === true && acks !== -1) throw new Error('Must set acks to all in order to use the idempotent producer.');
-  return {
-    acks,
-    compression,
-    isIdempotent,
-    level: count(`compression.${compression}.level`, -Infinity),
-    batchBytes: count('batch.size'),
-    lingerMs: count('linger.ms'),
-    maxRecordBytes: Math.min(count('max.request.size') ?? Infinity, count('buffer.memory') ?? Infinity),
-    retries: count('retries'),
-    retryMs: count('retry.backoff.ms'),
-    requestsAtOnce: count('max.in.flight.requests.per.connection', 1),
-    deliveryMs: count('delivery.timeout.ms') ?? DELIVERY_MS,
-    metadataMaxAgeMs: count('metadata.max.age.ms'),
-    ignoresKeys: builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
-    isRoundRobin: partitioner === ROUND_ROBIN,
-  };
 }

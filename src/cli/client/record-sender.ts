@@ -5,7 +5,7 @@ import { partitionOf } from '../../client/partitioner.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
 import { EXIT, Failure, libraryFailure, refusal } from './failure.ts';
-import type { ProducerConfigs } from './java-configs.ts';
+import type { ProducerConfigs } from './producer-configs.ts';
 import { addOlderRequests } from './older-requests.ts';
 import { installCodecs } from './record-codecs.ts';
 import type { ReadRecord } from './record-json.ts';

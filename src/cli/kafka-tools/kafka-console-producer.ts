@@ -1,6 +1,6 @@
 /** `kafka-console-producer`: Apache Kafka's ConsoleProducer with its line reader. */
 import { propertiesIn } from '../client/client-config.ts';
-import { producerConfigs } from '../client/java-configs.ts';
+import { producerConfigs } from '../client/producer-configs.ts';
 import { piecesOf } from '../client/record-lines.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';

@@ -1,7 +1,7 @@
 /** `kafka-producer-perf-test`: Apache Kafka's ProducerPerformance. */
 import { resolve } from 'node:path';
 import { NodeFiles } from '../../world/node-files.ts';
-import { type ProducerConfigs, producerConfigs } from '../client/java-configs.ts';
+import { type ProducerConfigs, producerConfigs } from '../client/producer-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { type Latencies, latencies } from './latencies.ts';
