@@ -30,3 +30,10 @@ export class Refusal extends Error {
     this.error = error;
   }
 }
+
+/**
+ * The error that a broker has answered with. A broker that is unavailable has not answered: the error code only tells whether to
+ * retry, and the message of the Refusal names the cause.
+ */
+export const answeredErrorOf = (thrown: unknown): ProtocolError | undefined =>
+  thrown instanceof Refusal && thrown.kind !== 'unavailable' ? thrown.error : undefined;

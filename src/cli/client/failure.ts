@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { causesOf } from '../../client/kafka-client.ts';
-import { Refusal, type RefusalKind } from '../../wire/refusal.ts';
+import { answeredErrorOf, Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
 export const EXIT = {
   done: 0,
@@ -52,8 +52,8 @@ const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${t
 export function failureOf(thrown: unknown): unknown {
   if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), EXIT_CODES[thrown.kind] ?? EXIT.failed);
   if (!(thrown instanceof Refusal)) return thrown;
-  const { error, kind, message } = thrown;
-  if (error === undefined) return new Failure(message, EXIT_CODES[kind] ?? EXIT.failed);
+  const error = answeredErrorOf(thrown);
+  if (error === undefined) return new Failure(thrown.message, EXIT_CODES[thrown.kind] ?? EXIT.failed);
   return refusal(sentence(error.what), error.errorCode, error.errorMessage);
 }
 

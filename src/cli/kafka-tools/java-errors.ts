@@ -1,7 +1,7 @@
 /** Formats protocol errors like Java: the class of the exception, and its message. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { JAVA_EXCEPTIONS } from '../../wire/generated/java-exceptions.ts';
-import { Refusal } from '../../wire/refusal.ts';
+import { answeredErrorOf } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 
 const MESSAGES = new Map<number, string>([
@@ -37,6 +37,6 @@ export function javaError(errorCode: number, errorMessage?: string | null): stri
 
 /** Formats an error of one item in a list of changes. */
 export function javaReason(error: unknown): string {
-  if (error instanceof Refusal && error.error !== undefined) return javaError(error.error.errorCode, error.error.errorMessage);
-  return messageOf(error);
+  const answered = answeredErrorOf(error);
+  return answered === undefined ? messageOf(error) : javaError(answered.errorCode, answered.errorMessage);
 }

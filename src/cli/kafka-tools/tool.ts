@@ -3,7 +3,7 @@
  * tools, so both are the same as in Apache Kafka, except that stack traces are omitted.
  */
 import { KafkaClient } from '../../client/kafka-client.ts';
-import { Refusal } from '../../wire/refusal.ts';
+import { answeredErrorOf } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -81,7 +81,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
     } catch (thrown) {
       const error = failureOf(thrown);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
-      const cause = thrown instanceof Refusal && tool.namesExceptions === true ? thrown.error : undefined;
+      const cause = tool.namesExceptions === true ? answeredErrorOf(thrown) : undefined;
       const message = cause === undefined ? messageOf(error) : javaError(cause.errorCode, cause.errorMessage);
       if (tool.complaint !== undefined) {
         await out.write(`${tool.complaint.prefix} ${message}\n`);
