@@ -105,6 +105,27 @@ describe('blumfeld produce and consume with schemas', function () {
     ]);
   });
 
+  it('refuse half of a character with the line, in UTF-16 and in an escape of JSON', async () => {
+    const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
+    await run(['topic', 'create', 'halves']);
+    const damaged = [
+      utf16('\n{"value":"a\ud83db"}\n'),
+      utf16('\n{"value":"a\ude00"}').swap16(),
+      utf16('\n{"value":"a"}\n').subarray(0, -1),
+      '\n{"value":"\\ud83d"}\n',
+      '\n{"value":"","headers":{"\\ude00":""}}\n',
+    ];
+    for (const input of damaged) {
+      const { code, stderr } = await run(['produce', 'halves', '--json'], input);
+      expect(stderr).to.match(/^blumfeld: Line 2 has .*half of a UTF-16 character/);
+      expect(code).to.equal(1);
+    }
+    const schema = await run(['schema', 'register', 'halves-value', '-'], utf16('{"type":"string",\n"doc":"\ud83d"}'));
+    expect(schema.stderr).to.contain('line 2 has half of a UTF-16 character');
+    expect((await run(['produce', 'halves', '--json'], utf16('{"value":"😀\ufffd"}'))).code).to.equal(0);
+    expect(await shown('consume', 'halves')).to.equal('😀\ufffd\n');
+  });
+
   it('print the bytes of records whose schema cannot be used, and continue', async () => {
     await fetch(`${broker.schemaRegistryUrl}/mode/broken-value`, { method: 'PUT', body: '{"mode":"IMPORT"}' });
     await register('broken-value', {

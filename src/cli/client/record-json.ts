@@ -92,7 +92,7 @@ function parsed(line: string): unknown {
 
 function bytesOf(what: string, value: unknown): Buffer | null {
   if (value === null || value === undefined) return null;
-  if (typeof value === 'string') return Buffer.from(value);
+  if (typeof value === 'string') return bytesOfText(what, value);
   if (typeof value === 'object' && 'base64' in value && typeof value.base64 === 'string') {
     const bytes = bytesOfBase64(value.base64);
     if (bytes === undefined) throw new Error(`has a ${what} that is not valid base64`);
@@ -101,11 +101,18 @@ function bytesOf(what: string, value: unknown): Buffer | null {
   throw new Error(`has a ${what} that is neither text nor null nor {"base64": ...}`);
 }
 
+/** UTF-8 cannot store an escape such as `\ud83d` without its second half. */
+function bytesOfText(what: string, text: string): Buffer {
+  if (/\p{Surrogate}/u.test(text))
+    throw new Error(`has a ${what} with half of a UTF-16 character; write such bytes as {"base64": ...}`);
+  return Buffer.from(text);
+}
+
 function headersOf(headers: unknown): [Buffer, Buffer | null][] {
   if (headers === undefined || headers === null) return [];
   const pairs = Array.isArray(headers) ? (headers as unknown[]) : Object.entries(headers);
   return pairs.map((pair) => {
     if (!Array.isArray(pair) || typeof pair[0] !== 'string') throw new Error('has a header that is not [NAME, VALUE]');
-    return [Buffer.from(pair[0]), bytesOf('header', pair[1])];
+    return [bytesOfText('header', pair[0]), bytesOf('header', pair[1])];
   });
 }

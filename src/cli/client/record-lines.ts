@@ -1,6 +1,6 @@
 /** Splits standard input and files into records. */
 import { isUtf8 } from 'node:buffer';
-import { encodingOf, NOT_UTF8 } from '../../config/file-text.ts';
+import { encodingOf, encodingProblemOf, Utf16Converter } from '../../config/file-text.ts';
 
 /** With an empty delimiter, the whole input is one record. */
 class Splitter {
@@ -57,7 +57,7 @@ export class JsonLines {
   #count = 0;
   /** The first bytes, until they show the encoding. */
   #start: Buffer | undefined = Buffer.alloc(0);
-  #utf16: InstanceType<typeof TextDecoder> | undefined;
+  #utf16: Utf16Converter | undefined;
 
   constructor(delimiter: Buffer = Buffer.from('\n')) {
     this.#splitter = new Splitter(delimiter);
@@ -83,14 +83,14 @@ export class JsonLines {
       this.#start = bytes.length < 2 ? bytes : undefined;
       if (this.#start !== undefined) return [];
       const encoding = encodingOf(bytes);
-      if (encoding !== undefined) this.#utf16 = new TextDecoder(encoding);
+      if (encoding !== undefined) this.#utf16 = new Utf16Converter(encoding);
     }
-    const utf8 = this.#utf16 === undefined ? bytes : Buffer.from(this.#utf16.decode(bytes, { stream: true }));
+    const utf8 = this.#utf16?.convert(bytes) ?? bytes;
     return this.#filled(this.#splitter.push(utf8));
   }
 
   end(): Buffer[] {
-    const rest = this.#start ?? Buffer.from(this.#utf16?.decode() ?? '');
+    const rest = this.#start ?? this.#utf16?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
     return this.#filled([...(rest.length > 0 ? this.#splitter.push(rest) : []), ...this.#splitter.end()]);
   }
 
@@ -111,6 +111,6 @@ export class JsonLines {
 
 /** Throws an Error whose message completes a sentence that begins with `Line 7`. */
 export function lineText(line: Buffer): string {
-  if (!isUtf8(line)) throw new Error(NOT_UTF8);
+  if (!isUtf8(line)) throw new Error(encodingProblemOf(line));
   return line.toString();
 }
