@@ -1,8 +1,17 @@
 /** Generates everything that is not a message: error codes, API versions of a release, configs and features. */
 import { file, load } from './files.ts';
 
+interface ErrorRow {
+  code: number;
+  name: string;
+  retriable: boolean;
+  exception: string | null;
+  text: string | null;
+  inResponses?: boolean;
+}
+
 export function generateErrors(): void {
-  const errors = load<{ code: number; name: string; retriable: boolean; exception: string | null }[]>('errors.json');
+  const errors = load<ErrorRow[]>('errors.json');
   file('errors.ts', [
     '/** Error codes of the protocol by name. */',
     'export const ErrorCode = {',
@@ -22,7 +31,21 @@ export function generateErrors(): void {
     `export const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([${errors.flatMap((e) => (e.retriable ? [e.code] : [])).join(', ')}]);`,
     '',
   ]);
-  // A separate file, because only the Kafka tools need it.
+  file('response-texts.ts', [
+    "/** The default texts that Apache Kafka's brokers put into responses. */",
+    'export const RESPONSE_TEXTS = {',
+    ...errors.flatMap(({ name, text, inResponses }) => (inResponses === true ? [`  ${name}: ${JSON.stringify(text)},`] : [])),
+    '} as const;',
+    '',
+  ]);
+  // Separate files, because a broker does not need them.
+  file('error-texts.ts', [
+    "/** The message of the exception that Apache Kafka's Java client throws if a response contains only the error code. */",
+    'export const ERROR_TEXTS: ReadonlyMap<number, string> = new Map([',
+    ...errors.flatMap(({ code, text }) => (text === null ? [] : [`  [${code}, ${JSON.stringify(text)}],`])),
+    ']);',
+    '',
+  ]);
   file('java-exceptions.ts', [
     "/** The class of the exception that Apache Kafka's Java client throws for each error code. */",
     'export const JAVA_EXCEPTIONS: ReadonlyMap<number, string> = new Map([',

@@ -1,6 +1,7 @@
 /** DescribeProducers, version 0 (KIP-664): returns the active producers of a partition. */
 import { topicNameError } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
 import { writableInt64 } from '../wire/int64.ts';
 import type { Context, Handler, Response } from './context.ts';
 import { hostedPartition } from './shared/hosted-partition.ts';
@@ -27,7 +28,7 @@ function describe(
 ): Response<'describeProducers'>['topics'][number]['partitions'][number] {
   const partition = hostedPartition(topic, partitionIndex, context);
   if (typeof partition === 'number') {
-    const errorMessage = context.image.topicsByName.has(topic) ? null : 'This server does not host this topic-partition.';
+    const errorMessage = context.image.topicsByName.has(topic) ? null : RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
     return { partitionIndex, errorCode: partition, errorMessage, activeProducers: [] };
   }
   const activeProducers = [...partition.log.producerState.entries()].map((entry) => ({

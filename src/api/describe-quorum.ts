@@ -7,13 +7,14 @@
  * - Version 1 adds times. Version 2 adds directory ids, error messages and the endpoints of controllers.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 
 const FIRST_WITH_TIMES = 1;
 const FIRST_WITH_DIRECTORIES = 2;
-const NOT_HERE = 'This server does not host this topic-partition.';
+const NOT_HERE = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
 
 export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) => {
   const errorCode = ErrorCode.NONE;

@@ -11,6 +11,7 @@ import { coordinatorKey, type SharePartitionKey, type ShareRecord } from '../../
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Clock } from '../../world/clock.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
 import { coordinatorErrorOf } from '../coordinator-answer.ts';
@@ -40,11 +41,11 @@ type ShareHost = Host<ShareInput, ShareRecord, ShareReply, never, ShareEffect>;
 
 /** Apache Kafka's messages for coordinator errors. */
 const MESSAGES: ReadonlyMap<ErrorCode, string> = new Map([
-  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "The coordinator is loading and hence can't process requests."],
-  [ErrorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
-  [ErrorCode.NOT_COORDINATOR, 'This is not the correct coordinator.'],
+  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, RESPONSE_TEXTS.COORDINATOR_LOAD_IN_PROGRESS],
+  [ErrorCode.COORDINATOR_NOT_AVAILABLE, RESPONSE_TEXTS.COORDINATOR_NOT_AVAILABLE],
+  [ErrorCode.NOT_COORDINATOR, RESPONSE_TEXTS.NOT_COORDINATOR],
 ]);
-const OTHER_MESSAGE = 'The server experienced an unexpected error when processing the request.';
+const OTHER_MESSAGE = RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR;
 
 export class ShareCoordinator extends Persister {
   readonly #options: ShareCoordinatorOptions;

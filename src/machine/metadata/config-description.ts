@@ -1,6 +1,7 @@
 /** Effective configs of a resource, for DescribeConfigs. */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { javaInt } from '../../wire/java-int.ts';
 import { topicNameError } from '../../wire/topic-name.ts';
 import { clusterDefaultConfigs, effectiveBrokerConfigs } from '../../config/broker-configs.ts';
@@ -14,8 +15,7 @@ import type { ConfigResource } from './metadata-change.ts';
 import { effectiveTopicConfigs } from '../../config/topic-configs.ts';
 
 /** Kafka's default message for INVALID_REQUEST. */
-const MALFORMED =
-  'This most likely occurs because of a request being malformed by the client library or the message was sent to an incompatible broker. See the broker logs for more details.';
+const MALFORMED = RESPONSE_TEXTS.INVALID_REQUEST;
 
 export type DescribedConfigs =
   | { readonly ok: true; readonly configs: readonly EffectiveConfig[] }

@@ -4,6 +4,7 @@
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
@@ -18,15 +19,15 @@ type Reply = Omit<Response<'electLeaders'>, 'throttleTimeMs'>;
 
 const NOT_NEEDED: ApiError = {
   error: ErrorCode.ELECTION_NOT_NEEDED,
-  message: 'Leader election not needed for topic partition.',
+  message: RESPONSE_TEXTS.ELECTION_NOT_NEEDED,
 };
 const NO_PREFERRED: ApiError = {
   error: ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
-  message: 'The preferred leader was not available.',
+  message: RESPONSE_TEXTS.PREFERRED_LEADER_NOT_AVAILABLE,
 };
 const NO_ELIGIBLE: ApiError = {
   error: ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-  message: 'Eligible topic partition leaders are not available.',
+  message: RESPONSE_TEXTS.ELIGIBLE_LEADERS_NOT_AVAILABLE,
 };
 const ELECTED: ApiError = { error: ErrorCode.NONE, message: null };
 

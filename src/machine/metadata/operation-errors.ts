@@ -1,5 +1,6 @@
 /** Errors that several operations return, with Kafka's messages. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 
 /** The controller refuses an operation with more records, because its batch would be too large for the log. */
@@ -7,12 +8,12 @@ export const MAX_RECORDS_PER_OPERATION = 10_000;
 
 export const UNKNOWN_TOPIC: ApiError = {
   error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  message: 'This server does not host this topic-partition.',
+  message: RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION,
 };
 
 export const UNKNOWN_TOPIC_ID: ApiError = {
   error: ErrorCode.UNKNOWN_TOPIC_ID,
-  message: 'This server does not host this topic ID.',
+  message: RESPONSE_TEXTS.UNKNOWN_TOPIC_ID,
 };
 
 export const TOO_LARGE: ApiError = {

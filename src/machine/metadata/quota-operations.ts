@@ -6,6 +6,7 @@
  */
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { javaHashMapOrder } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { quotaEntityHash } from '../../wire/quota-entity-order.ts';
@@ -49,11 +50,11 @@ const MAX_FRACTION = 1e-6;
 
 const TOO_MANY: ApiError = {
   error: ErrorCode.POLICY_VIOLATION,
-  message: 'Request parameters do not satisfy the configured policy.',
+  message: RESPONSE_TEXTS.POLICY_VIOLATION,
 };
 const MESSAGE_TOO_LONG: ApiError = {
   error: ErrorCode.UNKNOWN_SERVER_ERROR,
-  message: 'The server experienced an unexpected error when processing the request.',
+  message: RESPONSE_TEXTS.UNKNOWN_SERVER_ERROR,
 };
 
 export function alterClientQuotas(request: QuotaAlterations, around: Surroundings): Decision<readonly Result[]> {

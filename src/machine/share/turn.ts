@@ -1,5 +1,6 @@
 /** One step of the share machine: the state it reads, its outcome so far, and helpers to write records. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Alarms } from '../alarms.ts';
 import type { Deciding } from '../machine.ts';
 import type { ShareAlarm, ShareConfig, ShareEffect, ShareReply } from './input.ts';
@@ -38,9 +39,9 @@ export function reply(turn: Turn, requestId: number, answer: ShareReply): void {
 
 /** Apache Kafka's messages for these errors. */
 const MESSAGES = {
-  [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]: 'This server does not host this topic-partition.',
-  [ErrorCode.FENCED_LEADER_EPOCH]: 'The leader epoch in the request is older than the epoch on the broker.',
-  [ErrorCode.FENCED_STATE_EPOCH]: 'The share coordinator rejected the request because the share-group state epoch did not match.',
+  [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]: RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION,
+  [ErrorCode.FENCED_LEADER_EPOCH]: RESPONSE_TEXTS.FENCED_LEADER_EPOCH,
+  [ErrorCode.FENCED_STATE_EPOCH]: RESPONSE_TEXTS.FENCED_STATE_EPOCH,
 } as const;
 
 export type Refusal = keyof typeof MESSAGES | { readonly invalid: string };

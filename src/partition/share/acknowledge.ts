@@ -1,5 +1,6 @@
 /** Applies acknowledgements, with the checks and messages of Apache Kafka's SharePartition.acknowledge. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { change, type ShareLimits } from './changes.ts';
 import { type Change, RecordState } from './record-state.ts';
 import { type Batch, type InFlight, joinRuns, type Run, runsWithin } from './in-flight.ts';
@@ -38,7 +39,7 @@ export interface Acknowledger {
   readonly nowMs: number;
 }
 
-const UNDER_WAY = 'The record state is invalid. The acknowledgement of delivery could not be completed.';
+const UNDER_WAY = RESPONSE_TEXTS.INVALID_RECORD_STATE;
 const NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
 const NO_RENEWAL = 'Renewing acquisition locks is not enabled for the group.';
 

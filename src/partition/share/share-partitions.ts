@@ -6,6 +6,7 @@
  * and a member of the group is connected. A new share partition is loaded only after the previous one has completed all writes.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Partitions } from '../partitions.ts';
 import type { Acknowledgement, Refusal } from './acknowledge.ts';
 import { type Delivered, fetchShared, type ShareFetchOptions } from './share-fetch.ts';
@@ -163,7 +164,7 @@ export class SharePartitions {
 
 const UNKNOWN: Refusal = {
   error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  message: 'This server does not host this topic-partition.',
+  message: RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION,
 };
 
 function leavingKey({ groupId, partition }: SharePartition): string {

@@ -13,4 +13,11 @@ describe('the exceptions that the Kafka tools print', () => {
       'org.apache.kafka.common.errors.UnknownServerException: why',
     ]);
   });
+
+  it("have Java's default text if the response has no message", () => {
+    expect([ErrorCode.NOT_COORDINATOR, 9999].map((code) => javaError(code, null))).to.deep.equal([
+      'org.apache.kafka.common.errors.NotCoordinatorException: This is not the correct coordinator.',
+      'org.apache.kafka.common.errors.UnknownServerException: The server experienced an unexpected error when processing the request.',
+    ]);
+  });
 });

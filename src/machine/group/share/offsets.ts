@@ -4,6 +4,7 @@
  */
 import type { Request, RequestDraft, Response } from '../../../wire/message-types.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
+import { RESPONSE_TEXTS } from '../../../wire/generated/response-texts.ts';
 import { ZERO_UUID } from '../../../wire/uuid.ts';
 import { existingGroup, groupOf } from '../epochs/members.ts';
 import { type Refusal, isRefusal } from '../refusal.ts';
@@ -13,7 +14,7 @@ import { shareGroupToJoin } from './heartbeat.ts';
 import type { ShareGroup } from './share-group.ts';
 import { NO_STATES, changeStates, partitionsOf, withInitializing } from './states.ts';
 
-const NO_TOPIC = 'This server does not host this topic-partition.';
+const NO_TOPIC = RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
 
 /** A group that does not exist has no offsets. */
 export function findOffsets(turn: Turn, requestId: number, groupId: string): void {
@@ -22,7 +23,7 @@ export function findOffsets(turn: Turn, requestId: number, groupId: string): voi
 }
 
 function refusalWhenNotEmpty({ members }: ShareGroup): Refusal | undefined {
-  return members.size === 0 ? undefined : { error: ErrorCode.NON_EMPTY_GROUP, message: 'The group is not empty.' };
+  return members.size === 0 ? undefined : { error: ErrorCode.NON_EMPTY_GROUP, message: RESPONSE_TEXTS.NON_EMPTY_GROUP };
 }
 
 function emptyGroup(
