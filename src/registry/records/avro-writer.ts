@@ -5,6 +5,7 @@
 import {
   type AvroType,
   branchKey,
+  type Field,
   type FixedType,
   type PrimitiveType,
   type RecordType,
@@ -40,8 +41,8 @@ export class AvroWriter {
   #bytes = new Uint8Array(256);
   #length = 0;
   #loss = LOSS.none;
-  /** Defaults have Avro's own form: bytes are always bytes, and values of unions have no name. */
-  #isDefault = false;
+  /** The fields whose defaults are being written. */
+  readonly #defaults = new Set<Field>();
   /** Without it, unions within unions would be tried exponentially often. */
   #chosen: Map<Json, Map<UnionType, Branch | Error>> | undefined;
 
@@ -111,17 +112,23 @@ export class AvroWriter {
       if (json.has(field.name)) this.value(field.type, json.get(field.name) as Json, inner);
       else if (field.default === undefined)
         throw wrongAt(inner, `expected ${expectedFor(field.type)}, because the field has no default`);
-      else this.#default(field.type, field.default, inner);
+      else this.#default(field, field.default, inner);
     }
   }
 
-  #default(type: AvroType, json: Json, path: string): void {
-    const wasDefault = this.#isDefault;
-    this.#isDefault = true;
+  /** Defaults have Avro's own form: bytes are always bytes, and values of unions have no name. */
+  get #isDefault(): boolean {
+    return this.#defaults.size > 0;
+  }
+
+  /** Schemas that are already registered may have defaults without an end. */
+  #default(field: Field, json: Json, path: string): void {
+    if (this.#defaults.has(field)) throw wrongAt(path, `the schema is invalid: the default of ${field.name} contains itself`);
+    this.#defaults.add(field);
     try {
-      this.value(type, json, path);
+      this.value(field.type, json, path);
     } finally {
-      this.#isDefault = wasDefault;
+      this.#defaults.delete(field);
     }
   }
 

@@ -15,6 +15,8 @@ export function checkDefaults(fields: readonly Field[]): void {
 class Values {
   /** Unions in recursive types could require exponential time otherwise. */
   readonly #checked = new Map<Json, Map<AvroType, boolean>>();
+  /** The fields whose defaults are being checked. */
+  readonly #outer = new Set<Field>();
 
   areValid(type: AvroType, value: Json): boolean {
     if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return this.#isValid(type, value);
@@ -22,8 +24,6 @@ class Values {
     this.#checked.set(value, results);
     const known = results.get(type);
     if (known !== undefined) return known;
-    // A default value that contains itself is infinite.
-    results.set(type, false);
     const result = this.#isValid(type, value);
     results.set(type, result);
     return result;
@@ -59,8 +59,15 @@ class Values {
   }
 
   #hasField(record: ReadonlyMap<string, Json>, field: Field): boolean {
-    const value = record.has(field.name) ? record.get(field.name) : field.default;
-    return value !== undefined && this.areValid(field.type, value);
+    const value = record.get(field.name);
+    if (value !== undefined) return this.areValid(field.type, value);
+    if (field.default === undefined) return false;
+    if (this.#outer.has(field))
+      throw new InvalidSchema(`Invalid default for field ${field.name}: ${printJson(field.default)} contains itself`);
+    this.#outer.add(field);
+    const isValid = this.areValid(field.type, field.default);
+    this.#outer.delete(field);
+    return isValid;
   }
 }
 
