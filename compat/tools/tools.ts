@@ -24,6 +24,11 @@ const SETTINGS = ['authorizer.class.name=org.apache.kafka.metadata.authorizer.St
  */
 const DEPRECATION = /^.*--property is deprecated.*\n/gm;
 
+/** Java repeats the arguments in an error. Blumfeld hides the value of `--add-config` there, which may contain passwords. */
+const ADDED_CONFIGS = /(?<=^Error while executing config command with args '.*--add-config )[^ ']+/m;
+
+const withHiddenConfigs = (output: Output): Output => ({ ...output, stderr: output.stderr.replace(ADDED_CONFIGS, '[hidden]') });
+
 /** Makes the output comparable. Java prints the elements of hash tables in any order, and adds the class name to errors. */
 function comparable({ code, stdout, stderr }: Output, address: string): string[] {
   const said = stdout.replaceAll(DEPRECATION, '');
@@ -61,7 +66,7 @@ async function compare(
   [theirs, ours]: readonly [string, string],
 ): Promise<string | undefined> {
   const { tool, input = '' } = scenario;
-  const expected = comparable(await java.run(TOOLS[tool], argumentsOf(scenario, theirs), input), theirs);
+  const expected = comparable(withHiddenConfigs(await java.run(TOOLS[tool], argumentsOf(scenario, theirs), input)), theirs);
   const { code, stdout, stderr } = await runClient(ours, [`kafka-${tool}`, ...argumentsOf(scenario, ours)], input);
   const found = comparable({ code, stdout: stdout.toString(), stderr }, ours);
   if (expected.join('\n') === found.join('\n')) return undefined;
