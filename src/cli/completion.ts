@@ -3,7 +3,7 @@
  * for Kafka's tools from the table of their flags.
  */
 import { ALL_HELP } from './help.ts';
-import { acceptedFlags, TOOL_FLAGS } from './kafka-tools/tool-flags.ts';
+import { acceptedFlags, STORAGE_FLAGS, TOOL_FLAGS } from './kafka-tools/tool-flags.ts';
 
 const SHELLS = ['bash', 'zsh'];
 
@@ -25,11 +25,13 @@ export function completion(args: readonly string[]): number {
 }
 
 function completions(): Completion[] {
-  const tools = Object.entries(TOOL_FLAGS).map(([command, { commands = {}, options }]) => ({
-    command,
-    subcommands: Object.keys(commands),
-    flags: [...acceptedFlags(options).map((name) => `--${name}`), '--help'],
-  }));
+  const tools = Object.entries({ ...TOOL_FLAGS, 'kafka-storage': STORAGE_FLAGS }).map(
+    ([command, { commands = {}, options }]) => ({
+      command,
+      subcommands: Object.keys(commands),
+      flags: acceptedFlags({ ...options, help: 'flag' }).map((name) => `--${name}`),
+    }),
+  );
   const commands = ALL_HELP.map((help) => {
     const [, command = '', choice = ''] = /^ {2}blumfeld ([a-z-]+)(?: ([a-z]+(?:\|[a-z]+)+))?/.exec(help) ?? [];
     return {

@@ -19,7 +19,7 @@ import { NodeRandom } from '../world/node-random.ts';
 import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../machine/metadata/record-versions.ts';
 import { scramUser } from './add-scram.ts';
 import { featureDependencies, formatFeatures, versionMapping } from './format-features.ts';
-import type { OptionKinds } from './kafka-tools/tool-flags.ts';
+import { STORAGE_FLAGS } from './kafka-tools/tool-flags.ts';
 import { ToolOptions } from './kafka-tools/tool-options.ts';
 
 const USAGE =
@@ -38,20 +38,6 @@ const SHORT: Readonly<Record<string, string>> = {
   '-S': '--add-scram',
 };
 
-const OPTIONS: OptionKinds = {
-  config: 'latest',
-  'cluster-id': 'latest',
-  'ignore-formatted': 'flag',
-  'release-version': 'latest',
-  feature: 'repeatable',
-  'add-scram': 'repeatable',
-  standalone: 'flag',
-  'no-initial-controllers': 'flag',
-  'initial-controllers': 'latest',
-  help: 'flag',
-  version: 'flag',
-};
-
 /** Returns the exit code. */
 export async function kafkaStorage([command, ...args]: readonly string[]): Promise<number> {
   try {
@@ -59,7 +45,7 @@ export async function kafkaStorage([command, ...args]: readonly string[]): Promi
     if (command === '--version') return said(`${RELEASE}.0`);
     const options = new ToolOptions(
       args.map((arg) => SHORT[arg] ?? arg),
-      OPTIONS,
+      STORAGE_FLAGS.options,
     );
     if (command === 'version-mapping') return said(versionMapping(options.value('release-version')).trimEnd());
     if (command === 'feature-dependencies') return said(featureDependencies(options.values('feature')).trimEnd());

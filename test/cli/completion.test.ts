@@ -24,6 +24,12 @@ describe('blumfeld completion', function () {
     expect(offered('consume', 'orders', '--fo')).to.deep.equal(['--follow', '--format']);
   });
 
+  it('completes kafka-storage', () => {
+    expect(offered('kafka-st')).to.deep.equal(['kafka-storage']);
+    expect(offered('kafka-storage', 'f')).to.deep.equal(['format', 'feature-dependencies']);
+    expect(offered('kafka-storage', 'format', '--c')).to.deep.equal(['--cluster-id', '--config']);
+  });
+
   it('prints a script for zsh, and names the supported shells if another shell is requested', () => {
     expect(() => execFileSync(process.execPath, [MAIN, 'completion', 'fish'], { stdio: 'pipe' })).to.throw('completion zsh');
     expect(execFileSync(process.execPath, [MAIN, 'completion', 'zsh'], { encoding: 'utf8' })).to.match(/^#compdef blumfeld\n/);

@@ -220,3 +220,22 @@ export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = {
     required: ['topic', 'num-records', 'throughput'],
   },
 };
+
+/** `kafka-storage` works on files, not on a cluster, and prints its own usage. */
+export const STORAGE_FLAGS: ToolFlags = {
+  about: 'The Kafka storage tool.',
+  commands: { format: [], info: [], 'version-mapping': [], 'feature-dependencies': [], 'random-uuid': [] },
+  options: {
+    config: 'latest',
+    'cluster-id': 'latest',
+    'ignore-formatted': 'flag',
+    'release-version': 'latest',
+    feature: 'repeatable',
+    'add-scram': 'repeatable',
+    standalone: 'flag',
+    'no-initial-controllers': 'flag',
+    'initial-controllers': 'latest',
+    help: 'flag',
+    version: 'flag',
+  },
+};

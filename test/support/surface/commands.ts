@@ -28,19 +28,13 @@ async function parsedFlags(command: string): Promise<string[]> {
   });
 }
 
-/** The completion does not know `kafka-storage`. */
-function storageWords(): string[] {
-  const source = readFileSync('src/cli/kafka-storage.ts', 'utf8');
-  return [
-    ...(source.match(/(?<=command [=!]== ')[a-z-]+/g) ?? []),
-    ...(source.match(/(?<=^ {2}')-\w(?=': '--)/gm) ?? []),
-    ...[...source.matchAll(/^ {2}'?([a-z-]+)'?: '(?:latest|flag|repeatable)'/gm)].map(([, name]) => `--${name}`),
-  ];
-}
+/** The completion offers no short flags. */
+const shortStorageFlags = (): string[] =>
+  readFileSync('src/cli/kafka-storage.ts', 'utf8').match(/(?<=^ {2}')-\w(?=': '--)/gm) ?? [];
 
 export async function commandSurface(): Promise<string[]> {
   const { stdout } = await blumfeld('completion', 'bash');
-  const lines = storageWords().map((word) => `kafka-storage ${word}`);
+  const lines = shortStorageFlags().map((word) => `kafka-storage ${word}`);
   for (const [, position, command = '', listed = ''] of stdout.matchAll(/^ +([\d*]):(\S+)\) words='(.*)'/gm)) {
     // Kafka's tools parse their flags with the table from which the completion is generated.
     const words = position === '*' && !command.startsWith('kafka-') ? await parsedFlags(command) : listed.split(' ');
