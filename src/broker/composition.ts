@@ -20,7 +20,7 @@ import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { messageOf } from '../wire/thrown.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
-import { ERROR_NAMES } from '../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import type { Guarded } from './security/authorization.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
 import { checkCompaction, startCompaction } from './storage/compaction.ts';
@@ -346,8 +346,13 @@ function coordinatorsOver(
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     hasSyncDeadline: olderRelease?.behaviour.hasSyncDeadline,
     onRefusedProtocol: refusedProtocols(image, loggers.of(COORDINATORS)),
-    onFenced: (transactionalId, topic, index, error) =>
-      markers.error(`${topic}-${index} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`),
+    onFenced: (transactionalId, topic, index, error) => {
+      // A former coordinator writes markers until it learns of its successor, which completes the transaction.
+      const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'error';
+      markers[level](
+        `${topic}-${index} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
+      );
+    },
     onStep: onTransactionStep,
   });
   controller.onChange((changes) => {
