@@ -1,15 +1,16 @@
 /** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
-import type { Position } from '../admin/group-changes.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
+import { READ_COMMITTED, READ_UNCOMMITTED } from '../client/reader/fetch.ts';
+import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import type { Action, Command, Session } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { GroupReader } from './client/group-reader.ts';
-import { READ_COMMITTED, READ_UNCOMMITTED, recordsFrom } from './client/partition-reader.ts';
+import { warn } from './client/output.ts';
 import { recordFormat, type TopicRecord } from './client/record-format.ts';
 import { jsonLine } from './client/record-json.ts';
 import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
-import { offsetsOf, positionOf } from './client/start-position.ts';
+import { offsetsOf, positionOf, type StartPosition } from './client/start-position.ts';
 import { CONSUME_HELP } from './help.ts';
 
 export const CONSUME: Command = {
@@ -81,7 +82,7 @@ function partitionOf(text: string): number {
 interface ConsumeOptions {
   /** Empty means all partitions. */
   readonly partitions: readonly number[];
-  readonly from: Position;
+  readonly from: StartPosition;
   readonly isFollowing: boolean;
   readonly isolationLevel: number;
 }
@@ -92,18 +93,22 @@ async function consume({ client }: Session, name: string, o: ConsumeOptions, pri
   const missing = o.partitions.find((partition) => !there.includes(partition));
   if (missing !== undefined) throw new Failure(`Topic ${name} has no partition ${missing}`, EXIT.missing);
   const partitions = o.partitions.length > 0 ? o.partitions : there;
-  const from = await offsetsOf(client, topic, partitions, o.from);
-  const until = o.isFollowing
-    ? undefined
-    : await offsetsOf(
-        client,
-        topic,
-        partitions,
-        'latest',
-        o.isolationLevel === READ_COMMITTED ? 'read_committed' : 'read_uncommitted',
-      );
-  for await (const records of recordsFrom(client, topic, { from, until, isolationLevel: o.isolationLevel }))
-    if (!(await print(records))) return;
+  const { isolationLevel, isFollowing } = o;
+  const [from, until] = await Promise.all([
+    offsetsOf(client, topic, partitions, o.from),
+    isFollowing ? undefined : offsetsOf(client, topic, partitions, 'latest', isolationLevel),
+  ]);
+  const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
+  const reader = new PartitionReader(client, {
+    isolationLevel,
+    autoOffsetReset: 'earliest',
+    timeoutMs,
+    requiresTopics: true,
+    warn,
+  });
+  for (const [partition, offset] of from)
+    reader.assign({ topic: name, partition, start: { offset }, endOffset: until?.get(partition) });
+  for await (const { records } of reader) if (records.length > 0 && !(await print(records))) return;
 }
 
 async function consumeAsMember(

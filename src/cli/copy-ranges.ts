@@ -1,17 +1,15 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
-import type { Position } from '../admin/group-changes.ts';
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { type Topic, topicOf, topicsOf } from '../client/metadata.ts';
-import { offsetsOfLeaders, placeOf } from '../client/partition-offsets.ts';
+import { READ_COMMITTED } from '../client/reader/fetch.ts';
 import { matches } from '../lab/faults/pattern.ts';
-import { EARLIEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import type { TopicRecord } from './client/record-format.ts';
-import { offsetsOf } from './client/start-position.ts';
+import { offsetsOf, type StartPosition } from './client/start-position.ts';
 import type { TopicPartitions } from './client/topic-partitions.ts';
 
 /** `last`: the newest records of each topic. */
-export type Start = Position | { readonly last: number };
+export type Start = StartPosition | { readonly last: number };
 
 export interface CopyRange {
   readonly topic: Topic;
@@ -23,7 +21,7 @@ export interface CopyRange {
   readonly offsets?: ReadonlyMap<number, ReadonlySet<number>>;
 }
 
-export type Read = (range: CopyRange) => AsyncGenerator<TopicRecord[], void>;
+export type Read = (range: CopyRange) => AsyncGenerator<readonly TopicRecord[], void>;
 
 export async function rangesOf(
   source: KafkaClient,
@@ -33,9 +31,9 @@ export async function rangesOf(
 ): Promise<readonly CopyRange[]> {
   const ranges: CopyRange[] = [];
   for (const [topic, partitions] of await partitionsOf(source, wanted)) {
-    const until = await offsetsOf(source, topic, partitions, 'latest', 'read_committed');
+    const until = await offsetsOf(source, topic, partitions, 'latest', READ_COMMITTED);
     if (typeof start === 'object' && 'last' in start) ranges.push(await newestRange(source, topic, until, start.last, read));
-    else ranges.push({ topic, from: await offsetsOf(source, topic, partitions, start, 'read_committed'), until });
+    else ranges.push({ topic, from: await offsetsOf(source, topic, partitions, start, READ_COMMITTED), until });
   }
   return ranges;
 }
@@ -90,10 +88,10 @@ async function newestRange(
   let unreadUntil = until;
   for (let step = Math.ceil(count / until.size); step > 0; step *= 2) {
     const oldest = newest[count - 1];
-    const timestamp = oldest === undefined ? EARLIEST_TIMESTAMP : Math.max(0, oldest.timestamp + 1);
-    const firsts = await firstOffsets(source, topic, unreadUntil, timestamp);
+    const since = oldest === undefined ? 'earliest' : { timeMs: oldest.timestamp + 1 };
+    const firsts = await offsetsOf(source, topic, [...until.keys()], since, READ_COMMITTED);
     const from = new Map(
-      [...unreadUntil].map(([partition, end]) => [partition, Math.max(firsts.get(partition) ?? end, end - step)]),
+      [...unreadUntil].map(([partition, end]) => [partition, Math.max(Math.min(firsts.get(partition) ?? end, end), end - step)]),
     );
     if ([...from].every(([partition, offset]) => offset === unreadUntil.get(partition))) break;
     for await (const records of read({ topic, from, until: unreadUntil })) {
@@ -110,25 +108,4 @@ async function newestRange(
     offsets.get(partition)?.add(offset);
   }
   return { topic, from, until, offsets };
-}
-
-/** Returns the first offset of each partition with this timestamp or a later one, but at most its offset in `until`. */
-async function firstOffsets(
-  source: KafkaClient,
-  topic: Topic,
-  until: ReadonlyMap<number, number>,
-  timestamp: number,
-): Promise<ReadonlyMap<number, number>> {
-  const places = topic.partitions
-    .filter(({ partitionIndex }) => until.has(partitionIndex))
-    .map(({ partitionIndex: partition, leaderId }) => ({ topic: topic.name, partition, leaderId }));
-  const found = await offsetsOfLeaders(source, places, ({ leaderId }) => leaderId, timestamp, 'read_committed');
-  return new Map(
-    places.map((place) => {
-      const [offset, end = 0] = [found.get(placeOf(place)), until.get(place.partition)];
-      if (offset === undefined) throw new Failure(`The leader of ${placeOf(place)} does not respond; try again`);
-      // A partition has no offset for a time after its last record.
-      return [place.partition, offset < 0 ? end : Math.min(offset, end)];
-    }),
-  );
 }

@@ -1,5 +1,8 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
 import { KafkaClient } from '../client/kafka-client.ts';
+import { READ_COMMITTED } from '../client/reader/fetch.ts';
+import { PartitionReader } from '../client/reader/partition-reader.ts';
+import { BoundedRate } from '../client/reader/read-rate.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from '../broker/laboratory/registry-config.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeRandom } from '../world/node-random.ts';
@@ -7,7 +10,6 @@ import { clientConfig } from './client/client-config.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
-import { READ_COMMITTED, recordsFrom } from './client/partition-reader.ts';
 import type { ReadRecord } from './client/record-json.ts';
 import { RecordSchemas } from './client/record-schemas.ts';
 import { RecordSender } from './client/record-sender.ts';
@@ -28,7 +30,7 @@ const MASK_KEY = 'BLUMFELD_MASK_KEY';
 const MASK_KEY_BYTES = 32;
 
 /** Limits the load on the source. */
-const MOST_BYTES_PER_MS = 16 * 1024;
+const MOST_BYTES_PER_SECOND = 16_384_000;
 
 export const COPY: Command = {
   help: COPY_HELP,
@@ -117,16 +119,22 @@ function sourceRegistryOf(values: Values) {
 
 /** Limits the load on the source, even if several topics are read in turns. */
 function readerOf(source: KafkaClient): Read {
-  const startMs = source.now();
-  let bytes = 0;
-  return async function* ({ topic, from, until, offsets }) {
-    for await (const records of recordsFrom(source, topic, { from, until, isolationLevel: READ_COMMITTED })) {
-      for (const { record } of records) bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-      yield offsets === undefined
-        ? records
-        : records.filter(({ partition, record }) => offsets.get(partition)?.has(record.offset));
-      await source.pause(Math.max(0, bytes / MOST_BYTES_PER_MS - (source.now() - startMs)));
-    }
+  const options = {
+    isolationLevel: READ_COMMITTED,
+    autoOffsetReset: 'earliest',
+    timeoutMs: source.config.timeoutMs,
+    requiresTopics: true,
+    maxBytes: MOST_BYTES_PER_SECOND,
+    rate: new BoundedRate(MOST_BYTES_PER_SECOND, source.clock),
+    warn,
+  } as const;
+  return async function* ({ topic: { name: topic }, from, until, offsets }) {
+    if (from.size === 0) return;
+    const reader = new PartitionReader(source, options);
+    for (const [partition, offset] of from)
+      reader.assign({ topic, partition, start: { offset }, endOffset: until.get(partition) ?? 0 });
+    for await (const { partition, records } of reader)
+      yield offsets === undefined ? records : records.filter(({ record }) => offsets.get(partition)?.has(record.offset));
   };
 }
 

@@ -15,7 +15,7 @@ export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(
  * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the code NETWORK_EXCEPTION, and a
  * missing response has REQUEST_TIMED_OUT.
  */
-const isTransient = (thrown: unknown): thrown is Refusal =>
+export const isTransient = (thrown: unknown): thrown is Refusal =>
   thrown instanceof Refusal && thrown.error !== undefined && isRetriable(thrown.error.errorCode);
 
 type Timing = Pick<Kafka, 'clock' | 'random'>;

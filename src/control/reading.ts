@@ -5,7 +5,7 @@ import type { Answer, Ask, Draft, Kafka, ReadRate } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { messageOf } from '../wire/thrown.ts';
-import { BoundedRate } from '../lab/messages/read-rate.ts';
+import { BoundedRate } from '../client/reader/read-rate.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import type { Actor } from './acting.ts';
 import { Failure } from './failure.ts';

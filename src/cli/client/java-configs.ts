@@ -49,9 +49,18 @@ export function consumerConfigs(configs: Configs) {
     maxBytesPerPartition: count('max.partition.fetch.bytes'),
     metadataMaxAge: count('metadata.max.age.ms'),
   };
+  const isolationLevel =
+    oneOf('isolation.level', ['read_committed', 'read_uncommitted'], 'read_uncommitted') === 'read_committed' ? 1 : 0;
   return {
-    isolationLevel:
-      oneOf('isolation.level', ['read_committed', 'read_uncommitted'], 'read_uncommitted') === 'read_committed' ? 1 : 0,
+    isolationLevel,
+    reader: {
+      isolationLevel,
+      minBytes: count('fetch.min.bytes'),
+      maxBytes: count('fetch.max.bytes'),
+      maxWaitMs: count('fetch.max.wait.ms'),
+      partitionMaxBytes: count('max.partition.fetch.bytes'),
+      checksCrcs: flag('check.crcs'),
+    },
     startAt:
       startIn(configs) ??
       (oneOf('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as 'earliest' | 'latest' | 'none'),

@@ -1,17 +1,21 @@
 /** Parses positions in a topic: `beginning`, `end`, an offset, the last N records, or a time. */
-import { LATEST_TIME_MS, newOffsets, type Position } from '../../admin/group-changes.ts';
-import type { Kafka } from '../../client/kafka.ts';
+import { LATEST_TIME_MS, type Position } from '../../admin/group-changes.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
-import type { End } from '../../client/partition-offsets.ts';
+import { READ_UNCOMMITTED } from '../../client/reader/fetch.ts';
+import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksZone, timestampOfDate } from './date-time.ts';
 import { warn } from './output.ts';
+
+export type StartPosition = Exclude<Position, { readonly shiftBy: number }>;
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** The name in `12:00 UTC` and `12:00 GMT+0200`. */
 const UTC_NAME = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
 /** Throws an Error that lists the valid forms. `tell` reports a date that means another time in the machine's zone. */
-export function positionOf(flag: string, value: string, now: number, tell = warn): Position {
+export function positionOf(flag: string, value: string, now: number, tell = warn): StartPosition {
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
@@ -39,12 +43,21 @@ function tellOfZone(given: string, date: Date, tell: (text: string) => void): vo
 
 /** Returns the offset of each partition, limited to the range of its log. */
 export async function offsetsOf(
-  kafka: Kafka,
+  client: KafkaClient,
   { name: topic }: Topic,
   partitions: readonly number[],
-  position: Position,
-  end?: End,
+  position: StartPosition,
+  isolationLevel = READ_UNCOMMITTED,
 ): Promise<Map<number, number>> {
-  const wanted = partitions.map((partition) => ({ topic, partition, committedOffset: -1, metadata: '' }));
-  return new Map((await newOffsets(wanted, position, kafka, end)).map(({ partition, newOffset }) => [partition, newOffset]));
+  const at = (timestamp: number): Promise<Map<number, number>> =>
+    offsetsForTime(client, { topic, partitions }, timestamp, { isolationLevel, timeoutMs: client.config.timeoutMs });
+  if (typeof position === 'string') return at(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
+  if ('timeMs' in position) return at(Math.max(0, position.timeMs));
+  const [starts, ends] = await Promise.all([at(EARLIEST_TIMESTAMP), at(LATEST_TIMESTAMP)]);
+  return new Map(
+    [...ends].map(([partition, end]) => {
+      const offset = position.offset < 0 ? end + position.offset : position.offset;
+      return [partition, Math.min(end, Math.max(starts.get(partition) ?? 0, offset))];
+    }),
+  );
 }

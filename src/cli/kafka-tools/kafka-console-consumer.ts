@@ -2,8 +2,9 @@
  * `kafka-console-consumer`: Apache Kafka's ConsoleConsumer. Without `--group`, it reads the partitions directly. The Java tool
  * joins a new group with a random name instead.
  */
-import type { Position } from '../../admin/group-changes.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
+import type { Assignment } from '../../client/reader/assigned-partition.ts';
+import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -13,14 +14,11 @@ import { refusal } from '../client/failure.ts';
 import { GroupReader } from '../client/group-reader.ts';
 import { type ConsumerConfigs, consumerConfigs } from '../client/java-configs.ts';
 import { shownBytes } from '../client/output.ts';
-import { recordsFrom } from '../client/partition-reader.ts';
 import type { TopicRecord } from '../client/record-format.ts';
-import { offsetsOf } from '../client/start-position.ts';
 import { recordFormatter } from './record-formatter.ts';
 import { tell, type Tool, type ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
-const POLL_MS = 500;
 const NEW_TOPIC_MS = 100;
 /** The signals that end the command. Each one has its own exit code. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -145,10 +143,12 @@ async function readPartitions({ client, options }: ToolCall, printer: Printer, c
   if (topic === undefined) return;
   const partition = options.int('partition');
   const partitions = partition === undefined ? topic.partitions.map(({ partitionIndex }) => partitionIndex) : [partition];
-  const from = await offsetsOf(client, topic, partitions, positionOf(options, configs, client.clock.now()));
-  const { isolationLevel } = configs;
-  const maxWaitMs = Math.min(POLL_MS, printer.timeoutMs);
-  for await (const records of recordsFrom(client, topic, { from, until: undefined, isolationLevel, maxWaitMs })) {
+  const start = startOf(options, configs);
+  const warn = (text: string): void => tell(`WARN ${text}\n`);
+  const reader = new PartitionReader(client, { ...configs.reader, autoOffsetReset: configs.startAt, warn });
+  for (const one of partitions) reader.assign({ topic: topic.name, partition: one, start });
+  printer.onOver(() => reader.close());
+  for await (const { records } of reader) {
     await printer.print(records);
     if (printer.isOver) return;
   }
@@ -176,7 +176,7 @@ async function awaitTopic(
   }
 }
 
-function positionOf(options: ToolOptions, { startAt }: ConsumerConfigs, nowMs: number): Position {
+function startOf(options: ToolOptions, { startAt }: ConsumerConfigs): Assignment['start'] {
   const offset = options.value('offset')?.toLowerCase();
   if (offset !== undefined && /^\d+$/.test(offset)) return { offset: Number(offset) };
   if (offset !== undefined && offset !== 'earliest' && offset !== 'latest')
@@ -185,8 +185,7 @@ function positionOf(options: ToolOptions, { startAt }: ConsumerConfigs, nowMs: n
     );
   if (offset === undefined && startAt === 'none' && !options.has('partition'))
     throw new Error('Undefined offset with no reset policy: auto.offset.reset is none');
-  if (offset === undefined && typeof startAt === 'object') return { timeMs: nowMs - startAt.agoMs };
-  return offset ?? (startAt === 'earliest' ? 'earliest' : 'latest');
+  return offset ?? (startAt === 'none' ? 'latest' : undefined);
 }
 
 async function readAsMember(

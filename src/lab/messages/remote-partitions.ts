@@ -5,11 +5,10 @@
 import type { Kafka, ReadRate } from '../../client/kafka.ts';
 import { missingPartition, topicOf } from '../../client/metadata.ts';
 import { type End, offsetsOfLeaders, placeOf } from '../../client/partition-offsets.ts';
-import { refuse } from '../../client/refused.ts';
+import { type Fetched, fetchOnce, READ_COMMITTED, READ_UNCOMMITTED } from '../../client/reader/fetch.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';
-import { Refusal } from '../../wire/refusal.ts';
+import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { ChangeSignal } from '../change-signal.ts';
 import type { Followed } from '../messages.ts';
 import type { Found, RemotePartition } from './records.ts';
@@ -17,7 +16,6 @@ import type { Found, RemotePartition } from './records.ts';
 const MAX_BYTES = 256 * 1024;
 /** How often a live view requests the end offsets. */
 const POLL_MS = 1000;
-const [READ_UNCOMMITTED, READ_COMMITTED] = [0, 1];
 
 /** What the leader of a partition has reported. */
 interface Led {
@@ -135,7 +133,7 @@ class PartitionOfLeader implements RemotePartition {
       // Only responses to read_committed name the aborted transactions. They end at the last stable offset.
       const isStable = offset < this.#led.lastStableOffset;
       if (!isStable) open ??= await this.#openTransactions();
-      const { errorCode, records, abortedTransactions } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
+      const { errorCode, batches, aborted } = await this.#fetch(offset, isStable ? READ_COMMITTED : READ_UNCOMMITTED);
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
         const start = await this.#offsetAt(EARLIEST_TIMESTAMP);
@@ -143,9 +141,7 @@ class PartitionOfLeader implements RemotePartition {
         offset = start;
         continue;
       }
-      refuse(placeOf(this.#led), 'cannot be read', errorCode);
-      const batches = [...batchesOf(wholeBatches(records ?? Buffer.alloc(0)))];
-      this.#note(batches, abortedTransactions ?? [], open);
+      this.#note(batches, aborted, open);
       yield* batches;
       // Compaction may have removed the last records.
       offset = (batches.at(-1)?.lastOffset ?? (isStable ? this.#led.lastStableOffset : this.#led.highWatermark) - 1) + 1;
@@ -153,41 +149,20 @@ class PartitionOfLeader implements RemotePartition {
   }
 
   /** Notes which batches belong to aborted or open transactions. `open`: their first offsets, by producer id. */
-  #note(
-    batches: readonly RecordBatch[],
-    abortedTransactions: readonly { readonly producerId: bigint; readonly firstOffset: bigint }[],
-    open: ReadonlyMap<number, number> | undefined,
-  ): void {
-    const aborted = abortedTransactions.toSorted((a, b) => Number(a.firstOffset - b.firstOffset));
-    const producers = new Set<number>();
+  #note(batches: readonly RecordBatch[], aborted: Fetched['aborted'], open: ReadonlyMap<number, number> | undefined): void {
     for (const batch of batches) {
-      while (aborted.length > 0 && Number(aborted[0]?.firstOffset) <= batch.lastOffset)
-        producers.add(Number(aborted.shift()?.producerId));
-      if (batch.isControl) producers.delete(batch.producerId);
-      else if (!batch.isTransactional) continue;
-      else if (producers.has(batch.producerId)) this.#transactions.set(batch, 'aborted');
+      if (batch.isControl || !batch.isTransactional) continue;
+      if (aborted.has(batch)) this.#transactions.set(batch, 'aborted');
       else if (batch.baseOffset >= (open?.get(batch.producerId) ?? Number.POSITIVE_INFINITY))
         this.#transactions.set(batch, 'open');
     }
   }
 
-  async #fetch(fetchOffset: number, isolationLevel: number) {
+  async #fetch(fetchOffset: number, isolationLevel: number): Promise<Fetched> {
     const { topic, partition, leader } = this.#led;
     const { signal, rate } = this.#reading;
-    await rate?.turn();
-    if (signal.aborted) throw new Refusal('unavailable', 'the reader has closed its connection');
-    const { errorCode, responses } = await this.#kafka.broker(leader, 'fetch', {
-      maxWaitMs: 0,
-      minBytes: 0,
-      maxBytes: MAX_BYTES,
-      isolationLevel,
-      topics: [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: MAX_BYTES }] }],
-    });
-    refuse(placeOf(this.#led), 'cannot be read', errorCode);
-    const [found] = responses[0]?.partitions ?? [];
-    if (found === undefined) throw new Error(`broker ${leader} has sent a response without ${placeOf(this.#led)}`);
-    rate?.add(found.records?.length ?? 0);
-    return found;
+    const options = { isolationLevel, maxBytes: MAX_BYTES, partitionMaxBytes: MAX_BYTES, rate };
+    return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }
 
   /** Releases before 2.8 do not report open transactions. */

@@ -1,5 +1,5 @@
 /** Limits how many bytes a second are read from a cluster, so that searches leave its network and disks to others. */
-import type { ReadRate } from '../../client/kafka.ts';
+import type { ReadRate } from '../kafka.ts';
 import type { Clock } from '../../world/clock.ts';
 
 /** The first page of a topic with many partitions is not delayed: after a pause, this many seconds' worth is read at once. */

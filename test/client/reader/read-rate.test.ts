@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BoundedRate } from '../../src/lab/messages/read-rate.ts';
+import { BoundedRate } from '../../../src/client/reader/read-rate.ts';
 
 describe('a bounded rate', () => {
   it('delays readers once the burst is over, and grants a new burst after a pause', async () => {

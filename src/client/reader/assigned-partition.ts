@@ -1,0 +1,204 @@
+/**
+ * What a reader knows about one partition, and how responses change it. Sends nothing. Source: Java's SubscriptionState and
+ * FetchCollector.
+ */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import type { Kafka } from '../kafka.ts';
+import { placeOf, type TopicPartition } from '../partition-offsets.ts';
+import { isTransient, Retries } from '../retries.ts';
+import { type FetchOptions, subjectOf, unreadable } from './fetch.ts';
+import type { OffsetAndEpoch } from './fetched-records.ts';
+import type { FoundOffset, Leader } from './leader-offsets.ts';
+
+/** How long brokers may disagree about a topic or a leader epoch because their metadata lags. */
+const MISSING_TOPIC_MS = 1000;
+const OLDER_EPOCH_MS = 10_000;
+
+export type AutoOffsetReset = 'earliest' | 'latest' | 'none' | { readonly agoMs: number };
+
+export interface ReaderOptions extends FetchOptions {
+  /** Where to start without an offset, and where to continue if the offset is out of range. */
+  readonly autoOffsetReset: AutoOffsetReset;
+  /** How long a partition may be unreadable. Default: no limit, as in Java. */
+  readonly timeoutMs?: number | undefined;
+  /** Fails if a topic is deleted. By default, the reader waits until the topic exists again. */
+  readonly requiresTopics?: boolean | undefined;
+  /** Called once for each outage that lasts, and if a log was truncated or replaced. */
+  readonly warn?: ((text: string) => void) | undefined;
+}
+
+export interface Assignment extends TopicPartition {
+  /** Default: `autoOffsetReset`. With a leader epoch, the reader detects that the log was truncated before the offset. */
+  readonly start?:
+    | { readonly offset: number; readonly leaderEpoch?: number | undefined }
+    | { readonly timeMs: number }
+    | 'earliest'
+    | 'latest'
+    | undefined;
+  /** The offset after the last record to read. Default: the reader follows new records. */
+  readonly endOffset?: number | undefined;
+}
+
+interface Outage {
+  readonly sinceMs: number;
+  readonly retries: Retries;
+  /** Since when all attempts have failed with `errorCode`. */
+  errorSinceMs: number;
+  errorCode: number | undefined;
+  retryAtMs: number;
+}
+
+export class AssignedPartition implements TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly endOffset: number;
+  /** Where the next fetch begins. Undefined while the offset for `resetTimestamp` is unknown. */
+  position: OffsetAndEpoch | undefined;
+  resetTimestamp = LATEST_TIMESTAMP;
+  /** Undefined until the next metadata arrives. */
+  leader: Leader | undefined;
+  /** Whether a request for this partition is in flight. */
+  isBusy = false;
+  outage: Outage | undefined;
+  readonly #kafka: Pick<Kafka, 'clock' | 'random'>;
+  readonly #options: ReaderOptions;
+  #lastLeader: Leader | undefined;
+  /** The leader epoch in which the position was known to be part of the log. */
+  #validEpoch = -1;
+  #isResetDue = false;
+  #isLeaderOutdated = false;
+
+  constructor(kafka: Pick<Kafka, 'clock' | 'random'>, { topic, partition, start, endOffset }: Assignment, o: ReaderOptions) {
+    this.#kafka = kafka;
+    this.#options = o;
+    this.topic = topic;
+    this.partition = partition;
+    this.endOffset = endOffset ?? Infinity;
+    if (start === undefined) this.#isResetDue = true;
+    else if (typeof start === 'string') this.resetTimestamp = start === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+    else if ('timeMs' in start) this.resetTimestamp = Math.max(0, start.timeMs);
+    else this.position = { offset: start.offset, leaderEpoch: start.leaderEpoch ?? -1 };
+  }
+
+  get isAtEnd(): boolean {
+    return this.position !== undefined && this.position.offset >= this.endOffset;
+  }
+
+  get currentLeaderEpoch(): number {
+    return this.leader?.epoch ?? -1;
+  }
+
+  /** A new leader may lack the records before the position, after an unclean election. */
+  get needsValidation(): boolean {
+    const epoch = this.currentLeaderEpoch;
+    return epoch >= 0 && epoch !== this.#validEpoch && (this.position?.leaderEpoch ?? -1) >= 0;
+  }
+
+  /** Sets a position that the current leader has confirmed. */
+  moveTo(position: OffsetAndEpoch): void {
+    this.position = position;
+    this.#validEpoch = this.currentLeaderEpoch;
+  }
+
+  /** Asks for new metadata before the next request. A request in flight still belongs to the present leader. */
+  forgetLeader(): void {
+    if (this.isBusy) this.#isLeaderOutdated = true;
+    else this.leader = undefined;
+  }
+
+  /** Ends the request in flight. */
+  release(): void {
+    this.isBusy = false;
+    if (this.#isLeaderOutdated) this.leader = undefined;
+    this.#isLeaderOutdated = false;
+  }
+
+  /** Handles OFFSET_OUT_OF_RANGE. Throws a Refusal if `auto.offset.reset` is `none`. */
+  leaveRange(offset: number): void {
+    this.#reset(`offset ${offset} is out of range`);
+    // The topic may have been replaced. Finding that out later would cause a second reset.
+    this.fail(unreadable(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
+  }
+
+  /** Takes the leader from new metadata. Throws a Refusal if it cannot be used. */
+  follow(leader: Leader): void {
+    if (this.#isResetDue) this.#reset('it has no committed offset');
+    this.#isResetDue = false;
+    const last = this.#lastLeader;
+    if (last !== undefined && last.topicId !== leader.topicId) {
+      const why = 'the topic was deleted and created again';
+      if (this.endOffset !== Infinity) throw this.#lost(why);
+      this.#reset(why);
+      this.#options.warn?.(`${placeOf(this)} is read anew, because ${why}`);
+    } else if (leader.epoch >= 0 && leader.epoch < Math.max(last?.epoch ?? -1, this.position?.leaderEpoch ?? -1)) {
+      // Usually the metadata is stale. If the epoch stays lower, the cluster was restored or replaced.
+      if (this.#failsForMs(ErrorCode.UNKNOWN_LEADER_EPOCH) < OLDER_EPOCH_MS)
+        throw unreadable(this, ErrorCode.UNKNOWN_LEADER_EPOCH);
+      this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
+    }
+    this.leader = leader;
+    this.#lastLeader = leader;
+  }
+
+  /** Applies `auto.offset.reset`. Throws a Refusal if it is `none`. */
+  #reset(why: string): void {
+    const { autoOffsetReset: policy } = this.#options;
+    if (policy === 'none') throw this.#lost(`${why}, and auto.offset.reset is none`);
+    this.position = undefined;
+    if (typeof policy === 'object') this.resetTimestamp = Math.max(0, this.#kafka.clock.now() - policy.agoMs);
+    else this.resetTimestamp = policy === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP;
+  }
+
+  /** `end`: where the epoch of the position ends in the leader's log. Returns true if the position has moved back. */
+  validate(position: OffsetAndEpoch, end: FoundOffset): boolean {
+    if (end.offset < 0 || end.leaderEpoch < 0) {
+      this.#reset(`the log was truncated before offset ${position.offset}`);
+      return false;
+    }
+    if (end.offset >= position.offset) {
+      this.moveTo(position);
+      return false;
+    }
+    const why = `the log was truncated from offset ${position.offset} to ${end.offset}`;
+    if (this.#options.autoOffsetReset === 'none') throw this.#lost(`${why}, and auto.offset.reset is none`);
+    this.#options.warn?.(`${placeOf(this)} has lost records: ${why}`);
+    this.moveTo({ offset: end.offset, leaderEpoch: end.leaderEpoch });
+    return true;
+  }
+
+  /** Plans another attempt with new metadata. Throws `thrown` if that is useless or too late. */
+  fail(thrown: unknown): void {
+    const errorCode = thrown instanceof Refusal ? thrown.error?.errorCode : undefined;
+    // Java's consumer differs from its other clients in these two errors.
+    const mayPass =
+      errorCode === ErrorCode.UNKNOWN_SERVER_ERROR || (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(thrown));
+    if (!mayPass) throw thrown;
+    const nowMs = this.#kafka.clock.monotonic();
+    const outage = (this.outage ??= {
+      sinceMs: nowMs,
+      retries: new Retries(this.#kafka, this.#options.timeoutMs ?? Infinity),
+      errorSinceMs: nowMs,
+      errorCode,
+      retryAtMs: nowMs,
+    });
+    if (outage.errorCode !== errorCode) outage.errorSinceMs = nowMs;
+    outage.errorCode = errorCode;
+    const isDeleted = this.#failsForMs(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) >= MISSING_TOPIC_MS && this.leader === undefined;
+    if (outage.retries.isOver || (isDeleted && this.#options.requiresTopics === true)) throw thrown;
+    outage.retryAtMs = nowMs + outage.retries.nextPauseMs();
+    this.leader = undefined;
+  }
+
+  #failsForMs(errorCode: number): number {
+    return this.outage?.errorCode === errorCode ? this.#kafka.clock.monotonic() - this.outage.errorSinceMs : 0;
+  }
+
+  /** The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest another offset. */
+  #lost(why: string): Refusal {
+    const what = subjectOf(this);
+    const error = { what, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: why };
+    return new Refusal('conflict', `${what} cannot be read: ${why}`, error);
+  }
+}

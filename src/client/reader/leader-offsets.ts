@@ -1,0 +1,147 @@
+/** Finds the leaders of partitions, and asks them where to read. Source: Java's OffsetFetcher. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { groupedBy } from '../../wire/grouped-by.ts';
+import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import type { Kafka } from '../kafka.ts';
+import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
+import { Retries } from '../retries.ts';
+import { unreadable } from './fetch.ts';
+
+const CONSUMER = -1;
+/** Before Apache Kafka 2.4, the leader epochs in metadata may be stale during a reassignment. */
+const RELIABLE_EPOCHS_VERSION = 9;
+const CONSUMERS_EPOCH_VERSION = 3;
+
+export interface Leader {
+  readonly nodeId: number;
+  /** -1 if the cluster has no reliable epochs. */
+  readonly epoch: number;
+  /** The same for all topics in releases before 2.8. */
+  readonly topicId: string;
+}
+
+/** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
+export async function leadersOf(
+  kafka: Kafka,
+  partitions: readonly TopicPartition[],
+): Promise<(partition: TopicPartition) => Leader | number> {
+  const names = byTopic(partitions).map(([name]) => ({ name }));
+  const { brokers, topics } = await kafka.any('metadata', { topics: names, allowAutoTopicCreation: false });
+  // A broker that has just started knows neither brokers nor topics.
+  if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
+  const hasEpochs =
+    (await kafka.takes('metadata', RELIABLE_EPOCHS_VERSION)) &&
+    (await kafka.takes('offsetForLeaderEpoch', CONSUMERS_EPOCH_VERSION));
+  const errors = new Map(topics.map(({ name, errorCode }) => [name, errorCode]));
+  const leaders = new Map<string, Leader | number>();
+  for (const { name, topicId, partitions: described } of topics) {
+    for (const { partitionIndex: partition, leaderId: nodeId, leaderEpoch } of described) {
+      const leader = { nodeId, epoch: hasEpochs ? leaderEpoch : -1, topicId };
+      leaders.set(placeOf({ topic: name ?? '', partition }), nodeId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : leader);
+    }
+  }
+  return (one) => leaders.get(placeOf(one)) ?? (errors.get(one.topic) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+}
+
+interface OfLeader extends TopicPartition {
+  readonly currentLeaderEpoch: number;
+}
+
+/** `offset` and `leaderEpoch` count only if there is no error. */
+export interface FoundOffset {
+  readonly errorCode: number;
+  readonly offset: number;
+  readonly leaderEpoch: number;
+}
+
+type FoundOffsets = (partition: TopicPartition) => FoundOffset;
+
+function lookupIn(found: readonly (readonly [string, FoundOffset])[]): FoundOffsets {
+  const byPlace = new Map(found);
+  const omitted = { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, offset: -1, leaderEpoch: -1 };
+  return (partition) => byPlace.get(placeOf(partition)) ?? omitted;
+}
+
+/** Finds the first offset with a timestamp or a later one. A time after the last record gives the end of the partition. */
+export async function listOffsets(
+  kafka: Kafka,
+  leader: number,
+  wanted: readonly (OfLeader & { readonly timestamp: number })[],
+  isolationLevel: number,
+): Promise<FoundOffsets> {
+  const list = async (partitions: typeof wanted): Promise<FoundOffsets> => {
+    if (partitions.length === 0) return lookupIn([]);
+    const { topics } = await kafka.broker(leader, 'listOffsets', {
+      replicaId: CONSUMER,
+      isolationLevel,
+      topics: byTopic(partitions).map(([name, ofTopic]) => ({
+        name,
+        partitions: ofTopic.map((one) => ({ ...one, partitionIndex: one.partition })),
+      })),
+    });
+    return lookupIn(
+      topics.flatMap(({ name: topic, partitions: told }) =>
+        told.map(({ partitionIndex: partition, errorCode, offset, leaderEpoch }) => [
+          placeOf({ topic, partition }),
+          { errorCode, offset: Number(offset), leaderEpoch },
+        ]),
+      ),
+    );
+  };
+  // The ends come first: otherwise a record that arrives between the two requests would be skipped.
+  const ends = await list(wanted.flatMap((one) => (one.timestamp < 0 ? [] : [{ ...one, timestamp: LATEST_TIMESTAMP }])));
+  const found = await list(wanted);
+  return (partition) => {
+    const one = found(partition);
+    return one.errorCode === ErrorCode.NONE && one.offset < 0 ? ends(partition) : one;
+  };
+}
+
+/** Finds the offset at which each `leaderEpoch` ends in the leader's log. Both results are -1 if the log has no such epoch. */
+export async function epochEnds(
+  kafka: Kafka,
+  leader: number,
+  wanted: readonly (OfLeader & { readonly leaderEpoch: number })[],
+): Promise<FoundOffsets> {
+  const { topics } = await kafka.broker(leader, 'offsetForLeaderEpoch', {
+    replicaId: CONSUMER,
+    topics: byTopic(wanted).map(([topic, partitions]) => ({ topic, partitions })),
+  });
+  return lookupIn(
+    topics.flatMap(({ topic, partitions }) =>
+      partitions.map(({ partition, errorCode, endOffset, leaderEpoch }) => [
+        placeOf({ topic, partition }),
+        { errorCode, offset: Number(endOffset), leaderEpoch },
+      ]),
+    ),
+  );
+}
+
+/** Like `listOffsets`, by partition of one topic. Follows the leaders until the timeout, and then throws a Refusal. */
+export async function offsetsForTime(
+  kafka: Kafka,
+  { topic, partitions }: { readonly topic: string; readonly partitions: readonly number[] },
+  timestamp: number,
+  { isolationLevel, timeoutMs }: { readonly isolationLevel: number; readonly timeoutMs: number },
+): Promise<Map<number, number>> {
+  const all = [...new Set(partitions)].map((partition) => ({ topic, partition }));
+  return new Retries(kafka, timeoutMs).run(async () => {
+    const leaderOf = await leadersOf(kafka, all);
+    const wanted = all.map((one) => {
+      const leader = leaderOf(one);
+      if (typeof leader === 'number') throw unreadable(one, leader);
+      return { ...one, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
+    });
+    const offsets = new Map(partitions.map((partition) => [partition, -1]));
+    const answers = [...groupedBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, led]) => {
+      const found = await listOffsets(kafka, nodeId, led, isolationLevel);
+      for (const one of led) {
+        const { errorCode, offset } = found(one);
+        if (errorCode !== ErrorCode.NONE) throw unreadable(one, errorCode);
+        offsets.set(one.partition, offset);
+      }
+    });
+    await Promise.all(answers);
+    return offsets;
+  });
+}
