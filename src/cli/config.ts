@@ -1,9 +1,9 @@
 /** `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster. */
 import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
+import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { checkOtherFlags, type Command, type Session } from './client/command.ts';
-import { refusal } from './client/failure.ts';
 import { CONFIG_HELP } from './help.ts';
 import { configOf } from './topic.ts';
 
@@ -63,7 +63,7 @@ async function describe(
 ): Promise<void> {
   const owner = { type: resource.resourceType, name: resource.name };
   const found = await describedConfigs(owner, client, names.length > 0 ? names : null);
-  if (found.errorCode !== 0) throw refusal(titleOf(resource), found.errorCode, found.errorMessage);
+  refuse(titleOf(resource), 'was not described', found.errorCode, found.errorMessage);
   const rows = found.configs
     .filter(({ configSource }) => isAll || names.length > 0 || configSource !== ConfigSource.DEFAULT_CONFIG)
     .map(({ name: config, value, configSource, isSensitive }) => ({
@@ -84,5 +84,5 @@ async function describe(
 async function alter(kafka: Kafka, resource: Resource, changes: ConfigChanges): Promise<void> {
   const owner = { type: resource.resourceType, name: resource.name };
   const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
-  if (errorCode !== 0) throw refusal(titleOf(resource), errorCode, errorMessage);
+  refuse(titleOf(resource), 'was not changed', errorCode, errorMessage);
 }

@@ -4,6 +4,7 @@ import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, growTopics } from '../admin/topic-changes.ts';
+import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
@@ -77,7 +78,7 @@ export async function openTopic(plan: TopicPlan, { source, target }: Clusters): 
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;
   const requireDone = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void => {
-    if (errorCode !== 0) throw refusal(`Topic ${name} in the target`, errorCode, errorMessage);
+    refuse(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
   };
   const isNew = partitionCount === 0;
   const own = isNew ? {} : await ownConfigsOf(name, target);

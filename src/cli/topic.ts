@@ -4,11 +4,11 @@ import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, topicOfText } from '../broker/settings/environment.ts';
+import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { type Action, checkOtherFlags, type Command, type Session, type Values } from './client/command.ts';
-import { refusal } from './client/failure.ts';
 import { TOPIC_HELP } from './help.ts';
 
 const SUBCOMMANDS = ['list', 'create', 'describe', 'delete'];
@@ -77,7 +77,7 @@ function create(values: Values, names: readonly string[]): Action {
   return async ({ client, out, isJson }) => {
     for (const { name, errorCode, errorMessage, ...made } of await createTopics(topics, client)) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (errorCode !== 0 && !(exists && values.has('if-not-exists'))) throw refusal(`Topic ${name}`, errorCode, errorMessage);
+      if (!(exists && values.has('if-not-exists'))) refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
       const shown = exists ? {} : { partitions: made.numPartitions, replicas: made.replicationFactor };
       if (isJson) await out.json({ topic: name, created: !exists, ...shown });
       else await out.line(exists ? `Topic ${name} exists` : `Created topic ${name}`);
@@ -95,7 +95,7 @@ export function configOf(text: string): [string, string] {
 async function remove({ client, out, isJson }: Session, names: readonly string[], ifExists: boolean): Promise<void> {
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, client)) {
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    if (errorCode !== 0 && !(isMissing && ifExists)) throw refusal(`Topic ${name}`, errorCode, errorMessage);
+    if (!(isMissing && ifExists)) refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
     if (isJson) await out.json({ topic: name, deleted: !isMissing });
     else await out.line(isMissing ? `Topic ${name} does not exist` : `Deleted topic ${name}`);
   }
