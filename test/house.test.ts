@@ -137,9 +137,8 @@ function groupByFile(all: readonly Import[]): Map<string, Import[]> {
 
 const roomOf = (path: string): string => path.split('/')[1] ?? '';
 
-const BELOW_BROKER = 'world wire log config machine client security partition host api admin metrics lab control registry'.split(
-  ' ',
-);
+const BELOW_BROKER =
+  'world wire log config machine client security partition host api admin metrics lab control registry inspect'.split(' ');
 
 /** The other rooms that each room may import. `types` lists rooms from which only `import type` is allowed. */
 const ROOMS: Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }> = {
@@ -155,15 +154,16 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   api: { values: ['wire', 'config'], types: ['machine'] },
   metrics: { values: ['wire', 'config', 'machine', 'host'], types: ['world', 'log', 'partition', 'api'] },
   admin: { values: ['wire', 'config', 'machine', 'client'], types: ['world', 'host', 'api'] },
+  inspect: { values: ['wire', 'config', 'client', 'admin', 'registry'], types: ['world'] },
   lab: {
-    values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry'],
+    values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry', 'inspect'],
     types: ['world'],
   },
   control: {
-    values: ['wire', 'config', 'machine', 'api', 'client', 'admin', 'metrics', 'lab', 'registry'],
+    values: ['wire', 'config', 'machine', 'api', 'client', 'admin', 'metrics', 'lab', 'registry', 'inspect'],
     types: ['world', 'host'],
   },
-  registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world', 'api'] },
+  registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world'] },
   console: { values: ['registry'], types: ['control'] },
   broker: { values: BELOW_BROKER, types: [] },
   prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'broker'] },

@@ -1,11 +1,12 @@
 /** Parameters and results of a log. */
 import type { ErrorCode } from '../wire/generated/errors.ts';
+import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FileRange, Files, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
 import type { FileHandles } from './file-handles.ts';
 import type { LogConfig } from './log-config.ts';
-import type { AppendOrigin, RecordCheck, RecordError } from './validator-contract.ts';
+import type { AppendOrigin, RecordError } from './validator-contract.ts';
 import type { TailMemory } from './tail-memory.ts';
 import type { VerificationGuard } from './verification.ts';
 

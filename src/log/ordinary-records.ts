@@ -5,7 +5,7 @@
  * there. Ordinary records have offset deltas 0, 1, 2 and so on, timestamps not before the base timestamp, no headers, and exactly
  * the size that they declare.
  */
-import type { RecordCheck } from './validator-contract.ts';
+import type { RecordCheck } from '../wire/record-cursor.ts';
 
 const SHORTEST_RECORD_BYTES = 7;
 const NOT_ORDINARY = -1;

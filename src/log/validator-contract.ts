@@ -1,6 +1,6 @@
 /** Parameters and results of the validation of a record set. */
 import type { ErrorCode } from '../wire/generated/errors.ts';
-import type { RecordCursor } from '../wire/record-cursor.ts';
+import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { LogConfig } from './log-config.ts';
 
 /**
@@ -12,19 +12,6 @@ export interface RecordError {
   /** Index of the record in the batch. */
   readonly batchIndex: number;
   readonly message: string | null;
-}
-
-/** Checks records beyond the rules of the protocol, like the record interceptors of Confluent Server. */
-export interface RecordCheck {
-  /** Keys of records without headers pass if they begin with one of these schema ids. Undefined: all keys pass. */
-  readonly keyIds: ReadonlySet<number> | undefined;
-  /** The same for values. */
-  readonly valueIds: ReadonlySet<number> | undefined;
-  /**
-   * Returns the name of the interceptor and the reason if the record is refused. `bytes` contains the record at the positions of
-   * the cursor.
-   */
-  refusal(record: RecordCursor, bytes: Buffer): string | undefined;
 }
 
 export interface Validated {

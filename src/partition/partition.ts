@@ -12,8 +12,9 @@
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
-import type { AppendOrigin, RecordCheck } from '../log/validator-contract.ts';
+import type { AppendOrigin } from '../log/validator-contract.ts';
 import type { FirstBatch, VerificationGuard } from '../log/verification.ts';
+import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';

@@ -213,3 +213,16 @@ function unzigzag(low: number, rest: number): number {
   const half = rest * 2 ** 27 + (low >>> 1);
   return (low & 1) === 0 ? half : -half - 1;
 }
+
+/** Checks records beyond the rules of the protocol, like the record interceptors of Confluent Server. */
+export interface RecordCheck {
+  /** Keys of records without headers pass if they begin with one of these schema ids. Undefined: all keys pass. */
+  readonly keyIds: ReadonlySet<number> | undefined;
+  /** The same for values. */
+  readonly valueIds: ReadonlySet<number> | undefined;
+  /**
+   * Returns the name of the interceptor and the reason if the record is refused. `bytes` contains the record at the positions of
+   * the cursor.
+   */
+  refusal(record: RecordCursor, bytes: Buffer): string | undefined;
+}

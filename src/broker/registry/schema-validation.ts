@@ -4,10 +4,11 @@
  * first record for such a topic.
  */
 import type { OwnBroker } from '../../admin/own-broker.ts';
-import type { ConnectionInfo, RecordCheck, SchemaValidation } from '../../api/context.ts';
+import type { ConnectionInfo, SchemaValidation } from '../../api/context.ts';
 import { ProduceQueues } from '../../api/shared/produce-queue.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
+import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { messageOf } from '../../wire/thrown.ts';
 
 const PARTS = ['key', 'value'] as const;

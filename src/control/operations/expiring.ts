@@ -1,7 +1,8 @@
 /** Counts the records that may be deleted after a change of the clock or of a setting. */
 import { Type } from 'typebox';
-import { type ConfigChange, expiringRecords } from '../../lab/expiring.ts';
-import { expiringInCluster } from '../../lab/remote-expiring.ts';
+import type { ConfigChange } from '../../inspect/expiring.ts';
+import { expiringRecords } from '../../lab/expiring.ts';
+import { expiringInCluster } from '../../inspect/remote-expiring.ts';
 import { timeAfter } from '../../lab/time.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { Failure } from '../failure.ts';

@@ -1,6 +1,6 @@
 /** The schemas of the registry's topic, for code that reads records and changes no schemas. */
 import type { Kafka } from '../../client/kafka.ts';
-import type { RecordCheck } from '../../api/context.ts';
+import type { RecordCheck } from '../../wire/record-cursor.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { findWithId, idsWithGuid } from '../schemas/look-ups.ts';

@@ -2,8 +2,7 @@
  * Checks the schema ids in the records of a topic, like Confluent Server: the schema has to be registered under the subject that
  * the topic's strategy derives. The data is not decoded. Records without a key or a value pass, as tombstones have none.
  */
-import type { RecordCheck } from '../../api/context.ts';
-import type { RecordCursor } from '../../wire/record-cursor.ts';
+import type { RecordCheck, RecordCursor } from '../../wire/record-cursor.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { idsWithGuid } from '../schemas/look-ups.ts';
 import type { RegistryState } from '../state/registry-state.ts';
