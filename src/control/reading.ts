@@ -1,8 +1,7 @@
 /** The part of the control interface that `blumfeld console` serves for any Kafka cluster. */
 import { type Static, Type } from 'typebox';
-import { hasGroups, missingGroup } from '../admin/groups.ts';
-import type { Answer, Ask, Draft, Kafka, ReadRate } from '../client/kafka.ts';
-import type { ApiName } from '../wire/generated/apis.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { carefully } from '../inspect/careful-kafka.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { messageOf } from '../wire/thrown.ts';
 import { BoundedRate } from '../client/reader/read-rate.ts';
@@ -117,46 +116,4 @@ export function actorOfKafka(kafka: Kafka, byteRate: number): Actor {
       return operation.runOnKafka(operation.changes ? kafka : careful, input);
     },
   };
-}
-
-/** A list of topics needs the configs of all. They seldom change, and are the most expensive part for Apache Kafka. */
-const CONFIGS_MAX_AGE_MS = 60_000;
-
-/**
- * Requests no coordinator while there are no groups, because Kafka would create the topic __consumer_offsets. Remembers the
- * configs of several resources for a while, until `forget` is called.
- */
-function carefully(kafka: Kafka, readRate: ReadRate): { readonly careful: Kafka; forget(): void } {
-  let hadGroups = false;
-  const known = new Map<string, { readonly untilMs: number; readonly answer: Promise<Answer<'describeConfigs'>> }>();
-  const configs = (request: Draft<'describeConfigs'>): Promise<Answer<'describeConfigs'>> => {
-    if (request.resources.length < 2) return kafka.any('describeConfigs', request);
-    const nowMs = kafka.clock.monotonic();
-    for (const [key, { untilMs }] of known) if (untilMs < nowMs) known.delete(key);
-    const key = JSON.stringify(request);
-    const found = known.get(key);
-    if (found !== undefined) return found.answer;
-    const answer = kafka.any('describeConfigs', request);
-    known.set(key, { untilMs: nowMs + CONFIGS_MAX_AGE_MS, answer });
-    answer.catch(() => known.delete(key));
-    return answer;
-  };
-  const any: Ask = <N extends ApiName>(name: N, request: Draft<N>): Promise<Answer<N>> =>
-    name === 'describeConfigs' ? configs(request as Draft<'describeConfigs'>) : kafka.any(name, request);
-  const careful: Kafka = {
-    clock: kafka.clock,
-    random: kafka.random,
-    readRate,
-    any,
-    controller: (name, request) => kafka.controller(name, request),
-    broker: (nodeId, name, request) => kafka.broker(nodeId, name, request),
-    coordinator: async (groupId, name, request) => {
-      hadGroups ||= await hasGroups(kafka);
-      if (!hadGroups) throw missingGroup(groupId);
-      return kafka.coordinator(groupId, name, request);
-    },
-    brokerIds: () => kafka.brokerIds(),
-    takes: (name, version) => kafka.takes(name, version),
-  };
-  return { careful, forget: () => known.clear() };
 }

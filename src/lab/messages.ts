@@ -1,12 +1,12 @@
 /** Reads the messages of a topic and follows new ones, for assertions without a client. */
 import type { Services } from '../api/context.ts';
 import type { Partition } from '../partition/partition.ts';
-import type { Clock } from '../world/clock.ts';
 import { ListMemory, memoryOf } from './messages/answer-memory.ts';
+import { type Followed, foundLater } from './messages/following.ts';
 import { type Message, messageOf } from './messages/message.ts';
-import { endOf, type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './messages/records.ts';
+import { readable } from './messages/own-partition.ts';
+import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './messages/records.ts';
 import { slices } from './messages/pace.ts';
-import { ChangeSignal } from './change-signal.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 export type { Message } from './messages/message.ts';
@@ -57,7 +57,7 @@ export async function messagesOf(services: Services, topic: string, options: Mes
     memory.add(bytes);
     return { message: messageOf(found), bytes, timeMs: found.record.timestamp };
   };
-  const listOf = async (partition: Partition): Promise<readonly Listed[]> => {
+  const listOf = async (partition: ReadablePartition): Promise<readonly Listed[]> => {
     if (limit === 0) return [];
     if (from === undefined && limit !== Number.POSITIVE_INFINITY)
       return newestIn(partition, { to, limit }, isolation, pace, listed);
@@ -76,7 +76,7 @@ export async function messagesOf(services: Services, topic: string, options: Mes
     // Reads one partition at a time, so that the memory depends on `limit` and not on the number of partitions.
     for (const partition of partitionsOf(services, topic, options.partition)) {
       let latestMs = Number.NEGATIVE_INFINITY;
-      for (const one of await listOf(partition)) {
+      for (const one of await listOf(readable(partition))) {
         one.timeMs = latestMs = Math.max(latestMs, one.timeMs);
         all.push(one);
       }
@@ -89,7 +89,7 @@ export async function messagesOf(services: Services, topic: string, options: Mes
   }
 }
 
-async function offsetOf({ log }: Partition, from: number | Date | undefined): Promise<number> {
+async function offsetOf({ log }: ReadablePartition, from: number | Date | undefined): Promise<number> {
   if (!(from instanceof Date)) return from ?? 0;
   return (await log.offsetForTimestamp(from.getTime()))?.offset ?? Number.POSITIVE_INFINITY;
 }
@@ -143,42 +143,12 @@ export async function* tailOf(services: Services, topic: string, options: TailOp
   for await (const { found } of foundLater(followed, options)) for (const one of found) yield messageOf(one);
 }
 
-/** Grants amounts below an equal share in full, and shares the rest equally. */
-export function sharesOf(wanted: readonly number[], most: number): readonly number[] {
-  const shares = wanted.map(() => 0);
-  let left = most;
-  let others = wanted.length;
-  for (const [index, amount] of [...wanted.entries()].sort(([, a], [, b]) => a - b)) {
-    const share = Math.min(amount, Math.floor(left / others--));
-    shares[index] = share;
-    left -= share;
-  }
-  return shares;
-}
-
-/** A batch of `foundLater` ends when its records need this much memory. */
-const MAX_FOUND_BYTES = 8 * 1024 * 1024;
-
-export interface FoundBatch {
-  readonly found: readonly Found[];
-  readonly skipped: number;
-  readonly workMs: number;
-}
-
-/** Partitions whose new records `foundLater` yields. */
-export interface Followed {
-  readonly clock: Pick<Clock, 'monotonic' | 'endOfTurn'>;
-  readonly partitions: readonly ReadablePartition[];
-  /** Wakes `changes` after each new record, until the returned function is called. */
-  watch(changes: ChangeSignal): () => void;
-}
-
 /** The partitions that this broker leads. */
 export function followedHere(services: Services, topic: string, indexes: number | readonly number[] | undefined): Followed {
   const partitions = ledPartitions(services, topic, indexes);
   return {
     clock: services.clock,
-    partitions,
+    partitions: partitions.map(readable),
     watch: (changes) => {
       for (const partition of partitions) partition.park(changes);
       return () => {
@@ -186,59 +156,4 @@ export function followedHere(services: Services, topic: string, indexes: number 
       };
     },
   };
-}
-
-/**
- * Yields new records. The first batch is empty, and shows that all records written from now on will follow. `most` is the maximum
- * number of records in a batch. If there are more new records, the batch contains the newest ones. Records that exceed the
- * memory of a batch follow in the next one.
- */
-export async function* foundLater(
-  { clock, partitions, watch }: Followed,
-  options: Omit<TailOptions, 'partition'> & { readonly most?: number | undefined },
-): AsyncGenerator<FoundBatch> {
-  const { isolation = 'read_committed', signal, from, most = Number.POSITIVE_INFINITY } = options;
-  const nextOffsets = new Map(partitions.map((each) => [each, from ?? endOf(each, isolation)] as const));
-  const pace = slices(clock);
-  const changes = new ChangeSignal(signal);
-  const unwatch = watch(changes);
-  // The reader may stop without asking for another batch.
-  signal?.addEventListener('abort', unwatch, { once: true });
-  try {
-    yield { found: [], skipped: 0, workMs: 0 };
-    while (signal?.aborted !== true) {
-      changes.reset();
-      const found: Found[] = [];
-      let skipped = 0;
-      let bytes = 0;
-      const startedMs = clock.monotonic();
-      const fresh = [...nextOffsets].flatMap(([partition, offset]) => {
-        const to = partition.isLeader ? endOf(partition, isolation) : offset;
-        return to > offset ? [{ partition, offset, to }] : [];
-      });
-      const shares = sharesOf(
-        fresh.map(({ offset, to }) => to - offset),
-        most,
-      );
-      for (const [index, { partition, offset, to }] of fresh.entries()) {
-        const first = to - (shares[index] ?? 0);
-        skipped += first - offset;
-        nextOffsets.set(partition, to);
-        for await (const one of recordsIn(partition, { from: first, to }, isolation, pace)) {
-          found.push(one);
-          bytes += memoryOf(one.record);
-          if (bytes < MAX_FOUND_BYTES) continue;
-          // Moves the partition to the end, so that it does not starve the others.
-          nextOffsets.delete(partition);
-          nextOffsets.set(partition, one.record.offset + 1);
-          break;
-        }
-        if (bytes >= MAX_FOUND_BYTES) break;
-      }
-      if (found.length > 0 || skipped > 0) yield { found, skipped, workMs: clock.monotonic() - startedMs };
-      else await changes.changed();
-    }
-  } finally {
-    unwatch();
-  }
 }

@@ -3,7 +3,7 @@ import type { Found } from '../../lab/messages/records.ts';
 import { shown } from '../../lab/requests/shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
-import { Failure } from '../failure.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import { InvalidExpression } from './expression.ts';
 import { type Filtered, filterOf, type Filters, hasFilter } from './message-filter.ts';
 
@@ -33,7 +33,7 @@ function checkedFilterOf(filters: Filters): (message: Filtered) => boolean {
   try {
     return filterOf(filters);
   } catch (error) {
-    if (error instanceof InvalidExpression) throw new Failure('invalid', `where: ${error.message}`);
+    if (error instanceof InvalidExpression) throw new Refusal('invalid', `where: ${error.message}`);
     throw error;
   }
 }

@@ -2,8 +2,10 @@
 import { type Static, Type } from 'typebox';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import { type Followed, followedHere, foundLater, merged } from '../../lab/messages.ts';
-import { besideClients, type Pace, slices } from '../../lab/messages/pace.ts';
+import { followedHere, merged } from '../../lab/messages.ts';
+import { besideClients } from '../../lab/messages/beside-clients.ts';
+import { type Followed, foundLater } from '../../lab/messages/following.ts';
+import { type Pace, slices } from '../../lab/messages/pace.ts';
 import { type Page, pageOf } from '../../lab/messages/pages.ts';
 import type { Found } from '../../lab/messages/records.ts';
 import { remotePartitions } from '../../lab/messages/remote-partitions.ts';

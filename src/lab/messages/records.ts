@@ -1,5 +1,4 @@
 /** Reads the records that consumers can read in a partition: decompressed, and without control records. */
-import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
 import { contentBytesOf } from './answer-memory.ts';
@@ -15,19 +14,21 @@ export interface Found {
   readonly transaction?: 'open' | 'aborted' | undefined;
 }
 
-/** A partition that another process stores. */
-export interface RemotePartition {
+/** A partition of the broker in this process, or of any cluster. */
+export interface ReadablePartition {
   readonly index: number;
-  readonly isLeader: true;
-  readonly log: Pick<Partition['log'], 'logStartOffset' | 'logEndOffset' | 'highWatermark' | 'lastStableOffset'> & {
+  readonly isLeader: boolean;
+  readonly log: {
+    readonly logStartOffset: number;
+    readonly logEndOffset: number;
+    readonly highWatermark: number;
+    readonly lastStableOffset: number;
     batches(from: number): AsyncIterable<RecordBatch>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
-  /** `batch`: one that `log.batches` has returned. */
-  readonly transactionOf: (batch: RecordBatch) => Found['transaction'];
+  /** The returned function takes the batches that `log.batches` returns for these offsets. */
+  transactionsIn(from: number, to: number): (batch: RecordBatch) => Found['transaction'];
 }
-
-export type ReadablePartition = Partition | RemotePartition;
 
 /** Returns the offset after the last record that consumers can read. */
 export const endOf = ({ log }: ReadablePartition, isolation: Isolation): number =>
@@ -44,7 +45,7 @@ export async function* recordsIn(
   const from = Math.max(range.from, log.logStartOffset);
   const to = Math.min(range.to, endOf(partition, isolation));
   if (from >= to) return;
-  const transactionOf = 'transactionOf' in partition ? partition.transactionOf : transactionsIn(partition, from, to);
+  const transactionOf = partition.transactionsIn(from, to);
   for await (const batch of log.batches(from)) {
     if (batch.baseOffset >= to) return;
     const transaction = transactionOf(batch);
@@ -54,21 +55,6 @@ export async function* recordsIn(
       if (pace.isDue()) await pace.rest();
     }
   }
-}
-
-function transactionsIn({ log }: Partition, from: number, to: number): (batch: RecordBatch) => Found['transaction'] {
-  const aborted = log.abortedTransactions(from, to);
-  const open = new Map<number, number>();
-  if (to > log.lastStableOffset)
-    for (const { producerId, currentTxnFirstOffset } of log.producerState.entries())
-      if (currentTxnFirstOffset >= 0) open.set(producerId, currentTxnFirstOffset);
-  return ({ isTransactional, producerId, baseOffset }) => {
-    if (!isTransactional) return undefined;
-    if (baseOffset >= (open.get(producerId) ?? Number.POSITIVE_INFINITY)) return 'open';
-    const isIn = (one: (typeof aborted)[number]): boolean =>
-      one.producerId === producerId && one.firstOffset <= baseOffset && baseOffset < one.lastOffset;
-    return aborted.some(isIn) ? 'aborted' : undefined;
-  };
 }
 
 interface Newest {

@@ -10,8 +10,8 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { ChangeSignal } from '../change-signal.ts';
-import type { Followed } from '../messages.ts';
-import type { Found, RemotePartition } from './records.ts';
+import type { Followed } from './following.ts';
+import type { Found, ReadablePartition } from './records.ts';
 
 const MAX_BYTES = 256 * 1024;
 /** How often a live view requests the end offsets. */
@@ -87,7 +87,7 @@ function poll({ clock }: Kafka, changes: ChangeSignal, refresh: () => Promise<vo
   };
 }
 
-class PartitionOfLeader implements RemotePartition {
+class PartitionOfLeader implements ReadablePartition {
   readonly index: number;
   readonly isLeader = true;
   readonly #kafka: Kafka;
@@ -106,9 +106,12 @@ class PartitionOfLeader implements RemotePartition {
     this.#led = led;
   }
 
-  readonly transactionOf = (batch: RecordBatch): Found['transaction'] => this.#transactions.get(batch);
+  readonly transactionsIn =
+    () =>
+    (batch: RecordBatch): Found['transaction'] =>
+      this.#transactions.get(batch);
 
-  get log(): RemotePartition['log'] {
+  get log(): ReadablePartition['log'] {
     return {
       ...this.#led,
       logEndOffset: this.#led.highWatermark,

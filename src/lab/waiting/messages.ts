@@ -1,6 +1,7 @@
 /** Waits for a number of messages in a topic. */
 import type { Services } from '../../api/context.ts';
 import { ledPartitions, merged, type Message, messagesOf, partitionsOf } from '../messages.ts';
+import { readable } from '../messages/own-partition.ts';
 import { slices } from '../messages/pace.ts';
 import { endOf, recordsIn } from '../messages/records.ts';
 import type { MessagesCondition, Watched } from './condition.ts';
@@ -31,7 +32,7 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
       };
       // The offsets show whether there can be enough messages. If not, the messages are counted only for the last check's error
       // message.
-      const most = partitions.reduce((sum, each) => sum + endOf(each, isolation) - each.log.logStartOffset, 0);
+      const most = partitions.reduce((sum, each) => sum + endOf(readable(each), isolation) - each.log.logStartOffset, 0);
       if (most >= count) {
         const found = await read();
         return found.length >= count ? { met: found } : { instead: `there ${amount(found.length, found)}` };
@@ -41,7 +42,7 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
       for (const services of leaders) {
         const pace = slices(services.clock);
         for (const each of ledBy(services))
-          for await (const _ of recordsIn(each, { from: 0, to: Number.POSITIVE_INFINITY }, isolation, pace)) total++;
+          for await (const _ of recordsIn(readable(each), { from: 0, to: Number.POSITIVE_INFINITY }, isolation, pace)) total++;
       }
       return { instead: `there ${amount(total, await read(SHOWN))}` };
     },

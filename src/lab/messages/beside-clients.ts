@@ -1,0 +1,45 @@
+/** Slows a long read while the broker serves clients. */
+import type { RunningBroker } from '../broker-access.ts';
+import { type Pace, slices } from './pace.ts';
+
+/**
+ * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and
+ * leaves garbage. `compat/console` measures it. A short slice hardly delays a request.
+ */
+const [BUSY_SLICE_MS, SHARE] = [2, 0.02];
+const PAUSE_MS = BUSY_SLICE_MS / SHARE;
+/** Idle consumers send a few requests a second, which is less than this number in a pause. */
+const FEW_REQUESTS = 3;
+
+/**
+ * Runs `work` at full speed while clients send hardly any requests. Otherwise, pauses after each slice, so that clients keep
+ * almost their whole rate. `pause` waits in real time.
+ */
+export async function besideClients<T>(
+  running: Pick<RunningBroker, 'intercept' | 'services'>,
+  pause: (ms: number) => Promise<void>,
+  work: (pace: Pace) => Promise<T>,
+): Promise<T> {
+  let requests = 0;
+  let seen = 0;
+  let isBusy = false;
+  const remove = running.intercept((next) => (head, connection, isLate) => {
+    requests++;
+    return next(head, connection, isLate);
+  });
+  const slice = slices(running.services.clock, BUSY_SLICE_MS);
+  const rest = async (): Promise<void> => {
+    await slice.rest();
+    if (requests === seen && !isBusy) return;
+    const before = requests;
+    await pause(PAUSE_MS);
+    isBusy = requests - before >= FEW_REQUESTS;
+    seen = requests;
+    await slice.rest();
+  };
+  try {
+    return await work({ isDue: slice.isDue, rest });
+  } finally {
+    remove();
+  }
+}
