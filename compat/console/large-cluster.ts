@@ -5,11 +5,9 @@
  */
 import type { Browser } from 'playwright-core';
 import { moveOffsets } from '../../src/admin/group-changes.ts';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { createTopics } from '../../src/admin/topic-changes.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
 import { startConsole } from '../../test/support/console-command.ts';
 import { cpuSecondsOf, residentMbOf } from '../bench/brokers.ts';
@@ -65,7 +63,7 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
   const directory = await newDirectory(folder, FEW_INTERNAL_PARTITIONS);
   const broker = await (jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: true }));
   const servers = broker.address;
-  const kafka = new KafkaClient(clientConfig({ servers, file: undefined }, {}), new NodeClock(), new NodeRandom());
+  const kafka = clientOf(clientConfig({ servers, file: undefined }, {}));
   await createTopics([{ name: 'topic-of-small-cluster', partitions: 1 }], kafka);
   const starts: number[] = [];
   for (let i = 0; i < STARTS; i++) starts.push(await readyMs(browser, servers));

@@ -6,15 +6,12 @@
 import { join as joined } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { topicsOf } from '../../src/client/metadata.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import type { ReadCluster } from '../../src/control/reading.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
 import { runClient } from '../../test/support/client-command.ts';
 import { type ConsoleCommand, startConsole } from '../../test/support/console-command.ts';
@@ -56,7 +53,7 @@ async function fill({ ownServers }: RemoteCluster): Promise<Member> {
 
 /** The end offsets of all partitions, also of those in which Kafka stores committed offsets. */
 async function endsOf({ ownServers }: RemoteCluster): Promise<string> {
-  const kafka = new KafkaClient(clientConfig({ servers: ownServers, file: undefined }, {}), new NodeClock(), new NodeRandom());
+  const kafka = clientOf(clientConfig({ servers: ownServers, file: undefined }, {}));
   try {
     const partitions = (await topicsOf(kafka)).flatMap(({ name: topic, partitions: all }) =>
       all.map(({ partitionIndex: partition }) => ({ topic, partition })),

@@ -3,7 +3,7 @@
  * dedicated controller. A quorum always has a single voter here, so settings for several voters are refused.
  */
 import type { BrokerConfigs } from '../config/reader.ts';
-import type { PeerAddress } from '../client/connections/peer-connection.ts';
+import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
 const has = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);
@@ -53,12 +53,12 @@ export function checkRoles(settings: BrokerConfigs): void {
 }
 
 /** Addresses at which this node looks for the quorum's controllers. */
-export function controllerAddresses(settings: BrokerConfigs): readonly PeerAddress[] {
+export function controllerAddresses(settings: BrokerConfigs): readonly Address[] {
   const servers = bootstrapServers(settings);
   return servers.length > 0 ? servers : votersOf(settings);
 }
 
-function votersOf(settings: BrokerConfigs): readonly (PeerAddress & { readonly id: number })[] {
+function votersOf(settings: BrokerConfigs): readonly (Address & { readonly id: number })[] {
   return settings.list('controller.quorum.voters').map((voter) => {
     const [, id, server = ''] = /^(\d+)@(.+)$/.exec(voter) ?? [];
     const address = addressOf(server);
@@ -69,7 +69,7 @@ function votersOf(settings: BrokerConfigs): readonly (PeerAddress & { readonly i
   });
 }
 
-function bootstrapServers(settings: BrokerConfigs): readonly PeerAddress[] {
+function bootstrapServers(settings: BrokerConfigs): readonly Address[] {
   return settings.list('controller.quorum.bootstrap.servers').map((server) => {
     const address = addressOf(server);
     if (address !== undefined) return address;
@@ -79,7 +79,7 @@ function bootstrapServers(settings: BrokerConfigs): readonly PeerAddress[] {
   });
 }
 
-function addressOf(text: string): PeerAddress | undefined {
+function addressOf(text: string): Address | undefined {
   const [, ipv6, host = ipv6, port] = /^(?:\[(.+)\]|(.+)):(\d+)$/.exec(text) ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }

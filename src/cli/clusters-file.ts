@@ -7,17 +7,15 @@
  *     colour = red
  */
 import { dirname, resolve } from 'node:path';
-import { KafkaClient } from '../client/kafka-client.ts';
+import type { KafkaClient } from '../client/kafka-client.ts';
 import { propertiesIn, type Property } from '../broker/settings/properties.ts';
 import { fileText } from '../config/file-text.ts';
 import { nearestName } from '../config/nearest-name.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { messageOf } from '../wire/thrown.ts';
-import { NodeClock } from '../world/node-clock.ts';
-import { NodeRandom } from '../world/node-random.ts';
 import { contentOf } from './client/client-file.ts';
-import { addressesOf, clientConfig } from './client/client-config.ts';
+import { addressesOf, clientConfig, clientOf } from './client/client-config.ts';
 import { clusterRegistryLater, registryAt } from './client/registry.ts';
 
 export interface NamedCluster {
@@ -140,7 +138,7 @@ function clusterOf(section: Section, file: string, environment: Environment): Na
   };
   const config = checked('command.config', () => clientConfig(sources, environment, warn));
   if (!config.others.has('bootstrap.servers')) throw errorAt(file, line, `${name} has no bootstrap.servers`);
-  const client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+  const client = clientOf(config);
   const registry = checked('schema.registry.url', () =>
     registryIn(valueOf('schema.registry.url'), valueOf('schema.registry.ca')),
   );

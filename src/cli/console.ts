@@ -62,9 +62,7 @@ export const CONSOLE: Command = {
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
       const { openControl } = await import('../broker/laboratory/control.ts');
       const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-      const needsLogin = clusters.some(
-        ({ client: { config } }) => (config.connection.sasl ?? config.connection.tls) !== undefined,
-      );
+      const needsLogin = clusters.some(({ client: { config } }) => (config.login ?? config.tls) !== undefined);
       const open = await openControl(place, {
         log,
         random: new NodeRandom(),

@@ -1,12 +1,11 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
-import { KafkaClient } from '../client/kafka-client.ts';
+import type { KafkaClient } from '../client/kafka-client.ts';
 import { READ_COMMITTED } from '../client/reader/fetch.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { BoundedRate } from '../client/reader/read-rate.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from '../broker/laboratory/registry-config.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { NodeRandom } from '../world/node-random.ts';
-import { clientConfig } from './client/client-config.ts';
+import { clientConfig, clientOf } from './client/client-config.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
@@ -61,7 +60,7 @@ export const COPY: Command = {
     );
     const registries = { from: sourceRegistryOf(values), to: namedRegistry(values, process.env) };
     return async (session) => {
-      const source = new KafkaClient(config, new NodeClock(), new NodeRandom());
+      const source = clientOf(config);
       const key = process.env[MASK_KEY] || source.random.bytes(MASK_KEY_BYTES);
       const masks = new Masks(Buffer.from(key));
       const advice = 'name the schema registry with --from-schema-registry URL';

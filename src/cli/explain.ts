@@ -2,18 +2,16 @@
  * `blumfeld explain`: explains why a consumer gets no records. Uses Kafka's protocol, which works with any cluster, and a control
  * interface for details about clients that only Blumfeld records.
  */
-import { KafkaClient } from '../client/kafka-client.ts';
+import type { KafkaClient } from '../client/kafka-client.ts';
 import type { Explanation } from '../lab/explain/cause.ts';
 import type { Question } from '../lab/explain/question.ts';
 import { explainWithKafka } from '../lab/explain/with-kafka.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { isError, messageOf } from '../wire/thrown.ts';
-import { NodeClock } from '../world/node-clock.ts';
 import { NodeDocuments } from '../world/node-documents.ts';
-import { NodeRandom } from '../world/node-random.ts';
 import { argumentsOf } from './arguments.ts';
-import { clientConfig } from './client/client-config.ts';
+import { clientConfig, clientOf } from './client/client-config.ts';
 import { failureOf } from './client/failure.ts';
 import { shownLines } from './client/output.ts';
 import { EXPLAIN_HELP } from './help.ts';
@@ -70,7 +68,7 @@ async function answerOf(question: Question, places: Places): Promise<Answer> {
   const isNamed = [servers, file, env['KAFKA_BOOTSTRAP_SERVERS'] || undefined].some((place) => place !== undefined);
   // If a control interface or its token is given but no Kafka cluster, asks only the control interface.
   if (!isNamed && (control ?? env[TOKEN_VARIABLE]) !== undefined) return answerOfControl(control ?? CONTROL, question);
-  const client = new KafkaClient(clientConfig({ servers, file }, env), new NodeClock(), new NodeRandom());
+  const client = clientOf(clientConfig({ servers, file }, env));
   try {
     const { clusterId } = await client.cluster();
     if (control === undefined)

@@ -1,95 +1,129 @@
-/**
- * A client for any Kafka cluster over TCP. The client library handles connections, TLS and SASL. Requests use the broker's own
- * codecs, because the library's functions omit response fields that the tools need.
- */
-import { type Broker, type Connection, type ConnectionOptions, ConnectionPool, Writer as Payload } from '@platformatic/kafka';
+/** A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel for each lane. */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
-import { Reader } from '../wire/reader.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { messageOf } from '../wire/thrown.ts';
-import { Writer } from '../wire/writer.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
-import { type Answer, type Draft, type Kafka, versionOf } from './kafka.ts';
+import { pause } from '../world/pause.ts';
+import { abortable } from './connections/abortable.ts';
+import type { Address } from './connections/broker-connection.ts';
+import { Channel, type ChannelOptions } from './connections/channel.ts';
+import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
+import type { Versions } from './connections/versions.ts';
+import { type Answer, type Draft, type Kafka, type RequestOptions, versionOf } from './kafka.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
 
-export interface ClientConfig {
-  readonly clientId: string;
-  readonly brokers: readonly Broker[];
-  readonly connection: ConnectionOptions;
+export interface ClientConfig
+  extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'login' | 'tls'> {
+  readonly brokers: readonly Address[];
   /** How long to retry while a broker is not ready for a request. */
   readonly timeoutMs: number;
-  /** How long to retry the first connection. Default: one attempt. */
+  /** How long to retry while no broker can be reached. Default: one attempt for each broker. */
   readonly patienceMs?: number;
   /** Other properties in the file: producer and consumer configs with Java's names. */
   readonly others: ReadonlyMap<string, string>;
+  /** The options for the client library's producer and consumer. */
+  readonly connection: { readonly requestTimeout?: number };
 }
 
-/** Matches IPv4 and IPv6 addresses. */
-const ADDRESS = /^[\d.]+$|:/;
+export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
+  readonly random: Random;
+}
 
-const FIRST_API_VERSIONS = 3;
-/** Brokers reject ApiVersions requests without a name. */
-export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' };
+/** Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes of a cluster. */
+export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld-client', clientSoftwareVersion: '1' };
+const CLIENT = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
 
 const GROUP_KEY = 0;
-/** Errors while a coordinator is loading or being elected. */
-const BE_PATIENT: readonly number[] = [
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_COORDINATOR,
-];
-const RETRY_MS = 100;
+/** The coordinator has moved, or is being elected. */
+const MOVED: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
 
-/** The default of metadata.max.age.ms. */
+const STALE: readonly number[] = [
+  ...MOVED,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.NOT_CONTROLLER,
+  ErrorCode.REQUEST_TIMED_OUT,
+];
+const isSignOfStaleMetadata = (errorCode: number): boolean => STALE.includes(errorCode);
+
+/** The defaults of metadata.max.age.ms and reconnect.backoff.ms. */
 const METADATA_MAX_AGE_MS = 300_000;
+const RECONNECT_BACKOFF_MS = 50;
+
+/** These requests change nothing, so they can be repeated after a lost connection. */
+const READ_ONLY = /^(?:metadata$|apiVersions$|findCoordinator$|offsetFetch$|describe|list)|Describe$/;
 
 type Cluster = Answer<'metadata'>;
-
-interface Range {
-  readonly minVersion: number;
-  readonly maxVersion: number;
-}
+type ClientChannel = Channel<ApiName>;
 
 export class KafkaClient implements Kafka {
   readonly config: ClientConfig;
   readonly clock: Clock;
   readonly random: Random;
-  /** Connections by host name. */
-  readonly #named: ConnectionPool;
-  /** Connections by IP address, which TLS does not allow as a server name (SNI). */
-  readonly #addressed: ConnectionPool;
-  readonly #ranges = new WeakMap<Connection, Promise<ReadonlyMap<number, Range>>>();
+  readonly #network: ClientWorld['network'];
+  /** By address and lane. */
+  readonly #channels = new Map<string, ClientChannel>();
+  /** The searches for brokers that are in progress, by node id and lane. */
+  readonly #searches = new Map<string, Promise<ClientChannel>>();
+  readonly #coordinators = new Map<string, Address>();
+  /** Requests for any broker go to the address that has been without doubts for the longest time. */
+  readonly #doubted = new Set<string>();
+  readonly #closing = new AbortController();
   #cluster: Cluster | undefined;
   #clusterEndMs = 0;
+  /** True once it is known that the brokers do not require a login that the config lacks. */
+  #isAdmitted: boolean;
 
-  constructor(config: ClientConfig, clock: Clock, random: Random) {
+  constructor(config: ClientConfig, { network, clock, random }: ClientWorld) {
     this.config = config;
     this.clock = clock;
     this.random = random;
-    this.#named = new ConnectionPool(config.clientId, config.connection);
-    this.#addressed = new ConnectionPool(config.clientId, { ...config.connection, tlsServerName: false });
+    this.#network = network;
+    this.#isAdmitted = config.login !== undefined;
   }
 
-  /** Sends a request to any available broker. */
   readonly any = async <N extends ApiName>(name: N, draft: Draft<N>): Promise<Answer<N>> => {
-    const answer = await this.#request(await this.#first(), name, draft);
-    if (name === 'metadata') this.#remember(answer as Answer<'metadata'>);
+    const answer = await this.#withAnyBroker(READ_ONLY.test(name), (channel) => this.#request(channel, name, draft));
+    if (name === 'metadata') this.#remember(answer as Cluster);
     return answer;
   };
 
-  /** Sends a request to one broker, such as the leader of a partition. */
-  async broker<N extends ApiName>(id: number, name: N, draft: Draft<N>): Promise<Answer<N>> {
-    return this.#request(await this.#connectedTo(id), name, draft);
+  async broker<N extends ApiName>(nodeId: number, name: N, draft: Draft<N>, o: RequestOptions = {}): Promise<Answer<N>> {
+    let isSent = false;
+    const send = async (channel: ClientChannel): Promise<Answer<N>> => {
+      isSent = true;
+      try {
+        const answer = await this.#request(channel, name, draft, o);
+        if (errorsIn(answer).some(isSignOfStaleMetadata)) this.#doubtMetadata();
+        return answer;
+      } catch (error) {
+        if (error instanceof ConnectionFailure) this.#doubtMetadata(channel);
+        throw error;
+      }
+    };
+    const ask = (): Promise<Answer<N>> => abortable(this.#search(nodeId, o.lane).then(send), o.signal);
+    try {
+      return await ask().catch((error: unknown) => {
+        if (isSent && isLost(error) && READ_ONLY.test(name)) return ask();
+        throw error;
+      });
+    } catch (error) {
+      throw inWords(error);
+    }
   }
 
   readonly controller = async <N extends ApiName>(name: N, draft: Draft<N>): Promise<Answer<N>> => {
     const ask = async (cluster: Cluster): Promise<Answer<N>> =>
       cluster.controllerId < 0 ? this.any(name, draft) : this.broker(cluster.controllerId, name, draft);
-    const answer = await ask(await this.cluster());
+    const answer = await ask(await this.cluster()).catch((error: unknown) => {
+      // The next request has to look for the controller again.
+      this.#clusterEndMs = Number.NEGATIVE_INFINITY;
+      throw error;
+    });
     return errorsIn(answer).includes(ErrorCode.NOT_CONTROLLER) ? ask(await this.#refreshed()) : answer;
   };
 
@@ -97,19 +131,40 @@ export class KafkaClient implements Kafka {
     return (await this.cluster()).brokers.map(({ nodeId }) => nodeId);
   }
 
-  /** Sends a request to the coordinator of a group, and retries while it is not ready. */
-  async coordinator<N extends ApiName>(group: string, name: N, draft: Draft<N>): Promise<Answer<N>> {
+  /** Retries while the coordinator is loading, moving or unreachable. Does not repeat a change whose response is lost. */
+  async coordinator<N extends ApiName>(groupId: string, name: N, draft: Draft<N>, o: RequestOptions = {}): Promise<Answer<N>> {
     const retries = new Retries(this, this.config.timeoutMs);
-    for (;;) {
-      const found = await this.any('findCoordinator', { key: group, keyType: GROUP_KEY });
-      if (found.errorCode === ErrorCode.NONE) {
-        const answer = await this.#request(await this.#connected(found), name, draft);
-        if (!errorsIn(answer).some((code) => BE_PATIENT.includes(code)) || retries.isOver) return answer;
-      } else if (!isRetriable(found.errorCode) || retries.isOver) {
-        refuse(`coordinator of group ${group}`, 'cannot be found', found.errorCode, found.errorMessage);
+    for (; ; await this.#pause(retries, o.signal)) {
+      o.signal?.throwIfAborted();
+      const address = this.#coordinators.get(groupId) ?? (await abortable(this.#findCoordinator(groupId, retries), o.signal));
+      if (address === undefined) continue;
+      const channel = this.#channel(address, o.lane);
+      let isRepeatable = true;
+      try {
+        await abortable(channel.versions(), o.signal);
+        isRepeatable = READ_ONLY.test(name);
+        const answer = await this.#request(channel, name, draft, o);
+        const errors = errorsIn(answer);
+        const hasMoved = errors.some((errorCode) => MOVED.includes(errorCode));
+        if (hasMoved) this.#coordinators.delete(groupId);
+        if (errors.some(isSignOfStaleMetadata)) this.#doubtMetadata();
+        if (retries.isOver || !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))) return answer;
+      } catch (error) {
+        if (!(error instanceof ConnectionFailure)) throw error;
+        this.#coordinators.delete(groupId);
+        this.#doubtMetadata(channel);
+        if (!isRepeatable || !isRetriable(error.errorCode) || retries.isOver) throw inWords(error);
       }
-      await retries.pause();
     }
+  }
+
+  /** Returns undefined if the group has no coordinator yet. */
+  async #findCoordinator(groupId: string, retries: Retries): Promise<Address | undefined> {
+    const { errorCode, errorMessage, host, port } = await this.any('findCoordinator', { key: groupId, keyType: GROUP_KEY });
+    if (isRetriable(errorCode) && !retries.isOver) return undefined;
+    refuse(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
+    this.#coordinators.set(groupId, { host, port });
+    return { host, port };
   }
 
   /**
@@ -117,7 +172,7 @@ export class KafkaClient implements Kafka {
    * and moved.
    */
   async cluster(): Promise<Cluster> {
-    return this.#cluster === undefined || this.now() > this.#clusterEndMs ? this.#refreshed() : this.#cluster;
+    return this.#cluster === undefined || this.clock.monotonic() > this.#clusterEndMs ? this.#refreshed() : this.#cluster;
   }
 
   async #refreshed(): Promise<Cluster> {
@@ -127,7 +182,7 @@ export class KafkaClient implements Kafka {
   /** Every response with metadata names all brokers. */
   #remember(answer: Cluster): Cluster {
     this.#cluster = { ...answer, topics: [] };
-    this.#clusterEndMs = this.now() + METADATA_MAX_AGE_MS;
+    this.#clusterEndMs = this.clock.monotonic() + METADATA_MAX_AGE_MS;
     return this.#cluster;
   }
 
@@ -152,120 +207,169 @@ export class KafkaClient implements Kafka {
   }
 
   /** Returns the API versions that a broker supports. Default: any broker. */
-  async versions(broker?: Broker): Promise<ReadonlyMap<number, Range>> {
-    return this.#rangesOf(await (broker === undefined ? this.#first() : this.#connected(broker)));
+  async versions(broker?: Address): Promise<Versions> {
+    if (broker === undefined) return this.#withAnyBroker(true, (channel) => channel.versions());
+    try {
+      return await this.#channel(broker).versions();
+    } catch (error) {
+      throw inWords(error);
+    }
   }
 
+  /** Pending and later requests fail, with an error that is not retriable. */
   close(): void {
-    for (const [, connection] of [...this.#named, ...this.#addressed]) {
-      // Cancels the timer for reauthentication, which would keep the process running.
-      connection.close(() => undefined);
-      connection.socket.destroy();
-    }
+    this.#closing.abort();
+    for (const channel of this.#channels.values()) channel.close();
   }
 
-  #poolOf(brokers: readonly Pick<Broker, 'host'>[]): ConnectionPool {
-    return brokers.every(({ host }) => ADDRESS.test(host)) ? this.#addressed : this.#named;
+  #channel({ host, port }: Address, lane = ''): ClientChannel {
+    const key = `${host}:${port} ${lane}`;
+    const known = this.#channels.get(key);
+    if (known !== undefined) return known;
+    const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs: RECONNECT_BACKOFF_MS };
+    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, CLIENT);
+    if (this.#closing.signal.aborted) channel.close();
+    this.#channels.set(key, channel);
+    return channel;
   }
 
-  async #first(): Promise<Connection> {
-    const { brokers, patienceMs = 0 } = this.config;
-    const end = this.now() + patienceMs;
-    for (;;) {
-      try {
-        return await this.#poolOf(brokers).getFirstAvailable([...brokers]);
-      } catch (error) {
-        const others = this.#cluster?.brokers ?? [];
-        const other =
-          others.length > 0 &&
-          (await this.#poolOf(others)
-            .getFirstAvailable(others)
-            .catch(() => undefined));
-        if (other) return other;
-        if (this.now() >= end || isRefusal(error)) throw unreachable(brokers, error);
+  /** Tries the bootstrap servers, and then the other brokers, until one of them responds. */
+  async #withAnyBroker<T>(isRepeatable: boolean, use: (channel: ClientChannel) => Promise<T>): Promise<T> {
+    const { brokers, patienceMs = 0, timeoutMs } = this.config;
+    const patience = new Retries(this, patienceMs);
+    const repetitions = new Retries(this, timeoutMs);
+    for (; ; await this.#pause(patience)) {
+      const failures = new Map<ClientChannel, ConnectionFailure>();
+      for (const channel of this.#candidates()) {
+        // Only a lost connection gets a second attempt, because the broker may have closed it while it was idle.
+        if (failures.has(channel) && !isLost(failures.get(channel))) continue;
+        let isSent = false;
+        try {
+          await channel.versions();
+          isSent = true;
+          return await use(channel);
+        } catch (error) {
+          if (!(error instanceof ConnectionFailure)) throw error;
+          this.#doubt(channel);
+          const isFinal = isSent && (!isRepeatable || !isRetriable(error.errorCode) || repetitions.isOver);
+          if (isFinal || error.errorCode === REJECTED) throw inWords(error);
+          failures.set(channel, error);
+        }
       }
-      await this.pause(RETRY_MS);
+      const causes = brokers.flatMap((address) => failures.get(this.#channel(address)) ?? []);
+      if (patience.isOver || ![...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) throw unavailable(causes);
     }
+  }
+
+  /** The first channel is listed twice if it is open. */
+  #candidates(): ClientChannel[] {
+    const addresses = [...this.config.brokers, ...(this.#cluster?.brokers ?? [])];
+    const doubted = [...this.#doubted];
+    const channels = [...new Set(addresses.map((address) => this.#channel(address)))];
+    channels.sort((a, b) => doubted.indexOf(a.name) - doubted.indexOf(b.name));
+    return channels[0]?.isOpen ? [channels[0], ...channels] : channels;
+  }
+
+  #doubt(channel: ClientChannel | undefined): void {
+    if (channel === undefined) return;
+    this.#doubted.delete(channel.name);
+    this.#doubted.add(channel.name);
+  }
+
+  /** Takes the next metadata from another broker, because a broker that is cut off from the controller stays out of date. */
+  #doubtMetadata(failed?: ClientChannel): void {
+    this.#doubt(this.#candidates()[0]);
+    this.#doubt(failed);
+  }
+
+  /** Ends early when the client is closed. */
+  async #pause(retries: Retries, signal?: AbortSignal): Promise<void> {
+    const { over, end } = pause(this.clock, retries.nextPauseMs());
+    await abortable(abortable(over, signal, end), this.#closing.signal, end).catch(() => undefined);
+  }
+
+  /** Concurrent requests share one search, which keeps them in order. */
+  #search(nodeId: number, lane = ''): Promise<ClientChannel> {
+    const key = `${nodeId} ${lane}`;
+    const running = this.#searches.get(key);
+    if (running !== undefined) return running;
+    const search = this.#connectedTo(nodeId, lane);
+    const forget = (): void => void this.#searches.delete(key);
+    this.#searches.set(key, search);
+    search.then(forget, forget);
+    return search;
   }
 
   /** Refreshes the list of brokers if the broker is not in it or does not respond, because the broker may have a new address. */
-  async #connectedTo(id: number): Promise<Connection> {
-    const addressIn = ({ brokers }: Cluster): Broker | undefined => brokers.find(({ nodeId }) => nodeId === id);
-    const known = addressIn(await this.cluster());
-    if (known !== undefined) {
-      const connection = await this.#connected(known).catch(() => undefined);
-      if (connection !== undefined) return connection;
-    }
-    const found = addressIn(await this.#refreshed());
-    if (found === undefined) throw new Refusal('missing', `Broker ${id} does not exist`);
-    return this.#connected(found);
-  }
-
-  async #connected({ host, port }: Broker): Promise<Connection> {
+  async #connectedTo(nodeId: number, lane: string): Promise<ClientChannel> {
+    const channelIn = (cluster: Cluster | undefined): ClientChannel | undefined => {
+      const address = cluster?.brokers.find((broker) => broker.nodeId === nodeId);
+      return address && this.#channel(address, lane);
+    };
+    const known = channelIn(this.#cluster);
+    let failure: ConnectionFailure | undefined;
     try {
-      return await this.#poolOf([{ host }]).get({ host, port });
+      await known?.versions();
+      if (known !== undefined) return known;
     } catch (error) {
-      throw unreachable([{ host, port }], error);
+      if (!(error instanceof ConnectionFailure) || error.errorCode === REJECTED) throw error;
+      failure = error;
+      this.#doubtMetadata(known);
     }
-  }
-
-  async #request<N extends ApiName>(connection: Connection, name: N, draft: Draft<N>): Promise<Answer<N>> {
-    const api = APIS[name];
-    const range = (await this.#rangesOf(connection)).get(api.key);
-    const version = versionOf(name, Math.min(range?.maxVersion ?? -1, api.maxVersion));
-    if (range === undefined || version < Math.max(range.minVersion, api.minVersion))
-      throw new Refusal('conflict', `This release of Kafka does not support ${api.name} requests`);
-    return this.#send(connection, name, version, draft);
-  }
-
-  #rangesOf(connection: Connection): Promise<ReadonlyMap<number, Range>> {
-    const known = this.#ranges.get(connection);
-    if (known !== undefined) return known;
-    const found = this.#askRanges(connection);
-    this.#ranges.set(connection, found);
-    // The connection stays open after an error, so the next request has to ask again.
-    found.catch(() => this.#ranges.delete(connection));
+    const found = channelIn(await this.#refreshed());
+    if (found === undefined) {
+      const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
+      throw failure ?? new Refusal('unavailable', `Broker ${nodeId} does not exist, or is not running`, error);
+    }
+    if (found === known && failure !== undefined) throw failure;
+    await found.versions();
     return found;
   }
 
-  /** Brokers respond in version 0 if they do not support the version of an ApiVersions request. */
-  async #askRanges(connection: Connection): Promise<ReadonlyMap<number, Range>> {
-    let answer = await this.#send(connection, 'apiVersions', FIRST_API_VERSIONS, CLIENT_SOFTWARE);
-    if (answer.errorCode === ErrorCode.UNSUPPORTED_VERSION) answer = await this.#send(connection, 'apiVersions', 0, {});
-    refuse(`${connection.host}:${connection.port}`, 'does not report its API versions', answer.errorCode);
-    return new Map(answer.apiKeys.map((range) => [range.apiKey, range]));
+  async #request<N extends ApiName>(
+    channel: ClientChannel,
+    name: N,
+    draft: Draft<N>,
+    o: RequestOptions = {},
+  ): Promise<Answer<N>> {
+    const { waitsMs = 0, signal } = o;
+    const timeout = waitsMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + waitsMs } : {};
+    try {
+      const answer = await channel.request(name, draft, {
+        highestVersion: versionOf(name, APIS[name].maxVersion),
+        signal,
+        ...timeout,
+      });
+      if (name !== 'apiVersions') this.#isAdmitted = true;
+      return answer;
+    } catch (error) {
+      if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION)
+        throw new Refusal('conflict', `This release of Kafka does not support ${APIS[name].name} requests`);
+      if (!this.#isAdmitted && isLost(error)) await this.#requireNoLogin(channel.address);
+      throw error;
+    }
   }
 
-  #send<N extends ApiName>(connection: Connection, name: N, version: number, draft: Draft<N>): Promise<Answer<N>> {
-    const api = APIS[name];
-    const isFlexible = version >= api.flexibleFrom;
-    const body = new Writer();
-    api.writeRequest(body, draft, version);
-    const content = body.concat();
-    return new Promise((resolve, reject) => {
-      connection.send<Answer<N>>(
-        api.key,
-        version,
-        () => Payload.create().append(content),
-        (_id, _key, _version, { buffer, position }) => {
-          const bytes = buffer.slice(position);
-          const isRefused = name === 'apiVersions' && bytes.readInt16BE(0) === ErrorCode.UNSUPPORTED_VERSION;
-          return api.readResponse(new Reader(bytes), isRefused ? 0 : version);
-        },
-        isFlexible,
-        isFlexible && name !== 'apiVersions',
-        (error, answer) => {
-          if (!error) return resolve(answer as Answer<N>);
-          const fail = (): void => reject(unreachable([{ host: connection.host ?? '', port: connection.port ?? 0 }], error));
-          const { socket } = connection;
-          if (socket.closed) return fail();
-          // Brokers respond in order: after a timeout, the responses to later requests on this connection would be late, too.
-          socket.once('close', fail).destroy();
-        },
-      );
-    });
+  /**
+   * A listener with SASL closes the connection of a client that does not authenticate, without a reason. Its response to a
+   * handshake tells this case from a lost connection.
+   */
+  async #requireNoLogin(address: Address): Promise<void> {
+    const channel = this.#channel(address, 'handshake');
+    const answer = await channel.request('saslHandshake', { mechanism: '' }).catch(() => undefined);
+    channel.hangUp();
+    if (answer?.errorCode !== ErrorCode.UNSUPPORTED_SASL_MECHANISM) return;
+    const protocol = this.config.tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
+    const remedy = `set security.protocol=${protocol}, sasl.mechanism and sasl.jaas.config`;
+    throw new ConnectionFailure(
+      hostAndPort(address),
+      `it requires a login with ${answer.mechanisms.join(' or ')}; ${remedy}`,
+      REJECTED,
+    );
   }
 }
+
+const isLost = (error: unknown): boolean => error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
 
 /** Returns all error codes in a response, which may have one for each group or partition. */
 function errorsIn(answer: unknown): readonly number[] {
@@ -282,13 +386,14 @@ export function causesOf(error: unknown): string[] {
   return [code === 'ECONNREFUSED' ? 'nothing listens there' : messageOf(error)];
 }
 
-/** True for authentication errors, for which a retry is useless. */
-const isRefusal = (error: unknown): boolean => /authenticat/i.test(causesOf(error).join());
+const inWords = (error: unknown): unknown => (error instanceof ConnectionFailure ? unavailable([error]) : error);
 
-/** Reports the innermost causes, because they name the actual problem. */
-function unreachable(brokers: readonly Broker[], error: unknown): Refusal {
-  const addresses = brokers.map(hostAndPort).join(', ');
-  const causes = causesOf(error).join('; ');
-  const what = isRefusal(error) ? `${addresses} rejected this client` : `No Kafka broker answers on ${addresses}`;
-  return new Refusal('unavailable', `${what}: ${causes}`);
+/** The error is retriable if one of the failures is. */
+function unavailable(failures: readonly ConnectionFailure[]): Refusal {
+  const what = failures.map(({ error }) => error?.what).join(', ');
+  const reasons = [...new Set(failures.map(({ reason }) => reason))].join('; ');
+  const errorCodes = failures.map(({ errorCode }) => errorCode);
+  const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
+  const sentence = errorCode === REJECTED ? `${what} rejected this client` : `No Kafka broker answers on ${what}`;
+  return new Refusal('unavailable', `${sentence}: ${reasons}`, { what, errorCode });
 }

@@ -1,6 +1,6 @@
 /** Sends a follower's requests to its leader. The cluster's metadata.version determines their versions (KIP-584). */
 import type { Peer } from '../client/connections/peer.ts';
-import { PeerGone } from '../client/connections/peer-connection.ts';
+import { ConnectionFailure } from '../client/connections/connection-failure.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { LeaderEndPoint } from '../partition/replica-fetcher.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
@@ -59,7 +59,7 @@ export class RemoteLeader implements LeaderEndPoint {
     try {
       return await send();
     } catch (error) {
-      if (!(error instanceof PeerGone)) throw error;
+      if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
       await pause(this.#o.clock, this.#o.backoffMs);
       return undefined;

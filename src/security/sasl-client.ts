@@ -1,4 +1,4 @@
-/** The client side of SASL, for nodes and tools. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM). */
+/** The client side of SASL, for nodes and tools. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), RFC 7628 (OAUTHBEARER). */
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 
 interface Login {
@@ -17,6 +17,16 @@ export function plainAnswers({ username, password }: Login): Answers {
 }
 
 const GS2_HEADER = 'n,,';
+
+/** If a broker rejects the token, its response has no error code but contains the reason. */
+export function bearerAnswers(token: string, extensions: readonly (readonly [string, string])[]): Answers {
+  const pairs = [['auth', `Bearer ${token}`], ...extensions].map(([name, value]) => `${name}=${value}\u0001`);
+  const tokens = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
+  return (challenge) => {
+    if (challenge.length > 0) throw new Error(`authentication failed, the broker rejected the token: ${challenge.toString()}`);
+    return tokens.shift();
+  };
+}
 
 /** Escapes the separators of SCRAM messages. */
 const saslName = (text: string): string => text.replaceAll('=', '=3D').replaceAll(',', '=2C');

@@ -9,8 +9,8 @@ export interface Network {
    * handshake, which begins when `start` is called.
    */
   listen(host: string, port: number, accept: (connection: Connection) => void, tls?: TlsListener): Promise<ListeningSocket>;
-  /** Connects to another node of the cluster. Rejects with the error of the operating system or of TLS. */
-  connectTo?(host: string, port: number, tls?: TlsCaller): Promise<Connection>;
+  /** Connects to a node. Rejects with the error of the operating system or of TLS. `signal` may end the attempt early. */
+  connectTo?(host: string, port: number, tls?: TlsCaller, signal?: AbortSignal): Promise<Connection>;
   /** Resolves a name to an address in the format of `remoteHost`; an empty name to the address of this machine. */
   addressOf(host: string): Promise<string>;
 }
@@ -38,14 +38,19 @@ export interface TlsServerTerms extends TlsTerms {
   readonly clientAuth: 'none' | 'requested' | 'required';
 }
 
-/** How a node secures its connections to other nodes. */
+/** How a node or a client secures its connections to nodes. */
 export interface TlsCaller {
   /** This property is read for each new connection. */
   readonly terms: TlsTerms;
   /** Whether the host name in the server's certificate is verified. */
   readonly checksHost: boolean;
-  /** Called when one side rejects the other. `reason` continues a sentence that begins with the address. */
-  failed(to: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string): void;
+  /** Selects the remedies in `reason`. Default: the caller is a node. */
+  readonly isClient?: boolean;
+  /**
+   * Called when the handshake fails. `reason` continues a sentence that begins with the address. `isRejection` is true if one
+   * side rejects the other, and false if the connection is only lost.
+   */
+  failed(to: Pick<Connection, 'remoteHost' | 'remotePort'>, reason: string, isRejection: boolean): void;
 }
 
 export interface TlsListener {

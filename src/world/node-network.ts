@@ -49,10 +49,14 @@ export class NodeNetwork implements Network {
     }
   }
 
-  async connectTo(host: string, port: number, tls?: TlsCaller): Promise<Connection> {
+  async connectTo(host: string, port: number, tls?: TlsCaller, signal?: AbortSignal): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
     countSocket(socket);
     await new Promise<void>((resolve, reject) => {
+      signal?.addEventListener('abort', () => {
+        socket.destroy();
+        reject(signal.reason as Error);
+      });
       socket.once('error', reject);
       socket.connect({ host, port }, () => {
         socket.removeListener('error', reject);
@@ -62,7 +66,7 @@ export class NodeNetwork implements Network {
     const ends = endsOf(socket, false);
     return tls === undefined
       ? new NodeConnection(socket, ends)
-      : (await import('./node-tls-caller.ts')).secured(socket, host, tls, ends);
+      : (await import('./node-tls-caller.ts')).secured(socket, host, tls, ends, signal);
   }
 
   private open(address: string, port: number, accept: (socket: Socket, ends: Ends) => void): Promise<ListeningSocket> {

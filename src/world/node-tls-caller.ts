@@ -1,4 +1,4 @@
-/** TLS for connections to other nodes, through node:tls. Loaded only if the node's cluster uses TLS. */
+/** TLS for connections to nodes, through node:tls. Loaded only if their listener uses TLS. */
 import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect } from 'node:tls';
 import type { Connection, TlsCaller } from './network.ts';
@@ -8,20 +8,27 @@ import { SecuredConnection } from './node-tls-connection.ts';
 import { peerOf } from './node-tls-peer.ts';
 
 /** Secures the connection `over`. If that fails, rejects with the reason and also passes the reason to `caller`. */
-export async function secured(over: Socket, host: string, caller: TlsCaller, ends: Ends): Promise<Connection> {
+export async function secured(
+  over: Socket,
+  host: string,
+  caller: TlsCaller,
+  ends: Ends,
+  signal?: AbortSignal,
+): Promise<Connection> {
   over.setNoDelay(true);
   over.setKeepAlive(true);
   // An `error` event is always followed by `close`. If there were no listener, the error would end the process.
   over.on('error', () => undefined);
   try {
-    return await handshake(over, host, caller, ends);
+    signal?.throwIfAborted();
+    return await handshake(over, host, caller, ends, signal);
   } catch (error) {
     over.destroy();
     throw error;
   }
 }
 
-function handshake(over: Socket, host: string, caller: TlsCaller, ends: Ends): Promise<Connection> {
+function handshake(over: Socket, host: string, caller: TlsCaller, ends: Ends, signal?: AbortSignal): Promise<Connection> {
   const { terms, checksHost } = caller;
   return new Promise((resolve, reject) => {
     const socket = connect({
@@ -32,17 +39,17 @@ function handshake(over: Socket, host: string, caller: TlsCaller, ends: Ends): P
       checkServerIdentity: (_name, certificate) => (checksHost ? checkServerIdentity(host, certificate) : undefined),
     });
     let isOver = false;
-    const fail = (reason: string): void => {
+    const fail = (reason: string, isRejection = false): void => {
       if (isOver) return;
       isOver = true;
       clearTimeout(timer);
-      caller.failed(ends, reason);
+      if (signal?.aborted !== true) caller.failed(ends, reason, isRejection);
       reject(new Error(reason));
     };
     const timer = setTimeout(() => fail(`the TLS handshake did not finish within ${HANDSHAKE_MS / 1000} s`), HANDSHAKE_MS);
-    const failed = (error: Error): void => fail(reasonOf(error));
+    const failed = (error: TlsError): void => fail(reasonOf(error, caller), !LOST.test(error.code ?? ''));
     socket.on('error', failed);
-    const closed = (): void => fail(CLOSED);
+    const closed = (): void => fail(closedFor(caller));
     socket.once('close', closed);
     socket.once('secureConnect', () => {
       clearTimeout(timer);
@@ -50,7 +57,7 @@ function handshake(over: Socket, host: string, caller: TlsCaller, ends: Ends): P
       socket.removeListener('error', failed);
       // With TLS 1.3, the server verifies this node's certificate only after the handshake.
       socket.on('error', (error: TlsError) => {
-        if (/ALERT/.test(error.code ?? '')) caller.failed(ends, reasonOf(error));
+        if (/ALERT/.test(error.code ?? '')) caller.failed(ends, reasonOf(error, caller), true);
       });
       resolve(new SecuredConnection({ socket, over, peer: peerOf(socket) }, ends));
     });
@@ -59,20 +66,28 @@ function handshake(over: Socket, host: string, caller: TlsCaller, ends: Ends): P
 
 type TlsError = Error & { readonly code?: string; readonly reason?: string };
 
-const CLOSED = 'it closed the connection during the TLS handshake';
-const UNKNOWN_AUTHORITY = 'its certificate is not trusted: add its CA to ssl.truststore.location of this listener';
+const LOST = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
+const UNTRUSTED = /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/;
+const NO_TLS = /^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/;
+const NOT_ACCEPTED = /^ERR_SSL_\w*ALERT_\w*CERTIFICATE\w*$|^ERR_SSL_\w*ALERT_UNKNOWN_CA$/;
 
-const REASONS: readonly (readonly [RegExp, string])[] = [
-  [/^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/, UNKNOWN_AUTHORITY],
-  [/^CERT_HAS_EXPIRED$/, 'its certificate has expired'],
-  [/^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/, 'it does not speak TLS at this port'],
-  [/^ERR_SSL_\w*ALERT_\w*CERTIFICATE\w*$|^ERR_SSL_\w*ALERT_UNKNOWN_CA$/, "it does not accept this node's certificate"],
-  [/^(?:ECONNRESET|EPIPE)$/, CLOSED],
-];
+/** A listener without TLS takes the handshake for a request that is too large, and closes the connection. */
+const closedFor = ({ isClient }: TlsCaller): string =>
+  `it closed the connection during the TLS handshake${isClient ? '; check that this port uses TLS' : ''}`;
 
-function reasonOf(error: TlsError): string {
-  const { code = '' } = error;
+function reasonOf(error: TlsError, caller: TlsCaller): string {
+  const { code = '', reason = error.message } = error;
+  const { isClient = false, terms } = caller;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return `its certificate is for another host (${error.reason ?? error.message}): correct it, or empty ssl.endpoint.identification.algorithm`;
-  return REASONS.find(([pattern]) => pattern.test(code))?.[1] ?? error.message;
+    return `its certificate is for another host (${reason}): correct it, or empty ssl.endpoint.identification.algorithm`;
+  if (UNTRUSTED.test(code))
+    return `its certificate is not trusted: add its CA to ssl.truststore.location${isClient ? '' : ' of this listener'}`;
+  if (code === 'CERT_HAS_EXPIRED') return 'its certificate has expired';
+  if (NO_TLS.test(code)) return 'it does not speak TLS at this port';
+  if (LOST.test(code)) return closedFor(caller);
+  if (!NOT_ACCEPTED.test(code)) return reason;
+  if (!isClient) return "it does not accept this node's certificate";
+  return terms.identities.length === 0
+    ? 'it requires a client certificate; set ssl.keystore.location'
+    : 'it does not accept the certificate in ssl.keystore.location';
 }

@@ -1,14 +1,12 @@
 /** Operations that work with any Kafka cluster return the same results within the broker's process and over TCP. */
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import type { Operation } from '../../src/control/operation.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
 
 const ADMINISTRATION = OPERATIONS.filter(({ runOnKafka }) => runOnKafka !== undefined);
 const CHANGES = ADMINISTRATION.filter(({ changes, path }) => changes && path !== 'acls');
@@ -30,7 +28,7 @@ describe('administrative operations', function () {
   before(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 2 } });
     const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+    client = clientOf(config);
     own = (await broker.laboratory).kafka;
     const record = { key: null, value: Buffer.from('first'), headers: [], partition: 0 };
     for (const offset of [0, 1]) expect(await produce('orders', record, client)).to.deep.equal({ partition: 0, offset });

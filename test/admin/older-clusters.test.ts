@@ -1,21 +1,18 @@
 /** Changes of clusters whose release lacks the requests or the defaults of today. */
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { topicOf } from '../../src/client/metadata.ts';
 import { changeSettings, type SettingsKind, settingsOf } from '../../src/admin/settings.ts';
 import { createTopic } from '../../src/admin/topic-changes.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 
-const clientOf = ({ bootstrapServers: servers }: Broker): KafkaClient =>
-  new KafkaClient(clientConfig({ servers, file: undefined }, {}), new NodeClock(), new NodeRandom());
+const clientTo = ({ bootstrapServers: servers }: Broker): KafkaClient => clientOf(clientConfig({ servers, file: undefined }, {}));
 
 describe('the administration of release 0.11', () => {
   it('needs the numbers of partitions and replicas for a new topic', async () => {
     await using broker = await Broker.start({ port: 0, like: 'kafka:0.11' });
-    const kafka = clientOf(broker);
+    const kafka = clientTo(broker);
     const refusal = await createTopic({ name: 'orders' }, kafka).catch((error: Error) => error.message);
     const made = await createTopic({ name: 'orders', partitions: 2, replicationFactor: 1 }, kafka);
     kafka.close();
@@ -30,7 +27,7 @@ describe('the administration of release 2.1', () => {
 
   before(async () => {
     broker = await Broker.start({ port: 0, like: 'kafka:2.1', topics: { orders: 1 }, settings: { 'num.partitions': '4' } });
-    kafka = clientOf(broker);
+    kafka = clientTo(broker);
   });
 
   after(async () => {

@@ -6,6 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { addressesOf, clientConfig } from '../../src/cli/client/client-config.ts';
+import type { ClientConfig } from '../../src/client/kafka-client.ts';
+import { plainLoginOf } from '../support/logins.ts';
+
+/** The token and the extensions that a client would send with OAUTHBEARER. */
+async function bearerOf({ login }: ClientConfig): Promise<string[]> {
+  const message = String((await login?.begin())?.(Buffer.alloc(0)));
+  return message.replace('n,,\u0001auth=Bearer ', '').split('\u0001').slice(0, -2);
+}
 
 const STORES = 'test/fixtures/stores';
 
@@ -51,9 +59,9 @@ describe('a client configuration', () => {
 
   it('reads the user name and password from the login module', () => {
     const login = (jaas: string) =>
-      of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${jaas}`).connection.sasl;
+      plainLoginOf(of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaas}`));
     expect(login('a.B required username="ann" password="a\\\\"b;c";')).to.deep.equal({
-      mechanism: 'SCRAM-SHA-512',
+      mechanism: 'PLAIN',
       username: 'ann',
       password: 'a"b;c',
     });
@@ -62,7 +70,7 @@ describe('a client configuration', () => {
 
   it('accepts a login module that Java rejects, but prints a warning', () => {
     const login = (jaas: string) =>
-      of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaas}`).connection.sasl;
+      plainLoginOf(of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${jaas}`));
     for (const [jaas, password] of [
       ['a.B required username="ann" password="secret"', 'secret'],
       ["a.B required username='ann' password='se cret'", 'se cret'],
@@ -102,19 +110,18 @@ describe('a client configuration', () => {
   it('creates an unsecured token, or reads a token from a file', async () => {
     const common = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n';
     const claims = 'unsecuredLoginStringClaim_sub="ann" unsecuredLoginListClaim_scope=",a,b" unsecuredLoginExtension_x="1"';
-    const { sasl } = of(`${common}sasl.jaas.config=a.B required ${claims};`).connection;
-    const [head = '', body = '', signature] = String(sasl?.token).split('.');
+    const [token = '', ...extensions] = await bearerOf(of(`${common}sasl.jaas.config=a.B required ${claims};`));
+    const [head = '', body = '', signature] = token.split('.');
     const read = (part: string): unknown => JSON.parse(Buffer.from(part, 'base64url').toString());
-    expect([read(head), signature, sasl?.oauthBearerExtensions]).to.deep.equal([{ alg: 'none' }, '', { x: '1' }]);
+    expect([read(head), signature, extensions]).to.deep.equal([{ alg: 'none' }, '', ['x=1']]);
     expect(read(body)).to.deep.include({ sub: 'ann', scope: ['a', 'b'] });
     expect(() => of(`${common}sasl.jaas.config=a.B required;`)).to.throw('has no unsecuredLoginStringClaim_sub');
-    const token = join(folder, 'token');
-    writeFileSync(token, 'a.b.c\n');
+    const file = join(folder, 'token');
+    writeFileSync(file, 'a.b.c\n');
     const handler = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler';
     const signed = `${common}sasl.login.callback.handler.class=${handler}\nsasl.jaas.config=a.B required;\n`;
-    const fromFile = of(`${signed}sasl.oauthbearer.token.endpoint.url=file://${token}`).connection.sasl
-      ?.token as () => Promise<string>;
-    expect(await fromFile()).to.equal('a.b.c');
+    const fromFile = of(`${signed}sasl.oauthbearer.token.endpoint.url=file://${file}`);
+    expect(await bearerOf(fromFile)).to.deep.equal(['a.b.c']);
     expect(() => of(`${signed}sasl.oauthbearer.token.endpoint.url=ftp://x`)).to.throw(
       /^sasl\.oauthbearer\.token\.endpoint\.url .* https/,
     );
@@ -130,12 +137,11 @@ describe('a client configuration', () => {
     });
     await new Promise<void>((resolve) => void endpoint.listen(0, '127.0.0.1', resolve));
     const { port } = endpoint.address() as AddressInfo;
-    const { sasl } = of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER
+    const config = of(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER
 sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler
 sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:${port}/token
-sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";`).connection;
-    const token = sasl?.token as () => Promise<string>;
-    expect(await token()).to.equal('a.b.c');
+sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";`);
+    expect(await bearerOf(config)).to.deep.equal(['a.b.c']);
     expect(asked).to.deep.equal([
       `Basic ${Buffer.from('ann:secret').toString('base64')}`,
       'grant_type=client_credentials&scope=read',
@@ -152,7 +158,7 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
           `sasl.jaas.config=a.B required ${options}`,
           'request.timeout.ms=5000 ',
         ].join(end),
-      ).connection;
+      );
     for (const [options, username, password] of [
       ["username='alice' password='secret';", 'alice', 'secret'],
       ['password=secret  username = alice ; ', 'alice', 'secret'],
@@ -161,11 +167,13 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
       ['\\\n  username="alice" \\\n  password="secret";', 'alice', 'secret'],
       ["user='x' username='alice' password='';", 'alice', ''],
     ] as const)
-      for (const end of ['\n', '\r\n', '\r'])
-        expect(login(options, end), options).to.deep.include({
-          requestTimeout: 5000,
-          sasl: { mechanism: 'PLAIN', username, password },
-        });
+      for (const end of ['\n', '\r\n', '\r']) {
+        const config = login(options, end);
+        expect([config.requestTimeoutMs, plainLoginOf(config)], options).to.deep.equal([
+          5000,
+          { mechanism: 'PLAIN', username, password },
+        ]);
+      }
   });
 
   it("reads the login module from a JAAS file, like Java's tools", () => {
@@ -173,7 +181,7 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
     writeFileSync(jaas, `KafkaClient {\n  a.B required username='alice'\n  password='secret';\n};\n`);
     const properties = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n';
     const login = (text: string) =>
-      of(text, undefined, { KAFKA_OPTS: `-Djava.security.auth.login.config=${jaas}` }).connection.sasl;
+      plainLoginOf(of(text, undefined, { KAFKA_OPTS: `-Djava.security.auth.login.config=${jaas}` }));
     expect(login(properties)).to.deep.equal({ mechanism: 'PLAIN', username: 'alice', password: 'secret' });
     expect(login(`${properties}sasl.jaas.config=a.B required username=bob password=b;`)).to.have.property('username', 'bob');
     writeFileSync(jaas, 'KafkaServer { a.B required; };');
@@ -182,11 +190,11 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
   });
 
   it("ignores configs that Java's clients ignore", () => {
-    const { connection } = of(`security.protocol=SSL\nssl.client.auth=required\nssl.protocol=TLSv1.3\nssl.provider=SunJSSE
+    const { tls } = of(`security.protocol=SSL\nssl.client.auth=required\nssl.protocol=TLSv1.3\nssl.provider=SunJSSE
 ssl.principal.mapping.rules=DEFAULT\nssl.trustmanager.algorithm=PKIX\nssl.engine.factory.class=\nssl.made.up=x
 sasl.enabled.mechanisms=PLAIN\nsasl.login.refresh.buffer.seconds=1\nsasl.kerberos.service.name=kafka\nsecurity.providers=
 sasl.client.callback.handler.class=x.Y\nschema.registry.url=x\nsession.timeout.ms=45000`);
-    expect(connection).to.have.property('tls');
+    expect(tls).to.have.property('terms');
   });
 
   it('resolves config providers, and never sends a reference as a password', () => {
@@ -201,8 +209,8 @@ client.id=\${env:NOBODY}\nsasl.jaas.config=a.B required username="\${env:${name}
         { NAME: 'alice', ...environment },
       );
     const secret = `\${file:${folder}/secrets.properties:alice}`;
-    const { connection, clientId } = login('NAME', secret);
-    expect([connection.sasl, clientId]).to.deep.equal([
+    const config = login('NAME', secret);
+    expect([plainLoginOf(config), config.clientId]).to.deep.equal([
       { mechanism: 'PLAIN', username: 'alice', password: 'hunter2' },
       '${env:NOBODY}',
     ]);
@@ -215,10 +223,11 @@ client.id=\${env:NOBODY}\nsasl.jaas.config=a.B required username="\${env:${name}
 
   it('trusts the certificates in a truststore, and checks the host name unless the file disables it', () => {
     const store = 'ssl.truststore.location=test/fixtures/stores/openssl.pem\n';
-    expect(of(`security.protocol=SSL\n${store}`).connection.tls).to.have.all.keys('secureContext');
-    const anyHost = of('security.protocol=SSL\nssl.endpoint.identification.algorithm=\n').connection.tls;
-    expect(anyHost).to.have.property('checkServerIdentity');
-    expect(of(store).connection.tls).to.equal(undefined);
+    const { tls } = of(`security.protocol=SSL\n${store}`);
+    expect([tls?.checksHost, tls?.terms.trusted?.[0]?.includes('BEGIN CERTIFICATE')]).to.deep.equal([true, true]);
+    const anyHost = of('security.protocol=SSL\nssl.endpoint.identification.algorithm=\n').tls;
+    expect(anyHost).to.have.property('checksHost', false);
+    expect(of(store).tls).to.equal(undefined);
   });
 
   for (const [refused, file] of [

@@ -3,11 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
+import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 
 const MODULES = 'org.apache.kafka.common.security';
 const PLAIN = `${MODULES}.plain.PlainLoginModule required`;
@@ -44,7 +42,7 @@ describe('a client with SASL', function () {
     const file = join(folder, 'client.properties');
     writeFileSync(file, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=${mechanism}\nsasl.jaas.config=${module}\n`);
     const config = clientConfig({ servers: broker.bootstrapServers, file }, {});
-    const client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+    const client = clientOf(config);
     try {
       return await use(client);
     } finally {

@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import type { KafkaClient } from '../../src/client/kafka-client.ts';
 
 const stored = (name: string): string => `test/fixtures/stores/${name}`;
 const PASSWORDS = { 'ssl.keystore.password': 'secret1', 'ssl.truststore.password': 'secret1' };
@@ -47,7 +45,7 @@ describe('a client with Java keystores and truststores', function () {
     );
     writeFileSync(file, lines.join(''));
     const servers = broker.bootstrapServers.replace('127.0.0.1', host);
-    return new KafkaClient(clientConfig({ servers, file }, {}), new NodeClock(), new NodeRandom());
+    return clientOf(clientConfig({ servers, file }, {}));
   };
 
   for (const [keys, trusted, host] of [

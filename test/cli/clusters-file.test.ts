@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { clustersIn, type NamedCluster } from '../../src/cli/clusters-file.ts';
+import { plainLoginOf } from '../support/logins.ts';
 
 describe('the file with clusters', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-clusters-'));
@@ -40,7 +41,7 @@ describe('the file with clusters', () => {
     const clusters = read(
       `[one]\ncommand.config=client.properties\n[two]\nbootstrap.servers=d:4\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="${login}"\nschema.registry.url=http://bob:hidden@r:8081\n`,
     );
-    expect(clusters.map((one) => [brokersOf(one), one.client.config.connection.sasl?.username])).to.deep.equal([
+    expect(clusters.map((one) => [brokersOf(one), plainLoginOf(one.client.config)?.username])).to.deep.equal([
       ['c:3', 'alice'],
       ['d:4', 'alice'],
     ]);

@@ -1,13 +1,10 @@
 import { expect } from 'chai';
-import { KafkaClient } from '../../src/client/kafka-client.ts';
 import type { Ask } from '../../src/client/kafka.ts';
 import { offsetsAt } from '../../src/client/partition-offsets.ts';
 import { topicSummaries } from '../../src/admin/topics.ts';
 import { Broker } from '../../src/broker/broker.ts';
-import { clientConfig } from '../../src/cli/client/client-config.ts';
+import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
 import { eventually } from '../support/kafkajs.ts';
 
 type First = ReturnType<Broker['faults']['on']>;
@@ -17,7 +14,7 @@ describe('a client for any Kafka cluster', () => {
     await using first = await Broker.start({ port: 0 });
     await using second = await Broker.start({ port: 0 });
     const servers = `${first.bootstrapServers},${second.bootstrapServers}`;
-    const client = new KafkaClient(clientConfig({ servers, file: undefined }, {}), new NodeClock(), new NodeRandom());
+    const client = clientOf(clientConfig({ servers, file: undefined }, {}));
     const ask = async (): Promise<string | null> => {
       const { clusterId } = await client.broker(first.nodeId, 'metadata', { topics: [], allowAutoTopicCreation: false });
       return clusterId;
@@ -39,7 +36,7 @@ describe('a client for any Kafka cluster', () => {
       fail(broker.faults.on('ApiVersions')).once();
       const properties = new Map([['request.timeout.ms', '1000']]);
       const config = clientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {});
-      const client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+      const client = clientOf(config);
       const ask = () => client.brokerIds().catch((error: Error) => error.message);
       const answers = [await ask(), await ask()];
       client.close();

@@ -149,9 +149,9 @@ function reportingRefusals({ login, tls }: PeerSecurity, report: (sentence: stri
         return tls.terms;
       },
       checksHost: tls.checksHost,
-      failed: (ends, reason) => {
+      failed: (ends, reason, isRejection) => {
         report(`${ends.remoteHost}:${ends.remotePort} cannot be used over TLS: ${reason}`);
-        tls.failed(ends, reason);
+        tls.failed(ends, reason, isRejection);
       },
     },
   };

@@ -12,7 +12,7 @@ import { recordVersions } from '../../machine/metadata/record-versions.ts';
 import { ReplicationThrottle } from '../../machine/quota/replication-throttle.ts';
 import { Replication, type ReplicationOptions } from '../../partition/replication.ts';
 import type { NodeMechanism } from '../../security/node-login.ts';
-import { PeerGone } from '../../client/connections/peer-connection.ts';
+import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -124,7 +124,7 @@ async function unlessGone<T>(answer: Promise<T> | undefined): Promise<T | undefi
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof PeerGone) return undefined;
+    if (error instanceof ConnectionFailure) return undefined;
     throw error;
   }
 }

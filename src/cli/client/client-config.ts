@@ -3,8 +3,8 @@
  * configs that would silently make the connection less secure, or fail later with an obscure error. Ignores unknown configs, as
  * Java clients do.
  */
-import type { Broker, ConnectionOptions } from '@platformatic/kafka';
-import type { ClientConfig } from '../../client/kafka-client.ts';
+import type { Address } from '../../client/connections/broker-connection.ts';
+import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { withProvidedValues } from '../../broker/settings/config-providers.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
@@ -13,14 +13,18 @@ import { configsOfListener } from '../../config/listener-configs.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { termsOf as storedTermsOf } from '../../security/tls-configs.ts';
 import { messageOf } from '../../wire/thrown.ts';
-import type { TlsTerms } from '../../world/network.ts';
+import type { TlsCaller, TlsTerms } from '../../world/network.ts';
+import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
+import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeRandom } from '../../world/node-random.ts';
 import { contextOf } from '../../world/node-tls.ts';
 import { type Properties, refused, requireOwnClasses } from './client-file.ts';
 import { EXIT, Failure } from './failure.ts';
+import { withLibraryOptions } from './library-options.ts';
 import { misspeltNames } from './misspelt-names.ts';
 import { shownLines } from './output.ts';
-import { JAAS_FILE, saslOf } from './sasl-login.ts';
+import { JAAS_FILE, loginOf } from './sasl-login.ts';
 
 const DEFAULT_SERVERS = 'localhost:9092';
 const DEFAULT_PORT = 9092;
@@ -33,7 +37,6 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
 const PROTOCOLS_OF_JAVA = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1', ...TLS_VERSIONS];
 
-type TlsOptions = NonNullable<ConnectionOptions['tls']>;
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const CHAIN = 'ssl.keystore.certificate.chain';
@@ -71,21 +74,23 @@ export function clientConfig(
   if (!PROTOCOLS.includes(protocol))
     throw refused('security.protocol', where, `${protocol} is not one of ${PROTOCOLS.join(', ')}`);
   const servers = o.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
-  return {
+  return withLibraryOptions({
     clientId: properties.get('client.id') ?? 'blumfeld',
     brokers: addressesOf(servers),
-    connection: {
-      connectTimeout: msOf(properties, 'socket.connection.setup.timeout.ms', where) ?? CONNECT_TIMEOUT_MS,
-      requestTimeout: msOf(properties, 'request.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
-      ...(protocol.endsWith('SSL') ? { tls: tlsOf(properties, where), tlsServerName: true } : {}),
-      ...(protocol.startsWith('SASL')
-        ? { sasl: saslOf({ properties, where, jaasFile: system.get(JAAS_FILE), warn, trust: termsOf }) }
-        : {}),
-    },
+    connectTimeoutMs: msOf(properties, 'socket.connection.setup.timeout.ms', where) ?? CONNECT_TIMEOUT_MS,
+    requestTimeoutMs: msOf(properties, 'request.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
+    tls: protocol.endsWith('SSL') ? tlsOf(properties, where) : undefined,
+    login: protocol.startsWith('SASL')
+      ? loginOf({ properties, where, jaasFile: system.get(JAAS_FILE), warn, trust: termsOf })
+      : undefined,
     timeoutMs: msOf(properties, 'default.api.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
     others: properties,
-  };
+  });
 }
+
+/** Returns a client that uses the network and the clock of this machine. */
+export const clientOf = (config: ClientConfig): KafkaClient =>
+  new KafkaClient(config, { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom() });
 
 /** The system properties in KAFKA_OPTS, which the scripts of Apache Kafka's tools pass to Java. */
 function systemPropertiesOf(environment: Environment): Properties {
@@ -111,7 +116,7 @@ function provided(
   return new Map([...values].map(([name, value]) => [name, value.replaceAll(/^[\0- ]+|[\0- ]+$/g, '')]));
 }
 
-export function addressesOf(servers: string): Broker[] {
+export function addressesOf(servers: string): Address[] {
   const parts = servers
     .split(',')
     .map((part) => part.trim())
@@ -133,14 +138,13 @@ export function msOf(properties: Properties, name: string, where: string): numbe
   return Number(text);
 }
 
-function tlsOf(properties: Properties, where: string): TlsOptions {
+function tlsOf(properties: Properties, where: string): TlsCaller {
   requireOwnClasses(TLS_CLASSES, properties, where);
-  const algorithm = properties.get('ssl.endpoint.identification.algorithm') ?? 'https';
-  return {
-    secureContext: securedBy(termsOf(properties, where), where),
-    // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
-    ...(algorithm === '' ? { checkServerIdentity: () => undefined } : {}),
-  };
+  const terms = termsOf(properties, where);
+  requireUsable(terms, where);
+  // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
+  const checksHost = properties.get('ssl.endpoint.identification.algorithm') !== '';
+  return { terms, checksHost, isClient: true, failed: () => undefined };
 }
 
 /** If a store is given both as text and as a file, uses the text. */
@@ -159,9 +163,9 @@ function termsOf(properties: Properties, where: string): TlsTerms {
   }
 }
 
-function securedBy(terms: TlsTerms, where: string): TlsOptions['secureContext'] {
+function requireUsable(terms: TlsTerms, where: string): void {
   try {
-    return contextOf(terms);
+    contextOf(terms);
   } catch (error) {
     throw refused('ssl.keystore.location', where, `cannot be used: ${messageOf(error)}`);
   }

@@ -1,11 +1,9 @@
 /** Runs the commands for any Kafka cluster: parses common flags, connects, and returns the exit code. */
 import type { ParseArgsConfig } from 'node:util';
-import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
+import type { ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { messageOf } from '../../wire/thrown.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeRandom } from '../../world/node-random.ts';
 import { argumentsOf } from '../arguments.ts';
-import { clientConfig } from './client-config.ts';
+import { clientConfig, clientOf } from './client-config.ts';
 import { EXIT, Failure, failureOf } from './failure.ts';
 import { insteadOfKcat } from './kcat-flags.ts';
 import { Output, shownLines, warn } from './output.ts';
@@ -131,7 +129,7 @@ export async function runClientCommand(name: string, command: Command, args: rea
     process.stderr.write(`blumfeld: ${shownLines(messageOf(error))}\n`);
     return EXIT.misused;
   }
-  const client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+  const client = clientOf(config);
   try {
     await action({ client, out, isJson });
     return EXIT.done;

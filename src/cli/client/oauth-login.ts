@@ -2,7 +2,8 @@
  * Gets tokens for OAUTHBEARER from the same sources as Java clients: a token endpoint, a file, or the claims of an unsecured
  * token in the login module.
  */
-import type { SASLOptions } from '@platformatic/kafka';
+import { type Answers, bearerAnswers } from '../../security/sasl-client.ts';
+import { messageOf } from '../../wire/thrown.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeDocuments } from '../../world/node-documents.ts';
@@ -26,23 +27,24 @@ const RETRIEVERS = /\.(?:Default|ClientCredentials|File)JwtRetriever$/;
 const OAUTH = 'org.apache.kafka.common.security.oauthbearer';
 const LIFETIME_SECONDS = 3600;
 
-export function bearerLogin(source: Source): Pick<SASLOptions, 'token' | 'oauthBearerExtensions' | 'authBytesValidator'> {
+/** Returns a function that begins an authentication with a valid token. */
+export function bearerLogin(source: Source): () => Promise<Answers> {
   const isSigned = source.properties.get(HANDLER)?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
-  return {
-    token: isSigned ? signedToken(source) : unsecuredToken(source),
-    oauthBearerExtensions: Object.fromEntries(startingWith(isSigned ? 'extension_' : 'unsecuredLoginExtension_', source.options)),
-    // If a broker rejects the token, the response has no error code but contains the reason.
-    authBytesValidator: (bytes, callback) =>
-      bytes.length === 0
-        ? callback(null, bytes)
-        : callback(new Error(`authentication failed, the broker rejected the token: ${bytes.toString()}`)),
+  const token = isSigned ? signedToken(source) : unsecuredToken(source);
+  const extensions = startingWith(isSigned ? 'extension_' : 'unsecuredLoginExtension_', source.options);
+  return async () => {
+    try {
+      return bearerAnswers(await token(), extensions);
+    } catch (error) {
+      throw new Error(`the client has no token from ${URL_CONFIG}: ${messageOf(error)}`, { cause: error });
+    }
   };
 }
 
 const startingWith = (prefix: string, options: Properties): [string, string][] =>
   [...options].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]);
 
-function unsecuredToken({ options, where }: Source): string {
+function unsecuredToken({ options, where }: Source): () => string {
   const texts = startingWith('unsecuredLoginStringClaim_', options);
   const numbers = startingWith('unsecuredLoginNumberClaim_', options).map(([name, value]) => [name, Number(value)]);
   const lists = startingWith('unsecuredLoginListClaim_', options).map(([name, value]) => [
@@ -57,10 +59,12 @@ function unsecuredToken({ options, where }: Source): string {
       where,
       `has no unsecuredLoginStringClaim_${principal}; for tokens of an endpoint or a file set ${HANDLER}=${OAUTH}.OAuthBearerLoginCallbackHandler`,
     );
-  const issued = new NodeClock().now() / 1000;
   const lifetime = Number(options.get('unsecuredLoginLifetimeSeconds') ?? LIFETIME_SECONDS);
-  const parts = [{ alg: 'none' }, { iat: issued, exp: issued + lifetime, ...claims }];
-  return `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  return () => {
+    const issued = new NodeClock().now() / 1000;
+    const parts = [{ alg: 'none' }, { iat: issued, exp: issued + lifetime, ...claims }];
+    return `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  };
 }
 
 function signedToken(source: Source): () => Promise<string> {
@@ -90,7 +94,7 @@ function signedToken(source: Source): () => Promise<string> {
   const tls = url.protocol === 'https:' ? source.trust(options, where) : undefined;
   return async () => {
     const token = tokenIn(await new NodeDocuments().post(text, form, tls, { authorization: `Basic ${login}` }));
-    if (token === undefined) throw new Error(`authentication failed: the response of ${url.host} has no access_token`);
+    if (token === undefined) throw new Error(`the response of ${url.host} has no access_token`);
     return token;
   };
 }

@@ -1,15 +1,15 @@
 /** Reads the SASL mechanism and the login module from a client's properties file. */
-import type { SASLOptions } from '@platformatic/kafka';
+import type { Login } from '../../client/connections/login.ts';
 import { fileText } from '../../config/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/jaas.ts';
-import { scramAnswers } from '../../security/sasl-client.ts';
+import { plainAnswers, scramAnswers } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { contentOf, type Properties, refused, requireOwnClasses } from './client-file.ts';
 import { EXIT, Failure } from './failure.ts';
 import { bearerLogin, type TrustOf } from './oauth-login.ts';
 
-export interface Login {
+interface LoginSource {
   readonly properties: Properties;
   /** The name of the file. */
   readonly where: string;
@@ -30,14 +30,14 @@ type Mechanism = (typeof MECHANISMS)[number];
 const CLASSES = ['sasl.client.callback.handler.class', 'sasl.login.callback.handler.class', 'sasl.login.class'];
 const NONCE_BYTES = 18;
 
-export function saslOf(login: Login): SASLOptions {
+export function loginOf(login: LoginSource): Login {
   const { properties, where } = login;
   const mechanism = (properties.get('sasl.mechanism') ?? 'GSSAPI') as Mechanism;
   if (!MECHANISMS.includes(mechanism))
     throw refused('sasl.mechanism', where, `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`);
   requireOwnClasses(CLASSES, properties, where);
   const { options } = loginModule(login);
-  if (mechanism === BEARER) return { mechanism, ...bearerLogin({ properties, where, options, trust: login.trust }) };
+  if (mechanism === BEARER) return { mechanism, begin: bearerLogin({ properties, where, options, trust: login.trust }) };
   const of = (name: string): string => {
     const value = options.get(name);
     if (value === undefined)
@@ -45,41 +45,14 @@ export function saslOf(login: Login): SASLOptions {
     return value;
   };
   const user = { username: of('username'), password: of('password') };
-  const isToken = mechanism !== 'PLAIN' && options.get('tokenauth')?.toLowerCase() === 'true';
-  return isToken ? { mechanism, authenticate: tokenLogin(HASHES[mechanism], user) } : { mechanism, ...user };
-}
-
-/** Authenticates with a delegation token. This needs an extension of SCRAM that the client library does not support. */
-function tokenLogin(
-  hash: string,
-  user: { readonly username: string; readonly password: string },
-): NonNullable<SASLOptions['authenticate']> {
-  return (_mechanism, connection, authenticate, _username, _password, _token, callback) => {
-    const nonce = new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
-    const answers = scramAnswers(hash, { ...user, isToken: true }, nonce);
-    const answer = (challenge: Buffer, done: () => void): void => {
-      let next: Buffer | undefined;
-      try {
-        next = answers(challenge);
-      } catch (error) {
-        callback(new Error('SASL authentication failed', { cause: error }));
-        return;
-      }
-      if (next === undefined) {
-        done();
-        return;
-      }
-      authenticate(connection, next, (error, response) => {
-        if (error || response === undefined) callback(error ?? new Error('SASL authentication failed'));
-        else answer(response.authBytes, () => callback(null, response));
-      });
-    };
-    answer(Buffer.alloc(0), () => undefined);
-  };
+  if (mechanism === 'PLAIN') return { mechanism, begin: () => plainAnswers(user) };
+  const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
+  const nonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
+  return { mechanism, begin: () => scramAnswers(HASHES[mechanism], { ...user, isToken }, nonce()) };
 }
 
 /** Reads the login module from `sasl.jaas.config`, or from the section KafkaClient of the JAAS file. */
-function loginModule({ properties, where, jaasFile, warn }: Login): Pick<JaasModule, 'options'> {
+function loginModule({ properties, where, jaasFile, warn }: LoginSource): Pick<JaasModule, 'options'> {
   const text = properties.get('sasl.jaas.config');
   if (text !== undefined) return typedModule(text, `sasl.jaas.config (${where})`, warn);
   if (jaasFile === undefined)
@@ -93,7 +66,7 @@ function loginModule({ properties, where, jaasFile, warn }: Login): Pick<JaasMod
 const OPTION = /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
 
 /** Also accepts text that Java rejects, for example without the final `;`, as long as the text contains a user and a password. */
-function typedModule(text: string, origin: string, warn: Login['warn']): Pick<JaasModule, 'options'> {
+function typedModule(text: string, origin: string, warn: LoginSource['warn']): Pick<JaasModule, 'options'> {
   try {
     return jaasModuleOf(text, origin);
   } catch (error) {

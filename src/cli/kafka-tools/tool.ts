@@ -2,13 +2,11 @@
  * Runs the commands with the names and flags of Apache Kafka's tools. Scripts depend on the output and the exit codes of these
  * tools, so both are the same as in Apache Kafka, except that stack traces are omitted.
  */
-import { KafkaClient } from '../../client/kafka-client.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import { answeredErrorOf } from '../../wire/refusal.ts';
 import { messageOf } from '../../wire/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeRandom } from '../../world/node-random.ts';
-import { clientConfig, msOf } from '../client/client-config.ts';
+import { clientConfig, clientOf, msOf } from '../client/client-config.ts';
 import { Failure, failureOf } from '../client/failure.ts';
 import { Output, ReaderGone, shownLines } from '../client/output.ts';
 import { javaError } from './java-errors.ts';
@@ -74,7 +72,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
     // Other clients ignore this config, which a shared file may contain.
     const maxBlockMs = name.includes('producer') ? msOf(config.others, 'max.block.ms', file ?? 'property') : undefined;
     const waits = { patienceMs: maxBlockMs ?? PATIENCE_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
-    client = new KafkaClient({ ...config, ...waits }, new NodeClock(), new NodeRandom());
+    client = clientOf({ ...config, ...waits });
     const call = { options, client, out, args };
     try {
       return await tool.run(call);

@@ -5,13 +5,14 @@
  * return its id.
  */
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
-import { type PeerAddress, PeerGone } from '../../client/connections/peer-connection.ts';
+import type { Address } from '../../client/connections/broker-connection.ts';
+import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { pause } from '../pauses.ts';
 
 export interface ControllerChannelOptions extends Omit<PeerOptions, 'address'> {
   /** The addresses in controller.quorum.bootstrap.servers, or else those of the voters in controller.quorum.voters. */
-  readonly bootstrap: readonly PeerAddress[];
+  readonly bootstrap: readonly Address[];
 }
 
 interface NodeEndpoint {
@@ -22,7 +23,7 @@ interface NodeEndpoint {
 
 /** The known leader and endpoints of the quorum, shared by all channels of a broker. */
 interface Quorum {
-  readonly endpoints: Map<number, PeerAddress>;
+  readonly endpoints: Map<number, Address>;
   leaderId: number;
   leaderEpoch: number;
   /** Index of the next bootstrap address to try while no leader is known. */
@@ -68,7 +69,7 @@ export class ControllerChannel {
     try {
       return await send(peer);
     } catch (error) {
-      if (!(error instanceof PeerGone)) throw error;
+      if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isStopped) return undefined;
       this.#forgetLeader();
       await pause(this.#o.clock, this.#o.backoffMs);
@@ -96,7 +97,7 @@ export class ControllerChannel {
     this.#quorum.next++;
   }
 
-  #address(): PeerAddress {
+  #address(): Address {
     const known = this.#quorum.endpoints.get(this.#quorum.leaderId);
     if (known !== undefined) return known;
     const { bootstrap } = this.#o;
@@ -105,7 +106,7 @@ export class ControllerChannel {
     return address;
   }
 
-  #peer(address: PeerAddress): Peer {
+  #peer(address: Address): Peer {
     const key = `${address.host}:${address.port}`;
     const known = this.#peers.get(key);
     if (known !== undefined) return known;

@@ -1,7 +1,7 @@
 /** Verifies transactions with their coordinator (KIP-890), which may be on another broker. */
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { PeerGone } from '../../client/connections/peer-connection.ts';
+import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { failed } from '../coordinator-answer.ts';
@@ -91,7 +91,7 @@ export class RemoteCoordinator implements VerificationCoordinator {
       const cause = isRefused ? results.find(({ error }) => !NOT_CAUSES.has(error)) : undefined;
       return cause?.error ?? results;
     } catch (error) {
-      if (!(error instanceof PeerGone)) throw error;
+      if (!(error instanceof ConnectionFailure)) throw error;
       return ErrorCode.NETWORK_EXCEPTION;
     }
   }

@@ -1,6 +1,6 @@
 /** Writes markers to partitions of other brokers. All markers of one turn for a broker share a WriteTxnMarkers request. */
 import type { TransactionEnd } from '../../partition/transaction-end.ts';
-import { PeerGone } from '../../client/connections/peer-connection.ts';
+import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -89,7 +89,7 @@ export class RemoteMarkers {
       else this.#failed(brokerId, `it returns ${ERROR_NAMES.get(refusal) ?? refusal}`);
     } catch (error) {
       // The coordinator retries until every partition has its marker.
-      if (!(error instanceof PeerGone)) throw error;
+      if (!(error instanceof ConnectionFailure)) throw error;
       this.#failed(brokerId, error.message);
     }
     return errors;

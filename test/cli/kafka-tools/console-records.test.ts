@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { KafkaClient } from '../../../src/client/kafka-client.ts';
+import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { Broker } from '../../../src/broker/broker.ts';
-import { clientConfig } from '../../../src/cli/client/client-config.ts';
+import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
 import { GroupReader } from '../../../src/cli/client/group-reader.ts';
 import { consumerConfigs } from '../../../src/cli/client/java-configs.ts';
 import { producerConfigs } from '../../../src/cli/client/producer-configs.ts';
@@ -15,8 +15,6 @@ import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import { CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
-import { NodeRandom } from '../../../src/world/node-random.ts';
 import { runClient, startClient } from '../../support/client-command.ts';
 
 describe('the console tools of Kafka', function () {
@@ -28,7 +26,7 @@ describe('the console tools of Kafka', function () {
   before(async () => {
     broker = await Broker.start({ port: 0 });
     const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
-    client = new KafkaClient(config, new NodeClock(), new NodeRandom());
+    client = clientOf(config);
   });
 
   after(async () => {

@@ -27,7 +27,7 @@ describe('Peer', () => {
         .catch((error: Error) => error);
     const first = ask();
     while (tries.length === 1 && (await scheduler.step()));
-    expect(String(await first)).to.equal('PeerGone: controller:9093 cannot be reached: no connection within 10000 ms');
+    expect(String(await first)).to.equal('Refusal: controller:9093 cannot be reached: no connection within 10000 ms');
     void ask();
     while (tries.length < 2) await scheduler.step();
     expect(tries[1]?.atMs).to.be.within(10_050, 10_060);

@@ -1,7 +1,7 @@
 /** How a partition leader handles the responses of a transaction coordinator on another broker. */
 import { expect } from 'chai';
 import { RemoteCoordinator, type RemoteCoordinatorOptions } from '../../../src/host/transactions/remote-coordinator.ts';
-import { PeerGone } from '../../../src/client/connections/peer-connection.ts';
+import { ConnectionFailure } from '../../../src/client/connections/connection-failure.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { TransactionalBroker } from '../../support/transactional-broker.ts';
 
@@ -20,7 +20,7 @@ async function elsewhere(errors: readonly ErrorCode[] | undefined) {
   const resultsByPartition = errors?.map((partitionErrorCode, partitionIndex) => ({ partitionIndex, partitionErrorCode }));
   const request = () =>
     resultsByPartition === undefined
-      ? Promise.reject(new PeerGone('gone'))
+      ? Promise.reject(new ConnectionFailure('broker:9092', 'gone'))
       : Promise.resolve({ errorCode: NONE, resultsByTransaction: [{ topicResults: [{ name: 't', resultsByPartition }] }] });
   const brokers = { peer: () => ({ request }) } as unknown as RemoteCoordinatorOptions['brokers'];
   return { claim, coordinator: new RemoteCoordinator({ nodeId: 1, image, here: one.transactions, brokers }) };

@@ -1,0 +1,73 @@
+/** Authenticates a connection by SASL, before any other request and again before its session expires (KIP-368). */
+import type { Api } from '../../wire/generated/apis.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import type { BrokerConnection } from './broker-connection.ts';
+import { ConnectionFailure, REJECTED } from './connection-failure.ts';
+import { commonVersion, type Versions } from './versions.ts';
+
+/**
+ * Receives each challenge and returns the response, or undefined after the last challenge. The first challenge is empty. Throws
+ * if the other side does not prove its identity.
+ */
+type Answers = (challenge: Buffer) => Buffer | undefined;
+
+export interface Login {
+  readonly mechanism: string;
+  /** Called for each authentication, so that it can use a new token. */
+  begin(): Answers | Promise<Answers>;
+  /** Called with an error message if the other side rejects the authentication. */
+  readonly refused?: ((sentence: string) => void) | undefined;
+}
+
+interface Exchange {
+  readonly connection: BrokerConnection;
+  readonly apis: { readonly [N in 'saslHandshake' | 'saslAuthenticate']: Api<N> };
+  /** Undefined for a node of the same cluster, which supports the latest versions. */
+  readonly versions: Versions | undefined;
+  readonly timeoutMs: number;
+}
+
+/** Resolves with the lifetime of the session; infinity if it does not expire. Rejects with a ConnectionFailure. */
+export async function logIn(login: Login, exchange: Exchange): Promise<number> {
+  try {
+    return await authenticate(login, exchange);
+  } catch (error) {
+    if (error instanceof ConnectionFailure) throw error;
+    const failure = new ConnectionFailure(exchange.connection.name, messageOf(error), REJECTED);
+    login.refused?.(failure.message);
+    throw failure;
+  }
+}
+
+async function authenticate(login: Login, { connection, apis, versions, timeoutMs }: Exchange): Promise<number> {
+  const { mechanism } = login;
+  const api = apis.saslAuthenticate;
+  const version = versions === undefined ? api.maxVersion : commonVersion(api, versions);
+  const answerTo = await login.begin();
+  const handshake = await connection.request(apis.saslHandshake, version === undefined ? 0 : 1, { mechanism }, timeoutMs);
+  if (handshake.errorCode !== ErrorCode.NONE) {
+    const error = ERROR_NAMES.get(handshake.errorCode) ?? handshake.errorCode;
+    throw new Error(`it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no SASL'}`);
+  }
+  let lifetimeMs = 0;
+  let challenge: Buffer = Buffer.alloc(0);
+  for (let authBytes = answerTo(challenge); authBytes !== undefined; authBytes = answerTo(challenge)) {
+    if (version === undefined) {
+      challenge = await connection.exchange(authBytes, timeoutMs).catch(asRejection);
+      continue;
+    }
+    const answer = await connection.request(api, version, { authBytes }, timeoutMs);
+    if (answer.errorCode !== ErrorCode.NONE)
+      throw new Error(answer.errorMessage ?? ERROR_NAMES.get(answer.errorCode) ?? `error ${answer.errorCode}`);
+    lifetimeMs = Number(answer.sessionLifetimeMs);
+    challenge = answer.authBytes;
+  }
+  return lifetimeMs > 0 ? lifetimeMs : Number.POSITIVE_INFINITY;
+}
+
+/** Releases without SaslAuthenticate reject a client by closing the connection. */
+function asRejection(error: unknown): never {
+  const isClosed = error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
+  throw isClosed ? new Error('it closed the connection during the authentication; check the user name and the password') : error;
+}
