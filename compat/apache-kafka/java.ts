@@ -28,7 +28,10 @@ export function keptClassesOf(jars: string): string[] {
 }
 
 /** Returns the Java arguments before the main class, for processes that run only briefly. */
-export const flagsFor = (jars: string): string[] => [...FOR_SECONDS, ...keptClassesOf(jars), '-cp', `${jars}/*`];
+export function flagsFor(jars: string, classes?: string): string[] {
+  const classPath = classes === undefined ? `${jars}/*` : `${jars}/*:${classes}`;
+  return [...FOR_SECONDS, ...keptClassesOf(jars), '-cp', classPath];
+}
 
 /** The JVM options of kafka-server-start.sh. */
 const FOR_SERVERS = '-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35'.split(' ');

@@ -67,8 +67,9 @@ class Answers {
   }
 }
 
-export function startToolServer(jars: string): ToolServer {
-  const child = spawn('java', [...flagsFor(jars), SOURCE], {
+/** `classes` is a folder with more main classes. */
+export function startToolServer(jars: string, classes?: string): ToolServer {
+  const child = spawn('java', [...flagsFor(jars, classes), SOURCE], {
     stdio: ['pipe', 'pipe', process.env['SHOW'] === undefined ? 'ignore' : 'inherit'],
   });
   const ended = once(endsWithThis(child), 'exit');

@@ -1,5 +1,5 @@
 /** Starts older releases of Apache Kafka. */
-import { execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ const SETTINGS = [
   ...FEW_INTERNAL_PARTITIONS,
 ];
 
-/** The ZooKeeper of a cluster. The first broker runs it in its process. */
+/** The ZooKeeper of a cluster. Unless it is running, the broker runs it in its own process. */
 export interface ZooKeeper {
   readonly port: number;
   readonly isRunning: boolean;
@@ -52,6 +52,21 @@ export async function addScramUser(jars: string, zooKeeperPort: number, name: st
   await promisify(execFile)('java', [...FLAGS, ...OPENED, '-cp', `${jars}/*`, ...program], { timeout: PATIENCE_MS });
 }
 
+/** Writes the properties file of ZooKeeper, and returns its path. */
+function zooKeeperProperties(folder: string, port: number): string {
+  const path = join(folder, 'zookeeper.properties');
+  const places = [`dataDir=${join(folder, 'zookeeper')}`, `clientPort=${port}`, 'clientPortAddress=127.0.0.1'];
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(path, [...places, 'maxClientCnxns=0', 'admin.enableServer=false', ''].join('\n'));
+  return path;
+}
+
+/** Starts ZooKeeper in a process of its own, so that every broker can restart. Brokers wait until it responds. */
+export function startZooKeeper(folder: string, jars: string, port: number): ChildProcess {
+  const program = ['org.apache.zookeeper.server.ZooKeeperServerMain', zooKeeperProperties(folder, port)];
+  return endsWithThis(spawn('java', [...FLAGS, ...OPENED, '-cp', `${jars}/*`, ...program], { stdio: 'ignore' }));
+}
+
 /** Starts a broker with ZooKeeper, as most clusters of these releases had it. Settings in `more` override all others. */
 export async function startOlderKafka(
   folder: string,
@@ -63,10 +78,8 @@ export async function startOlderKafka(
 ): Promise<Broker> {
   const zooKeeperPort = shared?.port ?? (await freePort());
   const dataDirs = [join(folder, 'data')];
-  mkdirSync(folder, { recursive: true });
-  const [zooKeeper, properties] = [join(folder, 'zookeeper.properties'), join(folder, 'server.properties')];
-  const ofZooKeeper = [`dataDir=${join(folder, 'zookeeper')}`, `clientPort=${zooKeeperPort}`, 'clientPortAddress=127.0.0.1'];
-  writeFileSync(zooKeeper, [...ofZooKeeper, 'maxClientCnxns=0', 'admin.enableServer=false', ''].join('\n'));
+  const zooKeeper = zooKeeperProperties(folder, zooKeeperPort);
+  const properties = join(folder, 'server.properties');
   const places = [`listeners=PLAINTEXT://127.0.0.1:${port}`, `zookeeper.connect=127.0.0.1:${zooKeeperPort}`];
   writeFileSync(properties, [...SETTINGS, ...places, `log.dirs=${dataDirs.join()}`, ...more, ''].join('\n'));
   const program = shared?.isRunning === true ? ['kafka.Kafka'] : [`${FOLDER}/WithZooKeeper.java`, zooKeeper];

@@ -21,16 +21,17 @@ export interface ClientCommand {
 
 /**
  * Starts a client command. The variable BOOTSTRAP passes `servers`, so that `args` can be the same as in the documentation. With
- * `staysOpen`, standard input does not end after `input`.
+ * `staysOpen`, standard input does not end after `input`. `main` is the bundled command of a build.
  */
 export function startClient(
   servers: string,
   args: readonly string[],
   input: Buffer | string = '',
   staysOpen = false,
+  main = MAIN,
 ): ClientCommand {
   const child = endsWithThis(
-    spawn(process.execPath, [MAIN, ...args], { env: { ...process.env, KAFKA_BOOTSTRAP_SERVERS: servers } }),
+    spawn(process.execPath, [main, ...args], { env: { ...process.env, KAFKA_BOOTSTRAP_SERVERS: servers } }),
   );
   const stdout: Buffer[] = [];
   let stderr = '';

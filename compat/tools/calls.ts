@@ -1,12 +1,11 @@
 /**
  * Compares Blumfeld's replacements for Apache Kafka's tools with the original tools. Each runs against its own broker. The exit
  * codes and the standard output must be equal.
- * `node build/compat/tools/tools.js JARS [NUMBER...]`
  */
 import { runClient } from '../../test/support/client-command.ts';
-import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
+import type { ToolServer } from '../apache-kafka/tool-server.ts';
 import { startBlumfeld } from '../brokers.ts';
-import { Checks } from '../checks.ts';
+import type { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { type Scenario, SCENARIOS, TOOLS } from './scenarios.ts';
 
@@ -75,10 +74,8 @@ async function compare(
   return [...missing, ...added].join('\n') || 'lines are repeated';
 }
 
-async function main(jars: string): Promise<void> {
+export async function compareCalls(java: ToolServer, checks: Checks): Promise<void> {
   const folders = [temporaryFolder('tools-java'), temporaryFolder('tools-blumfeld')];
-  const checks = new Checks();
-  const java = startToolServer(jars);
   const brokers = [await startBlumfeld(folders[0] ?? '', SETTINGS), await startBlumfeld(folders[1] ?? '', SETTINGS)];
   try {
     const addresses = [brokers[0]?.address ?? '', brokers[1]?.address ?? ''] as const;
@@ -91,11 +88,7 @@ async function main(jars: string): Promise<void> {
       }
     }
   } finally {
-    await java.stop();
     for (const broker of brokers) await broker.stop();
     for (const folder of folders) removeFolder(folder);
   }
-  checks.end();
 }
-
-await main(process.argv[2] ?? '');

@@ -1,0 +1,55 @@
+/** Runs the parts that `run` describes. `node build/compat/tools/main.js TOOL-JARS BROKER-JARS [PART...]` */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { numbersFrom, SEED } from '../../test/support/property.ts';
+import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
+import { Checks } from '../checks.ts';
+import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
+import { compareCalls } from './calls.ts';
+import { CLUSTERS, LIKES, withCluster } from './clusters.ts';
+import { compareConsumers } from './console-consumer.ts';
+import { compareProducers } from './console-producer.ts';
+import { restartBrokers } from './rolling-restart.ts';
+import type { Comparison } from './topics.ts';
+
+const [toolJars = '', brokerJars = '', ...named] = process.argv.slice(2);
+const parts = (named.length > 0 ? named : ['calls', ...CLUSTERS, 'like']).flatMap((part) => (part === 'like' ? LIKES : [part]));
+const folder = temporaryFolder('tools');
+const checks = new Checks();
+
+async function compareRecords(part: string, java: ToolServer): Promise<void> {
+  await withCluster(part, join(folder, part.replace(':', '-')), brokerJars, async (cluster) => {
+    const comparison: Comparison = {
+      cluster,
+      java,
+      // Each part has its own numbers, so that it can be repeated alone.
+      below: numbersFrom(SEED ^ crc32(part)),
+      check: async (name, faultOf) => {
+        try {
+          checks.check(`${part}: ${name}`, await faultOf());
+        } catch (error) {
+          checks.broke(`${part}: ${name}`, error);
+        }
+      },
+    };
+    await compareConsumers(comparison);
+    await compareProducers(comparison);
+    if (cluster.brokers.length > 1) await restartBrokers(comparison);
+  });
+}
+
+console.log(`SEED=${SEED}`);
+const compiling = ['-J-XX:TieredStopAtLevel=1', '-proc:none', '-encoding', 'UTF-8', '-cp', `${toolJars}/*`, '-d', folder];
+execFileSync('javac', [...compiling, 'compat/tools/Topics.java']);
+const java = startToolServer(toolJars, folder);
+try {
+  for (const part of parts) {
+    const done = part === 'calls' ? compareCalls(java, checks) : compareRecords(part, java);
+    await done.catch((error: unknown) => checks.broke(part, error));
+  }
+} finally {
+  await java.stop();
+  removeFolder(folder);
+}
+checks.end();
