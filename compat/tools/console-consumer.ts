@@ -77,7 +77,7 @@ function shapesOf(comparison: Comparison): Shape[] {
     {
       name: 'compacted',
       partitionCount: 1 + below(2),
-      configs: [...COMPACTED, ...sometimes(appendTime)],
+      configs: COMPACTED,
       traits: ['transactions', 'compacted'],
     },
     // Format 0 has no timestamps. Later releases ignore this config.
