@@ -363,7 +363,7 @@ export class KafkaClient implements Kafka {
     const remedy = `set security.protocol=${protocol}, sasl.mechanism and sasl.jaas.config`;
     throw new ConnectionFailure(
       hostAndPort(address),
-      `it requires a login with ${answer.mechanisms.join(' or ')}; ${remedy}`,
+      `it requires a login (${answer.mechanisms.join(', ')}); ${remedy}`,
       REJECTED,
     );
   }

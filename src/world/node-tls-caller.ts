@@ -70,6 +70,8 @@ const LOST = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
 const UNTRUSTED = /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/;
 const NO_TLS = /^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/;
 const NOT_ACCEPTED = /^ERR_SSL_\w*ALERT_\w*CERTIFICATE\w*$|^ERR_SSL_\w*ALERT_UNKNOWN_CA$/;
+/** With TLS 1.2, brokers refuse a client without a certificate in these ways, which have other causes too. */
+const UNEXPLAINED = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
 
 /** A listener without TLS takes the handshake for a request that is too large, and closes the connection. */
 const closedFor = ({ isClient }: TlsCaller): string =>
@@ -85,6 +87,8 @@ function reasonOf(error: TlsError, caller: TlsCaller): string {
   if (code === 'CERT_HAS_EXPIRED') return 'its certificate has expired';
   if (NO_TLS.test(code)) return 'it does not speak TLS at this port';
   if (LOST.test(code)) return closedFor(caller);
+  if (isClient && terms.identities.length === 0 && UNEXPLAINED.test(code))
+    return `${reason}: it may require a client certificate; set ssl.keystore.location`;
   if (!NOT_ACCEPTED.test(code)) return reason;
   if (!isClient) return "it does not accept this node's certificate";
   return terms.identities.length === 0

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { addressesOf, clientConfig } from '../../src/cli/client/client-config.ts';
+import { reused } from '../../src/cli/client/oauth-login.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { plainLoginOf } from '../support/logins.ts';
 
@@ -147,6 +148,23 @@ sasl.jaas.config=a.B required clientId="ann" clientSecret="secret" scope="read";
       'grant_type=client_credentials&scope=read',
     ]);
     endpoint.close();
+  });
+
+  it('reuses a token for most of its lifetime, and to its end while the endpoint fails', async () => {
+    let nowMs = 0;
+    const asked: number[] = [];
+    const request = async (): Promise<string> => {
+      if (asked.push(nowMs) > 2) throw new Error('status 503');
+      return `${asked.length}.${Buffer.from(JSON.stringify({ exp: nowMs / 1000 + 100 })).toString('base64url')}.`;
+    };
+    const token = reused(request, { now: () => nowMs });
+    const got: string[] = [];
+    for (nowMs of [0, 79_000, 80_000, 170_000, 180_000]) {
+      const both = Promise.all([token(), token()]);
+      got.push(await both.then((tokens) => tokens.map((one) => one[0]).join(''), String));
+    }
+    expect(got).to.deep.equal(['11', '11', '22', '22', 'Error: status 503']);
+    expect(asked).to.deep.equal([0, 80_000, 170_000, 180_000]);
   });
 
   it('parses quotes, blanks and line breaks like Java', () => {

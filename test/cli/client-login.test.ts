@@ -6,6 +6,8 @@ import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
+import { isTransient } from '../../src/client/retries.ts';
+import { pause } from '../../src/world/pause.ts';
 
 const MODULES = 'org.apache.kafka.common.security';
 const PLAIN = `${MODULES}.plain.PlainLoginModule required`;
@@ -57,6 +59,35 @@ describe('a client with SASL', function () {
     const expired = `${BEARER} unsecuredLoginStringClaim_sub="ann" unsecuredLoginLifetimeSeconds="-100";`;
     const refused = await loggedIn('OAUTHBEARER', expired, brokers).catch(String);
     expect(refused).to.contain('rejected this client').and.to.contain('invalid_token');
+  });
+
+  const lasting = (seconds: number): string =>
+    `${BEARER} unsecuredLoginStringClaim_sub="ann" unsecuredLoginLifetimeSeconds="${seconds}";`;
+
+  it('authenticates with a token for 90 days', async () => {
+    expect(await loggedIn('OAUTHBEARER', lasting(90 * 86_400), brokers)).to.deep.equal([1]);
+  });
+
+  it('renews its session with a new token', async () => {
+    await loggedIn('OAUTHBEARER', lasting(2), async (client) => {
+      // Fetch is never repeated, so a connection that the broker closes would fail the test.
+      const fetch = () => client.broker(1, 'fetch', { replicaId: -1, maxWaitMs: 0, minBytes: 0, topics: [] });
+      await fetch();
+      await pause(client.clock, 2100).over;
+      const answers = await Promise.all([fetch(), fetch()]);
+      expect(answers.map(({ errorCode }) => errorCode)).to.deep.equal([0, 0]);
+    });
+  });
+
+  it('names a login that is missing, and does not retry', async () => {
+    const config = clientConfig({ servers: broker.bootstrapServers, file: undefined }, {});
+    const client = clientOf({ ...config, patienceMs: 600_000 });
+    const refusal = await client.brokerIds().catch((error: unknown) => error);
+    client.close();
+    expect(String(refusal)).to.match(
+      /rejected this client: it requires a login \(PLAIN, .*\); set security\.protocol=SASL_PLAINTEXT/,
+    );
+    expect(isTransient(refusal)).to.equal(false);
   });
 
   for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'])

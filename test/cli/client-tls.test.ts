@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
+import { isTransient } from '../../src/client/retries.ts';
 
 const stored = (name: string): string => `test/fixtures/stores/${name}`;
 const PASSWORDS = { 'ssl.keystore.password': 'secret1', 'ssl.truststore.password': 'secret1' };
@@ -69,6 +70,23 @@ describe('a client with Java keystores and truststores', function () {
       } finally {
         client.close();
       }
+    });
+
+  for (const [what, properties, message] of [
+    ['TLS', { 'security.protocol': 'PLAINTEXT' }, 'it requires TLS; set security.protocol'],
+    [
+      'a truststore',
+      { 'ssl.keystore.location': stored('keytool.p12') },
+      'its certificate is not trusted: add its CA to ssl.truststore.location',
+    ],
+    ['a certificate', { 'ssl.truststore.location': stored('trust.p12') }, 'a client certificate; set ssl.keystore.location'],
+  ] as const)
+    it(`says that ${what} is missing, with an error that is not retriable`, async () => {
+      const client = clientWith(properties);
+      const refusal = await client.cluster().catch((error: unknown) => error);
+      client.close();
+      expect(String(refusal)).to.include('rejected this client: ').and.include(message);
+      expect(isTransient(refusal)).to.equal(false);
     });
 
   it('uses only the TLS versions and cipher suites that the file allows', async () => {

@@ -4,6 +4,7 @@
  */
 import { type Answers, bearerAnswers } from '../../security/sasl-client.ts';
 import { messageOf } from '../../wire/thrown.ts';
+import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeDocuments } from '../../world/node-documents.ts';
@@ -26,6 +27,8 @@ const RETRIEVER = 'sasl.oauthbearer.jwt.retriever.class';
 const RETRIEVERS = /\.(?:Default|ClientCredentials|File)JwtRetriever$/;
 const OAUTH = 'org.apache.kafka.common.security.oauthbearer';
 const LIFETIME_SECONDS = 3600;
+/** The default of sasl.login.refresh.window.factor. */
+const REFRESH_WINDOW_FACTOR = 0.8;
 
 /** Returns a function that begins an authentication with a valid token. */
 export function bearerLogin(source: Source): () => Promise<Answers> {
@@ -92,11 +95,46 @@ function signedToken(source: Source): () => Promise<string> {
   const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope === undefined ? {} : { scope }) });
   // The login module may have `ssl.*` options for this endpoint.
   const tls = url.protocol === 'https:' ? source.trust(options, where) : undefined;
-  return async () => {
+  return reused(async () => {
     const token = tokenIn(await new NodeDocuments().post(text, form, tls, { authorization: `Basic ${login}` }));
     if (token === undefined) throw new Error(`the response of ${url.host} has no access_token`);
     return token;
+  }, new NodeClock());
+}
+
+/**
+ * Shares a token between connections, and requests the next one before it expires. While the endpoint fails, the old token is
+ * used until it expires.
+ */
+export function reused(request: () => Promise<string>, clock: Pick<Clock, 'now'>): () => Promise<string> {
+  let known: { readonly token: string; readonly renewsAtMs: number; readonly expiresAtMs: number } | undefined;
+  let requesting: Promise<string> | undefined;
+  const renewed = async (): Promise<string> => {
+    try {
+      const token = await request();
+      const expiresAtMs = expiryMsOf(token);
+      known = { token, expiresAtMs, renewsAtMs: clock.now() + REFRESH_WINDOW_FACTOR * (expiresAtMs - clock.now()) };
+      return token;
+    } catch (error) {
+      if (known === undefined || clock.now() >= known.expiresAtMs) throw error;
+      return known.token;
+    }
   };
+  return async () => {
+    if (known !== undefined && clock.now() < known.renewsAtMs) return known.token;
+    requesting ??= renewed().finally(() => (requesting = undefined));
+    return requesting;
+  };
+}
+
+/** Returns 0 for a token without a readable expiry, which is therefore never reused. */
+function expiryMsOf(token: string): number {
+  try {
+    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { readonly exp?: unknown };
+    return typeof exp === 'number' ? exp * 1000 : 0;
+  } catch {
+    return 0;
+  }
 }
 
 function tokenIn(text: string): string | undefined {

@@ -1,0 +1,158 @@
+/** The connections of a client: order, lanes, timeouts, lost connections, and servers that are not brokers. */
+import { createServer, type AddressInfo } from 'node:net';
+import { expect } from 'chai';
+import { Broker } from '../../../src/broker/broker.ts';
+import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
+import type { KafkaClient } from '../../../src/client/kafka-client.ts';
+import { isTransient } from '../../../src/client/retries.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import type { Refusal } from '../../../src/wire/refusal.ts';
+import type { NodeClock } from '../../../src/world/node-clock.ts';
+import { eventually } from '../../support/kafkajs.ts';
+
+const NO_TOPICS = { topics: [], allowAutoTopicCreation: false };
+const ORDERS = { name: 'orders', partitionIndexes: [0] };
+
+const fetchOf = (maxWaitMs: number) => ({
+  replicaId: -1,
+  maxWaitMs,
+  minBytes: 1,
+  topics: [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }] }],
+});
+
+const commitOf = (committedOffset: bigint) => ({
+  groupId: 'g',
+  topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }],
+});
+
+const refusalOf = (answer: Promise<unknown>): Promise<Refusal> =>
+  answer.then(
+    () => expect.fail('the request has succeeded'),
+    (error: unknown) => error as Refusal,
+  );
+
+describe('the connections of a client', function () {
+  this.timeout(30_000);
+  let broker: Broker;
+  let client: KafkaClient;
+  const clientTo = (servers: string, properties: Record<string, string> = {}): KafkaClient =>
+    clientOf(clientConfig({ servers, file: undefined, properties: new Map(Object.entries(properties)) }, {}));
+  const committed = async (): Promise<unknown> =>
+    (await client.coordinator('g', 'offsetFetch', { groupId: 'g', topics: [ORDERS] })).topics[0]?.partitions[0]?.committedOffset;
+
+  beforeEach(async () => {
+    broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    client = clientTo(broker.bootstrapServers);
+  });
+
+  afterEach(async () => {
+    client.close();
+    await broker.stop();
+  });
+
+  it('sends in the order of the calls, also while it connects', async () => {
+    await committed();
+    const order: number[] = [];
+    const answers: Promise<unknown>[] = [];
+    for (let index = 0; index < 40; index++) {
+      const signal = index % 3 === 0 ? { signal: new AbortController().signal } : {};
+      const answer = client.broker(1, 'offsetCommit', commitOf(BigInt(index)), { lane: 'new', ...signal });
+      answers.push(answer.then(() => order.push(index)));
+      await (index % 8 === 0 ? new Promise<void>((resolve) => client.clock.endOfTurn(resolve)) : undefined);
+    }
+    await Promise.all(answers);
+    expect([order.length, Number(await committed())]).to.deep.equal([40, 39]);
+  });
+
+  it('does not delay other lanes by a request that waits, and frees the lane when it is aborted', async () => {
+    const held = broker.faults.on('Fetch').hold().once();
+    const stop = new AbortController();
+    const waiting = client.broker(1, 'fetch', fetchOf(600_000), { lane: 'fetch', waitsMs: 600_000, signal: stop.signal });
+    await eventually(
+      async () => held.hits.length,
+      (count) => count === 1,
+    );
+    expect((await client.any('metadata', NO_TOPICS)).brokers).to.have.length(1);
+    stop.abort();
+    expect(await refusalOf(waiting)).to.equal(stop.signal.reason);
+    expect((await client.broker(1, 'fetch', fetchOf(0), { lane: 'fetch' })).responses).to.have.length(1);
+  });
+
+  it('adds the time for which a broker may hold a request to its timeout', async () => {
+    client.close();
+    client = clientTo(broker.bootstrapServers, { 'request.timeout.ms': '1000' });
+    expect((await client.broker(1, 'fetch', fetchOf(1100), { waitsMs: 60_000 })).responses).to.have.length(1);
+    const { error } = await refusalOf(client.broker(1, 'fetch', fetchOf(60_000)));
+    expect(error?.errorCode).to.equal(ErrorCode.REQUEST_TIMED_OUT);
+  });
+
+  it('expects no response to Produce with acks=0', async () => {
+    const { responses } = await client.broker(1, 'produce', { acks: 0, timeoutMs: 1000, topicData: [] });
+    expect(responses).to.deep.equal([]);
+    expect((await client.broker(1, 'fetch', fetchOf(0))).responses).to.have.length(1);
+  });
+
+  it('repeats a request that only reads after a lost connection, but never a change', async () => {
+    await client.coordinator('g', 'offsetCommit', commitOf(1n));
+    for (const api of ['Metadata', 'OffsetFetch', 'OffsetCommit'] as const) broker.faults.on(api).disconnect().once();
+    expect((await client.any('metadata', NO_TOPICS)).brokers).to.have.length(1);
+    const { kind, error } = await refusalOf(client.coordinator('g', 'offsetCommit', commitOf(2n)));
+    expect([kind, error?.errorCode, Number(await committed())]).to.deep.equal(['unavailable', ErrorCode.NETWORK_EXCEPTION, 1]);
+  });
+
+  it('looks for a coordinator only once, and again after NOT_COORDINATOR', async () => {
+    await committed();
+    const searches = broker.faults.on('FindCoordinator').delay(1).times(100);
+    await committed();
+    expect(searches.hits).to.have.length(0);
+    broker.faults.on('OffsetCommit').error('NOT_COORDINATOR').once();
+    await client.coordinator('g', 'offsetCommit', commitOf(7n));
+    expect([searches.hits.length, Number(await committed())]).to.deep.equal([1, 7]);
+  });
+
+  it('waits while it is throttled, without counting that time towards a timeout', async () => {
+    const entity = [{ entityType: 'client-id', entityName: 'slow' }];
+    await client.any('alterClientQuotas', {
+      validateOnly: false,
+      entries: [{ entity, ops: [{ key: 'producer_byte_rate', value: 1000, remove: false }] }],
+    });
+    client.close();
+    client = clientTo(broker.bootstrapServers, { 'client.id': 'slow', 'request.timeout.ms': '1000' });
+    const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: Buffer.alloc(11_500) }] }];
+    const produce = (data: typeof topicData) => client.broker(1, 'produce', { acks: 1, timeoutMs: 1000, topicData: data });
+    const [{ throttleTimeMs }, pipelined] = await Promise.all([produce(topicData), client.broker(1, 'fetch', fetchOf(0))]);
+    expect(throttleTimeMs).to.be.above(1000);
+    expect(pipelined.responses).to.have.length(1);
+  });
+
+  it('takes a broker that is not in the metadata for unavailable', async () => {
+    expect(isTransient(await refusalOf(client.broker(7, 'metadata', NO_TOPICS)))).to.equal(true);
+  });
+
+  it('ends its requests and timers when it is closed', async () => {
+    const waiting = client.broker(1, 'fetch', fetchOf(600_000), { waitsMs: 600_000, lane: 'fetch' });
+    await client.broker(1, 'metadata', NO_TOPICS, { lane: 'other' });
+    client.close();
+    const refusals = [await refusalOf(waiting), await refusalOf(client.any('metadata', NO_TOPICS))];
+    expect([refusals.map(isTransient), (client.clock as NodeClock).timers.size]).to.deep.equal([[false, false], 0]);
+  });
+
+  for (const [greeting, reason] of [
+    ['HTTP/1.1 400 Bad Request\r\n\r\n', 'it is an HTTP server'],
+    ['SSH-2.0-OpenSSH\r\n', "it does not speak Kafka's protocol"],
+    ['\u00ff\u00ff\u00ff\u00ff', "it does not speak Kafka's protocol"],
+  ] as const)
+    it(`names a server that responds with ${JSON.stringify(greeting)}, and uses the next one`, async () => {
+      const server = createServer((socket) => socket.on('error', () => undefined).once('data', () => socket.write(greeting)));
+      await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+      const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const refusal = await refusalOf(clientTo(address).brokerIds());
+      client = clientTo(`${address},${broker.bootstrapServers}`);
+      const ids = await client.brokerIds().finally(() => server.close());
+      expect([refusal.message, isTransient(refusal), ids]).to.deep.equal([
+        `No Kafka broker answers on ${address}: ${reason}`,
+        false,
+        [1],
+      ]);
+    });
+});
