@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Peer } from '../../../src/client/connections/peer.ts';
-import type { Connection, Network } from '../../../src/world/network.ts';
+import type { Connection } from '../../../src/world/network.ts';
 import { Scheduler, SimulatedClock } from '../../sim/scheduler.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { Trace } from '../../sim/trace.ts';
@@ -13,7 +13,7 @@ describe('Peer', () => {
     const connectTo = (): Promise<Connection> =>
       new Promise((connected) => void tries.push({ atMs: scheduler.nowMs, connected }));
     const peer = new Peer({
-      network: { connectTo } as unknown as Network,
+      network: { connectTo },
       clock: new SimulatedClock(scheduler, random),
       address: { host: 'controller', port: 9093 },
       clientId: '1',
