@@ -4,10 +4,11 @@ import type { Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
+import { fetchFrom } from '../../client/reader/fetch.ts';
+import { partsOf } from '../../client/reader/fetched-records.ts';
 import type { RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
-import { batchesOf, wholeBatches } from '../../wire/record-batch.ts';
-import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
+import type { KafkaRecord } from '../../wire/record.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { contentBytesOf } from '../messages/answer-memory.ts';
 import { type Cause, countOf } from './cause.ts';
@@ -118,15 +119,13 @@ async function fetched(
   leaderId: number,
   kafka: Kafka,
 ): Promise<readonly KafkaRecord[]> {
-  const partitions = [{ partition, fetchOffset, partitionMaxBytes: MOST_BYTES }];
-  const request = { maxWaitMs: 0, minBytes: 0, maxBytes: MOST_BYTES, topics: [{ topic, partitions }] };
-  const { responses } = await kafka.broker(leaderId, 'fetch', request);
-  const records = responses[0]?.partitions[0]?.records ?? Buffer.alloc(0);
+  const position = { topic, partition, fetchOffset };
+  const found = (await fetchFrom(kafka, leaderId, [position], { maxBytes: MOST_BYTES })).get(placeOf(position));
+  if (found === undefined) return [];
   const kept: KafkaRecord[] = [];
   let bytes = 0;
-  for (const batch of batchesOf(wholeBatches(records))) {
-    for (const record of batch.isControl ? [] : eachRecordOf(batch)) {
-      if (record.offset < fetchOffset) continue;
+  for (const { records } of partsOf(found, fetchOffset, { offset: Infinity, leaderEpoch: -1 }, false)) {
+    for (const { record } of records) {
       bytes += contentBytesOf(record);
       if (kept.push(record) >= MOST_RECORDS || bytes >= MOST_DECOMPRESSED_BYTES) return kept;
     }

@@ -1,0 +1,224 @@
+import { expect } from 'chai';
+import type { Assignment, ReaderOptions } from '../../../src/client/reader/assigned-partition.ts';
+import { READ_COMMITTED } from '../../../src/client/reader/fetch.ts';
+import type { Polled } from '../../../src/client/reader/fetched-records.ts';
+import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
+import { messageOf } from '../../../src/wire/thrown.ts';
+import { legacyBatch } from '../../support/legacy-batch.ts';
+import { NOW_MS, ScriptedCluster, ScriptedPartition } from './scripted-cluster.ts';
+
+function batch(baseOffset: number, count = 1, more: Partial<BatchDraft> & { timestamp?: number } = {}): Buffer {
+  const record = { key: null, value: Buffer.from('v'), timestamp: more.timestamp ?? 0 };
+  return buildBatch({ baseOffset, partitionLeaderEpoch: 0, records: Array.from({ length: count }, () => record), ...more });
+}
+
+/** What compaction leaves of a batch. */
+const emptyBatch = (baseOffset: number, lastOffsetDelta: number, more: Partial<BatchDraft> = {}): Buffer =>
+  assembleBatch(Buffer.alloc(0), {
+    baseOffset,
+    partitionLeaderEpoch: 0,
+    lastOffsetDelta,
+    count: 0,
+    baseTimestamp: 0,
+    maxTimestamp: 0,
+    ...more,
+  });
+
+const DATA = { producerId: 7, transactional: true };
+const MARKER = { ...DATA, control: true };
+
+type Wanted = Partial<Omit<Assignment, 'topic'>>;
+
+/** Reads in the background. `end` is `done`, or the message of the error. */
+function reading(cluster: ScriptedCluster, wanted: readonly Wanted[] = [{}], options: Partial<ReaderOptions> = {}) {
+  const warnings: string[] = [];
+  const parts: Polled[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const reader = new PartitionReader(cluster.kafka, { autoOffsetReset: 'earliest', warn, ...options });
+  for (const one of wanted) reader.assign({ topic: 't', partition: 0, ...one });
+  const offsets = (): number[] => parts.flatMap(({ records }) => records.map(({ record }) => record.offset));
+  const seen = { reader, parts, warnings, offsets, end: '' };
+  const read = async (): Promise<void> => {
+    for await (const polled of reader) parts.push(polled);
+  };
+  read().then(
+    () => (seen.end = 'done'),
+    (thrown: unknown) => (seen.end = messageOf(thrown)),
+  );
+  return seen;
+}
+
+function clusterWith(...logs: Buffer[][]): ScriptedCluster {
+  const cluster = new ScriptedCluster(logs.length);
+  for (const [partition, log] of logs.entries()) cluster.at(partition).log = log;
+  return cluster;
+}
+
+describe('the reader of partitions', () => {
+  it('leaves out aborted transactions, and moves past markers and empty batches', async () => {
+    const cluster = clusterWith([
+      ...[batch(0, 2, DATA), batch(2), batch(3, 1, MARKER)],
+      ...[batch(4, 1, DATA), emptyBatch(5, 0, MARKER)],
+      ...[batch(6, 2, DATA), batch(8, 1, MARKER), emptyBatch(9, 3)],
+    ]);
+    cluster.at(0).abortedTransactions = [4n, 0n].map((firstOffset) => ({ producerId: 7n, firstOffset }));
+    const seen = reading(cluster, [{}], { isolationLevel: READ_COMMITTED });
+    await cluster.pass(0);
+    expect(seen.offsets()).to.deep.equal([2, 6, 7]);
+    expect(seen.parts.at(-1)?.next).to.deep.equal({ offset: 13, leaderEpoch: 0 });
+  });
+
+  it('starts and ends within batches of every format and codec', async () => {
+    const compressed = ([1, 2, 3, 4] as const).map((codec) => batch(2 + 2 * codec, 2, { codec }));
+    const cluster = clusterWith([legacyBatch([0, 1, 2], 'gzip'), legacyBatch([3]), ...compressed]);
+    const seen = reading(cluster, [{ start: { offset: 1 }, endOffset: 11 }]);
+    await cluster.pass(0);
+    expect([seen.offsets(), seen.parts.at(-1)?.next.offset, seen.end]).to.deep.equal([[1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 11, 'done']);
+  });
+
+  it('returns the time of the broker for LogAppendTime', async () => {
+    const cluster = clusterWith([batch(0, 1, { timestampType: 'LogAppendTime', maxTimestamp: 55 })]);
+    const seen = reading(cluster, [{ start: { offset: 0 } }]);
+    await cluster.pass(0);
+    expect(seen.parts[0]?.records.map(({ isAppendTime, record }) => [isAppendTime, record.timestamp])).to.deep.equal([[true, 55]]);
+  });
+
+  it('returns a large batch in parts, each with the offset after it', async () => {
+    const cluster = clusterWith([batch(0, 4500)]);
+    const seen = reading(cluster, [{ start: { offset: 0 } }]);
+    await cluster.pass(0);
+    expect(seen.parts.map(({ next }) => next.offset)).to.deep.equal([2000, 4000, 4500]);
+    expect(seen.offsets()).to.deep.equal([...Array(4500).keys()]);
+  });
+
+  it('returns the records before a wrong CRC and no later ones, unless check.crcs is false', async () => {
+    const damaged = batch(1);
+    damaged.write('x', damaged.length - 2);
+    const cluster = clusterWith([batch(0), damaged, batch(2)]);
+    cluster.at(0).batchesPerFetch = 2;
+    const checking = reading(cluster);
+    const trusting = reading(cluster, [{}], { checksCrcs: false });
+    await cluster.pass(0);
+    expect([checking.offsets(), trusting.offsets()]).to.deep.equal([[0], [0, 1, 2]]);
+    expect(checking.end).to.match(/^partition 0 of topic t cannot be read: the batch at offset 1 is corrupt: stored CRC/);
+  });
+
+  for (const start of [undefined, { offset: 0 }, { offset: 9 }]) {
+    it(`applies auto.offset.reset ${start === undefined ? 'without an offset' : `to offset ${start.offset}`}`, async () => {
+      const cluster = clusterWith([0, 1, 2].map((offset) => batch(offset, 1, { timestamp: NOW_MS - 9000 + 3000 * offset })));
+      cluster.at(0).startOffset = 1;
+      const policies = ['earliest', 'latest', { agoMs: 4000 }, { agoMs: 0 }, 'none'] as const;
+      const all = policies.map((autoOffsetReset) => reading(cluster, [{ start }], { autoOffsetReset }));
+      await cluster.pass(300);
+      expect(all.map(({ parts }) => parts[0]?.next.offset)).to.deep.equal([1, 3, 2, 3, undefined]);
+      expect(all.map(({ offsets }) => offsets())).to.deep.equal([[1, 2], [], [2], [], []]);
+      expect(all.at(-1)?.end).to.match(/, and auto.offset.reset is none$/);
+    });
+  }
+
+  it('waits for a leader without a limit, warns once, and reads other partitions meanwhile', async () => {
+    const cluster = clusterWith([batch(0)], [batch(5)]);
+    cluster.at(0).leaderId = -1;
+    const seen = reading(cluster, [{}, { partition: 1 }]);
+    await cluster.pass(100_000);
+    expect([seen.offsets(), seen.warnings.length, seen.end]).to.deep.equal([[5], 1, '']);
+    Object.assign(cluster.at(0), { leaderId: 2, leaderEpoch: 1 });
+    await cluster.pass(1500);
+    expect(seen.offsets()).to.deep.equal([5, 0]);
+  });
+
+  it('fails at the timeout if a partition has no leader, or lacks the records up to its end offset', async () => {
+    const cluster = clusterWith([], [batch(0)]);
+    cluster.at(0).leaderId = -1;
+    const all = [0, 1].map((partition) => reading(cluster, [{ partition, endOffset: 2 }], { timeoutMs: 5000 }));
+    await cluster.pass(4500);
+    expect(all.map(({ end }) => end)).to.deep.equal(['', '']);
+    await cluster.pass(2000);
+    expect(all[0]?.end).to.match(/^partition 0 of topic t cannot be read/);
+    expect(all[1]?.end).to.match(/its leader has no records from offset 1 to 2/);
+  });
+
+  it('fails at once if ACLs do not allow reading', async () => {
+    const cluster = clusterWith([]);
+    cluster.at(0).fetchError = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const seen = reading(cluster);
+    await cluster.pass(0);
+    expect(seen.end).to.match(/ACLs do not allow it/);
+  });
+
+  it('goes back to where the log of a new leader diverges, or fails without a reset policy', async () => {
+    const cluster = clusterWith([batch(0), batch(1, 2)]);
+    const seen = reading(cluster, [{ start: { offset: 0 } }], { autoOffsetReset: 'latest' });
+    const strict = reading(cluster, [{ start: { offset: 0 } }], { autoOffsetReset: 'none' });
+    await cluster.pass(0);
+    Object.assign(cluster.at(0), { leaderId: 2, leaderEpoch: 1, log: [batch(0), batch(1, 3, { partitionLeaderEpoch: 1 })] });
+    await cluster.pass(1000);
+    expect(seen.offsets()).to.deep.equal([0, 1, 2, 1, 2, 3]);
+    expect(seen.warnings).to.deep.equal(['t-0 has lost records: the log was truncated from offset 3 to 1']);
+    expect(strict.end).to.match(/truncated from offset 3 to 1, and auto.offset.reset is none/);
+  });
+
+  it('ignores an older leader, unless the cluster stays at its epoch', async () => {
+    const cluster = clusterWith([batch(0), batch(1)]);
+    const seen = reading(cluster, [{ start: { offset: 1, leaderEpoch: 4 } }]);
+    await cluster.pass(5000);
+    expect(cluster.at(0).fetches).to.equal(0);
+    await cluster.pass(7000);
+    expect(seen.offsets()).to.deep.equal([1]);
+  });
+
+  it('reads a topic anew that was deleted and created again, unless it requires its topics', async () => {
+    const cluster = clusterWith([batch(0, 2)]);
+    const seen = reading(cluster);
+    const strict = reading(cluster, [{}], { requiresTopics: true });
+    await cluster.pass(0);
+    cluster.partitions = [];
+    await cluster.pass(4000);
+    cluster.topicId = 'second';
+    cluster.partitions = [Object.assign(new ScriptedPartition(), { log: [batch(0, 3)] })];
+    await cluster.pass(2000);
+    expect(seen.offsets()).to.deep.equal([0, 1, 0, 1, 2]);
+    expect(strict.end).to.match(/there is no such topic or partition/);
+  });
+
+  it('is not delayed by idle partitions and idle leaders', async () => {
+    const cluster = clusterWith([batch(0), batch(1), batch(2), batch(3)], [], []);
+    cluster.at(0).batchesPerFetch = 1;
+    cluster.at(2).leaderId = 2;
+    const seen = reading(cluster, [{}, { partition: 1 }, { partition: 2 }]);
+    await cluster.pass(0);
+    expect(seen.offsets()).to.deep.equal([0, 1, 2, 3]);
+  });
+
+  it('fetches one response ahead, and drops it if the partition is removed', async () => {
+    const cluster = clusterWith([batch(0), batch(1), batch(2), batch(3)], [batch(8)]);
+    cluster.at(0).batchesPerFetch = 1;
+    const reader = new PartitionReader(cluster.kafka, { autoOffsetReset: 'none' });
+    reader.assign({ topic: 't', partition: 0, start: { offset: 0 } });
+    await reader.poll();
+    await cluster.pass(2000);
+    expect(cluster.at(0).fetches).to.equal(2);
+    reader.unassign({ topic: 't', partition: 0 });
+    const polled = reader.poll();
+    await cluster.pass(0);
+    reader.assign({ topic: 't', partition: 1, start: { offset: 0 } });
+    expect(await polled).to.deep.include({ partition: 1, next: { offset: 9, leaderEpoch: 0 } });
+  });
+
+  it('stops waiting at a signal, and when it is closed', async () => {
+    const cluster = clusterWith([]);
+    const reader = new PartitionReader(cluster.kafka, { autoOffsetReset: 'none' });
+    reader.assign({ topic: 't', partition: 0, start: { offset: 0 } });
+    const stop = new AbortController();
+    for (const end of [() => stop.abort(), () => reader.close()]) {
+      const polled = reader.poll(stop.signal.aborted ? undefined : stop.signal);
+      await cluster.pass(0);
+      end();
+      expect(await polled).to.equal(undefined);
+    }
+    await cluster.pass(2000);
+    expect(cluster.at(0).fetches).to.equal(1);
+  });
+});

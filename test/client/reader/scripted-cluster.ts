@@ -1,0 +1,125 @@
+/** A cluster for the reader's tests, whose logs, leaders and errors the test sets directly. It runs on a virtual clock. */
+import type { Draft, Kafka } from '../../../src/client/kafka.ts';
+import type { ApiName } from '../../../src/wire/generated/apis.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
+import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { VirtualClock } from '../../../src/world/virtual-clock.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+
+export const NOW_MS = 1_000_000;
+
+export class ScriptedPartition {
+  leaderId = 1;
+  leaderEpoch = 0;
+  startOffset = 0;
+  /** Each fetch returns `batchesPerFetch` of them. */
+  log: Buffer[] = [];
+  batchesPerFetch = Infinity;
+  abortedTransactions: { producerId: bigint; firstOffset: bigint }[] = [];
+  fetchError: number = ErrorCode.NONE;
+  fetches = 0;
+
+  get batches() {
+    return batchesOf(Buffer.concat(this.log));
+  }
+
+  get endOffset(): number {
+    return (this.batches.at(-1)?.lastOffset ?? -1) + 1;
+  }
+
+  errorFor(nodeId: number, currentLeaderEpoch = -1): number {
+    if (nodeId !== this.leaderId) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (currentLeaderEpoch > this.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH;
+    return currentLeaderEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.NONE;
+  }
+
+  offsetAt(timestamp: number): number {
+    if (timestamp === EARLIEST_TIMESTAMP) return this.startOffset;
+    if (timestamp === LATEST_TIMESTAMP) return this.endOffset;
+    return this.batches.find(({ maxTimestamp }) => maxTimestamp >= timestamp)?.baseOffset ?? -1;
+  }
+}
+
+/** Has one topic, `t`. */
+export class ScriptedCluster {
+  readonly clock = new VirtualClock(NOW_MS);
+  /** Empty if the topic does not exist. */
+  partitions: ScriptedPartition[];
+  topicId = 'first';
+  readonly kafka: Kafka;
+
+  constructor(partitions: number) {
+    this.partitions = Array.from({ length: partitions }, () => new ScriptedPartition());
+    const broker = (nodeId: number, name: ApiName, request: unknown) => this.#answer(nodeId, name, request) as Promise<never>;
+    const any = (name: ApiName, request: unknown) => broker(1, name, request);
+    this.kafka = {
+      clock: this.clock,
+      random: new SeededRandom(1),
+      any,
+      controller: any,
+      broker,
+      coordinator: (_groupId, name, request) => any(name, request),
+      brokerIds: () => Promise.resolve([1, 2]),
+      takes: () => Promise.resolve(true),
+    };
+  }
+
+  at(partition: number): ScriptedPartition {
+    return this.partitions[partition] ?? Object.assign(new ScriptedPartition(), { leaderId: -1 });
+  }
+
+  /** Lets time pass in steps, so that the reader reacts in between. */
+  async pass(ms: number): Promise<void> {
+    for (let left = ms; left >= 0; left -= 100) {
+      await new Promise((resolve) => void setImmediate(resolve));
+      if (left > 0) await this.clock.advance(100);
+    }
+  }
+
+  async #answer(nodeId: number, name: ApiName, request: unknown): Promise<unknown> {
+    if (name === 'metadata') return this.#metadata();
+    if (name === 'fetch') return this.#fetch(nodeId, request as Draft<'fetch'>);
+    if (name === 'listOffsets') {
+      const partitions = (request as Draft<'listOffsets'>).topics[0]?.partitions.map((one) => ({
+        partitionIndex: one.partitionIndex,
+        errorCode: this.at(one.partitionIndex).errorFor(nodeId, one.currentLeaderEpoch),
+        offset: this.at(one.partitionIndex).offsetAt(Number(one.timestamp)),
+      }));
+      return { topics: [{ name: 't', partitions }] };
+    }
+    const partitions = (request as Draft<'offsetForLeaderEpoch'>).topics[0]?.partitions.map((one) => {
+      const { batches, endOffset } = this.at(one.partition);
+      return {
+        partition: one.partition,
+        errorCode: this.at(one.partition).errorFor(nodeId, one.currentLeaderEpoch),
+        leaderEpoch: one.leaderEpoch,
+        endOffset: batches.find(({ partitionLeaderEpoch }) => partitionLeaderEpoch > one.leaderEpoch)?.baseOffset ?? endOffset,
+      };
+    });
+    return { topics: [{ topic: 't', partitions }] };
+  }
+
+  #metadata() {
+    const partitions = this.partitions.map(({ leaderId, leaderEpoch }, partitionIndex) => ({ partitionIndex, leaderId, leaderEpoch }));
+    const errorCode = partitions.length > 0 ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    return { brokers: [{ nodeId: 1 }], topics: [{ name: 't', topicId: this.topicId, errorCode, partitions }] };
+  }
+
+  async #fetch(nodeId: number, { topics, maxWaitMs }: Draft<'fetch'>) {
+    const read = () =>
+      (topics[0]?.partitions ?? []).map(({ partition, fetchOffset, currentLeaderEpoch }) => {
+        const one = this.at(partition);
+        const isInRange = fetchOffset >= one.startOffset && fetchOffset <= one.endOffset;
+        const rangeError = isInRange ? ErrorCode.NONE : ErrorCode.OFFSET_OUT_OF_RANGE;
+        const errorCode = one.fetchError || one.errorFor(nodeId, currentLeaderEpoch) || rangeError;
+        const batches = one.batches.filter(({ lastOffset }) => errorCode === ErrorCode.NONE && lastOffset >= fetchOffset);
+        const records = Buffer.concat(batches.slice(0, one.batchesPerFetch).map(({ bytes }) => bytes));
+        return { partitionIndex: partition, errorCode, records, abortedTransactions: one.abortedTransactions };
+      });
+    for (const { partition } of topics[0]?.partitions ?? []) this.at(partition).fetches++;
+    if (read().every(({ errorCode, records }) => errorCode === ErrorCode.NONE && records.length === 0))
+      await new Promise<void>((resolve) => void this.clock.after(maxWaitMs, resolve));
+    return { errorCode: ErrorCode.NONE, responses: [{ topic: 't', partitions: read() }] };
+  }
+}
