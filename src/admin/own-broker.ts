@@ -46,8 +46,9 @@ export function kafkaOf(own: OwnBroker): Kafka {
       // For an unknown broker id, this broker returns the protocol error.
       if (id === nodeId || !image.brokers.has(id)) return ask(name, request);
       const answer = await askElsewhere(elsewhere, id, name, request);
-      if (answer === undefined) throw new Refusal('unavailable', `only broker ${id} can answer this; send the request to it`);
-      return answer;
+      if (answer !== undefined) return answer;
+      const error = { what: `broker ${id}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
+      throw new Refusal('unavailable', `only broker ${id} can answer this; send the request to it`, error);
     },
     async coordinator(groupId, name, request) {
       const { topic } = services.groups;

@@ -26,14 +26,21 @@ describe('reading from a cluster whose broker stops', function () {
     const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
     const topics = [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
     await cluster.ask(1, 'createTopics', { topics, timeoutMs: 30_000, validateOnly: false }, 7);
-    await cluster.until(() => [...cluster.brokers.values()].every(({ services }) => services.image.partition(TOPIC, 0) !== undefined));
+    await cluster.until(() =>
+      [...cluster.brokers.values()].every(({ services }) => services.image.partition(TOPIC, 0) !== undefined),
+    );
   }
 
   async function write(leader: number, index: number, values: readonly string[]): Promise<void> {
     const drafts = values.map((value) => ({ key: null, value: Buffer.from(value), timestamp: Date.now() }));
     const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: drafts });
     const topicData = [{ name: TOPIC, partitionData: [{ index, records }] }];
-    const { responses } = await cluster.ask(leader, 'produce', { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData }, 9);
+    const { responses } = await cluster.ask(
+      leader,
+      'produce',
+      { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData },
+      9,
+    );
     expect(responses[0]?.partitionResponses[0]?.errorCode).to.equal(0);
   }
 
@@ -53,7 +60,11 @@ describe('reading from a cluster whose broker stops', function () {
     expect(stderr).to.match(/^blumfeld: .*\(still trying\)\n$/);
   });
 
-  for (const [command, api] of [['consume', 'ListOffsets'], ['consume', 'Fetch'], ['copy', 'Fetch']] as const) {
+  for (const [command, api] of [
+    ['consume', 'ListOffsets'],
+    ['consume', 'Fetch'],
+    ['copy', 'Fetch'],
+  ] as const) {
     it(`${command} reads every record once if a leader shuts down during ${api}`, async () => {
       await create([
         [2, 3, 1],

@@ -4,14 +4,16 @@
  */
 import { describedConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { offsetsAt } from '../../client/partition-offsets.ts';
 import { produceBatch, type ProducerState } from '../../admin/producing.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
+import { type Fetched, fetchOnce, READ_UNCOMMITTED, unreadable } from '../../client/reader/fetch.ts';
+import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { refuse } from '../../client/refused.ts';
+import { Retries } from '../../client/retries.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
-import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';
+import { EARLIEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import type { RecordBatch } from '../../wire/record-batch.ts';
 import { recordsOf } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { RegistryError, storeFailed } from '../errors.ts';
@@ -50,24 +52,12 @@ interface Place {
 
 const MOST_REPLICAS = 3;
 const FETCH_BYTES = 8 * 1024 * 1024;
-const EARLIEST = -2;
 /** How long a request is retried while the partition has no leader. */
 const PATIENCE_MS = 10_000;
 const RETRY_MS = 50;
 const REQUEST_MS = 10_000;
 /** Maximum time for applying records before other work gets a turn of the event loop. */
 const SLICE_MS = 10;
-
-/** Errors after a leader change, and while the topic is being created or replaced. */
-const PASSING: readonly number[] = [
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.LEADER_NOT_AVAILABLE,
-  ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.UNKNOWN_LEADER_EPOCH,
-  ErrorCode.REPLICA_NOT_AVAILABLE,
-  ErrorCode.NOT_ENOUGH_REPLICAS,
-];
 
 /** Errors after another registry has taken over, or after the topic was replaced. */
 const OUTDATED: readonly number[] = [
@@ -84,7 +74,7 @@ export class SchemasTopic {
   readonly #options: SchemasTopicOptions;
   readonly #follower: Follower;
   #topicId: string | undefined;
-  /** Negative if it is unknown. Any broker then responds with the reason. */
+  /** Negative if it is unknown. */
   #leader = -1;
   #log: object | undefined;
   #startOffset = 0;
@@ -241,11 +231,10 @@ export class SchemasTopic {
     let known = log === undefined ? this.#lastBatch : undefined;
     for (let isAtEnd = false; !isAtEnd; known = undefined) {
       const data = await this.#fetch(known?.baseOffset ?? this.#nextOffset);
-      const startOffset = Number(data.logStartOffset);
       if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#restart(await this.#firstOffset());
-      else if (startOffset > this.#startOffset) this.#restart(startOffset);
+      else if (data.logStartOffset > this.#startOffset) this.#restart(data.logStartOffset);
       else if (known !== undefined && !beginsWith(data, known)) this.#restart(this.#startOffset);
-      else isAtEnd = (await this.#apply(data)) === 0 || this.#nextOffset >= Number(data.highWatermark);
+      else isAtEnd = (await this.#apply(data)) === 0 || this.#nextOffset >= data.highWatermark;
     }
   }
 
@@ -259,28 +248,21 @@ export class SchemasTopic {
 
   async #firstOffset(): Promise<number> {
     const { kafka, name: topic } = this.#options;
-    const partition = { topic, partition: 0 };
-    return [...(await this.#inTime(offsetsAt(kafka, [partition], EARLIEST))).values()][0] ?? 0;
+    const options = { isolationLevel: READ_UNCOMMITTED, timeoutMs: 0 };
+    return (await this.#inTime(offsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options))).get(0) ?? 0;
   }
 
-  async #fetch(fetchOffset: number): Promise<FetchResponsePartitionData> {
+  async #fetch(fetchOffset: number): Promise<Fetched> {
     const { kafka, name: topic } = this.#options;
-    const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: FETCH_BYTES }];
-    const request = { maxWaitMs: 0, minBytes: 0, maxBytes: FETCH_BYTES, topics: [{ topic, partitions }] };
-    const asked = this.#leader < 0 ? kafka.any('fetch', request) : kafka.broker(this.#leader, 'fetch', request);
-    const answer = await this.#inTime(asked);
-    const data = answer.responses[0]?.partitions[0];
-    const errorCode = answer.errorCode || (data?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
-    if (errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) refuse(`topic ${topic}`, 'cannot be read', errorCode);
-    if (data === undefined) throw new Error(`the broker did not return topic ${topic}`);
-    return data;
+    const position = { topic, partition: 0, fetchOffset };
+    if (this.#leader < 0) throw unreadable(position, ErrorCode.LEADER_NOT_AVAILABLE);
+    return this.#inTime(fetchOnce(kafka, this.#leader, position, { maxBytes: FETCH_BYTES, partitionMaxBytes: FETCH_BYTES }));
   }
 
   /** Returns the number of batches. */
-  async #apply({ records }: FetchResponsePartitionData): Promise<number> {
+  async #apply({ batches }: Fetched): Promise<number> {
     const { clock } = this.#options.kafka;
     let pauseAtMs = clock.monotonic() + SLICE_MS;
-    const batches = batchesOf(wholeBatches(records ?? Buffer.alloc(0)));
     for (const batch of batches) {
       for (const { offset, key, value, timestamp } of batch.isControl ? [] : recordsOf(batch)) {
         if (key === null || offset < this.#nextOffset) continue;
@@ -298,33 +280,29 @@ export class SchemasTopic {
   }
 
   /** Retries while the partition has no leader, or the leader is unavailable. */
-  async #patiently<T>(act: () => Promise<T>): Promise<T> {
-    const { clock } = this.#options.kafka;
-    const end = clock.monotonic() + PATIENCE_MS;
-    for (;;) {
-      try {
-        return await act();
-      } catch (error) {
-        const isPassing = PASSING.includes(errorCodeOf(error)) || (error instanceof Refusal && error.kind === 'unavailable');
-        if (!isPassing || clock.monotonic() >= end) throw error;
+  #patiently<T>(act: () => Promise<T>): Promise<T> {
+    return new Retries(this.#options.kafka, PATIENCE_MS, RETRY_MS).run(() =>
+      act().catch((error: unknown) => {
         this.#leader = -1;
-      }
-      await new Promise<void>((resolve) => void clock.after(RETRY_MS, resolve));
-    }
+        throw error;
+      }),
+    );
   }
 
   /** A broker that is killed in this process never responds. */
   #inTime<T>(answer: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const late = new Refusal('unavailable', 'the broker does not respond');
+      const late = new Refusal('unavailable', 'the broker does not respond', {
+        what: `topic ${this.#options.name}`,
+        errorCode: ErrorCode.REQUEST_TIMED_OUT,
+      });
       const timer = this.#options.kafka.clock.after(REQUEST_MS, () => reject(late));
       answer.then(resolve, reject).finally(() => timer.cancel());
     });
   }
 }
 
-function beginsWith({ records }: FetchResponsePartitionData, known: Pick<RecordBatch, 'baseOffset' | 'crc'>): boolean {
-  const [first] = batchesOf(wholeBatches(records ?? Buffer.alloc(0)));
+function beginsWith({ batches: [first] }: Fetched, known: Pick<RecordBatch, 'baseOffset' | 'crc'>): boolean {
   return first?.baseOffset === known.baseOffset && first.crc === known.crc;
 }
 

@@ -75,14 +75,20 @@ describe('the reader of partitions', () => {
     const cluster = clusterWith([legacyBatch([0, 1, 2], 'gzip'), legacyBatch([3]), ...compressed]);
     const seen = reading(cluster, [{ start: { offset: 1 }, endOffset: 11 }]);
     await cluster.pass(0);
-    expect([seen.offsets(), seen.parts.at(-1)?.next.offset, seen.end]).to.deep.equal([[1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 11, 'done']);
+    expect([seen.offsets(), seen.parts.at(-1)?.next.offset, seen.end]).to.deep.equal([
+      [1, 2, 3, 4, 5, 6, 7, 8, 9, 10],
+      11,
+      'done',
+    ]);
   });
 
   it('returns the time of the broker for LogAppendTime', async () => {
     const cluster = clusterWith([batch(0, 1, { timestampType: 'LogAppendTime', maxTimestamp: 55 })]);
     const seen = reading(cluster, [{ start: { offset: 0 } }]);
     await cluster.pass(0);
-    expect(seen.parts[0]?.records.map(({ isAppendTime, record }) => [isAppendTime, record.timestamp])).to.deep.equal([[true, 55]]);
+    expect(seen.parts[0]?.records.map(({ isAppendTime, record }) => [isAppendTime, record.timestamp])).to.deep.equal([
+      [true, 55],
+    ]);
   });
 
   it('returns a large batch in parts, each with the offset after it', async () => {

@@ -101,7 +101,11 @@ export class ScriptedCluster {
   }
 
   #metadata() {
-    const partitions = this.partitions.map(({ leaderId, leaderEpoch }, partitionIndex) => ({ partitionIndex, leaderId, leaderEpoch }));
+    const partitions = this.partitions.map(({ leaderId, leaderEpoch }, partitionIndex) => ({
+      partitionIndex,
+      leaderId,
+      leaderEpoch,
+    }));
     const errorCode = partitions.length > 0 ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return { brokers: [{ nodeId: 1 }], topics: [{ name: 't', topicId: this.topicId, errorCode, partitions }] };
   }
