@@ -1,12 +1,13 @@
 /** `blumfeld consume`: prints the records of a topic in any Kafka cluster, up to its end or continuously. */
+import { GroupMember } from '../client/member/group-member.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
+import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../client/reader/fetch.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import type { Action, Command, Session } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
-import { GroupReader } from './client/group-reader.ts';
-import { warn } from './client/output.ts';
+import { type Output, warn } from './client/output.ts';
 import { recordFormat, type TopicRecord } from './client/record-format.ts';
 import { jsonLine } from './client/record-json.ts';
 import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
@@ -33,9 +34,9 @@ export const CONSUME: Command = {
     const max = values.count('max') ?? Infinity;
     const isolationLevel = values.has('uncommitted') ? READ_UNCOMMITTED : READ_COMMITTED;
     const schemasFor = schemasOf(values);
-    const print = (session: Session) => {
+    const printerFor = (session: Session) => {
       const schemas = schemasFor(session.client);
-      return printer(session, max, async (one) => {
+      return new Printer(session.out, max, async (one) => {
         const record = (await schemas?.decoded(one)) ?? one;
         return session.isJson ? Buffer.from(`${jsonLine(record)}\n`) : format(record, session.out.isTerminal);
       });
@@ -46,32 +47,46 @@ export const CONSUME: Command = {
         throw new Error(
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
-      const startAt = from === 'latest' ? from : 'earliest';
-      return (session) => consumeAsMember(session, { group, topics: [topic], startAt, isolationLevel }, print(session));
+      const reader = { isolationLevel, autoOffsetReset: from === 'latest' ? from : 'earliest', warn } as const;
+      return (session) => consumeAsMember(session, topic, group, reader, printerFor(session));
     }
     const partitions = values
       .texts('partition')
       .flatMap((text) => text.split(','))
       .map(partitionOf);
     const options = { partitions, from, isFollowing: values.has('follow'), isolationLevel };
-    return (session) => consume(session, topic, options, print(session));
+    return (session) => consume(session, topic, options, printerFor(session));
   },
 };
 
-/** Prints records, and resolves with false after the last record that the user wants. */
-type Print = (records: readonly TopicRecord[]) => Promise<boolean>;
+/** Prints records, up to the last one that the user wants. */
+class Printer {
+  readonly #out: Output;
+  readonly #bytesOf: (record: TopicRecord) => Promise<Buffer>;
+  #left: number;
 
-function printer({ out }: Session, max: number, bytesOf: (record: TopicRecord) => Promise<Buffer>): Print {
-  let left = max;
-  return async (records) => {
-    const wanted = records.slice(0, left);
-    left -= wanted.length;
+  constructor(out: Output, max: number, bytesOf: (record: TopicRecord) => Promise<Buffer>) {
+    this.#out = out;
+    this.#left = max;
+    this.#bytesOf = bytesOf;
+  }
+
+  get isOver(): boolean {
+    return this.#left === 0;
+  }
+
+  /** Calls `onPrinted` with the number of printed records, also if a later record cannot be decoded. */
+  async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     const pieces: Buffer[] = [];
-    // One after another, so that only the first record requests its schema.
-    for (const record of wanted) pieces.push(await bytesOf(record));
-    await out.write(Buffer.concat(pieces));
-    return left > 0;
-  };
+    try {
+      // One after another, so that only the first record requests its schema.
+      for (const record of records.slice(0, this.#left)) pieces.push(await this.#bytesOf(record));
+    } finally {
+      await this.#out.write(Buffer.concat(pieces));
+      this.#left -= pieces.length;
+      onPrinted?.(pieces.length);
+    }
+  }
 }
 
 function partitionOf(text: string): number {
@@ -87,7 +102,7 @@ interface ConsumeOptions {
   readonly isolationLevel: number;
 }
 
-async function consume({ client }: Session, name: string, o: ConsumeOptions, print: Print): Promise<void> {
+async function consume({ client }: Session, name: string, o: ConsumeOptions, printer: Printer): Promise<void> {
   const [topic] = (await topicsOf(client, [name])) as [Topic];
   const there = topic.partitions.map(({ partitionIndex }) => partitionIndex);
   const missing = o.partitions.find((partition) => !there.includes(partition));
@@ -108,17 +123,25 @@ async function consume({ client }: Session, name: string, o: ConsumeOptions, pri
   });
   for (const [partition, offset] of from)
     reader.assign({ topic: name, partition, start: { offset }, endOffset: until?.get(partition) });
-  for await (const { records } of reader) if (records.length > 0 && !(await print(records))) return;
+  for await (const { records } of reader) {
+    if (records.length > 0) await printer.print(records);
+    if (printer.isOver) return;
+  }
 }
 
 async function consumeAsMember(
   { client, out }: Session,
-  options: ConstructorParameters<typeof GroupReader>[1],
-  print: Print,
+  topic: string,
+  groupId: string,
+  reader: ReaderOptions,
+  printer: Printer,
 ): Promise<void> {
-  await topicsOf(client, options.topics);
-  const reader = new GroupReader(client, options);
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => reader.stop());
-  out.onGone(() => reader.stop());
-  await reader.read((record) => print([record]));
+  await topicsOf(client, [topic]);
+  const member = new GroupMember(client, { groupId, topics: [topic], reader, timeoutMs: client.config.timeoutMs, warn });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => member.stop());
+  out.onGone(() => member.stop());
+  await member.read(async (records, onWritten) => {
+    await printer.print(records, onWritten);
+    if (printer.isOver) member.stop();
+  });
 }

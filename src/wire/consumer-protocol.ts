@@ -7,7 +7,9 @@ import {
 } from './generated/records/consumer-protocol-assignment.ts';
 import {
   type ConsumerProtocolSubscription,
+  type ConsumerProtocolSubscriptionDraft,
   readConsumerProtocolSubscription,
+  writeConsumerProtocolSubscription,
 } from './generated/records/consumer-protocol-subscription.ts';
 import { Reader } from './reader.ts';
 import { Writer } from './writer.ts';
@@ -27,6 +29,13 @@ export function subscriptionOf(metadata: Buffer): (ConsumerProtocolSubscription 
  */
 export function topicsIn(metadata: Buffer): readonly string[] | null {
   return read(metadata, (reader) => readConsumerProtocolSubscription(reader, 0).topics);
+}
+
+export function subscriptionBytes(subscription: ConsumerProtocolSubscriptionDraft): Buffer {
+  const writer = new Writer();
+  writer.int16(LAST_VERSION);
+  writeConsumerProtocolSubscription(writer, subscription, LAST_VERSION);
+  return writer.concat();
 }
 
 export function assignmentIn(bytes: Buffer): ConsumerProtocolAssignment | null {

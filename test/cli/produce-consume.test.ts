@@ -73,19 +73,10 @@ describe('blumfeld produce and consume', function () {
     });
   }
 
-  it('join groups from release 3.1 on', async () => {
-    await using older = await Broker.start({ port: 0, like: 'kafka:3.1' });
-    await runClient(older.bootstrapServers, ['produce', 'new', 'old']);
-    const read = await runClient(older.bootstrapServers, ['consume', 'new', '--group', 'g', '--max', '1']);
-    expect([read.code, read.stdout.toString(), read.stderr]).to.deep.equal([0, 'old\n', '']);
-  });
-
   it('name the first release that they work with', async () => {
     await using older = await Broker.start({ port: 0, like: 'kafka:2.0', topics: { old: 1 } });
     const written = await runClient(older.bootstrapServers, ['produce', 'old', 'one']);
     expect(written.stderr).to.include('only to Apache Kafka 2.1 and later');
-    const read = await runClient(older.bootstrapServers, ['consume', 'old', '--group', 'g']);
-    expect(read.stderr).to.include('only with Apache Kafka 3.1 and later');
   });
 
   it('preserve all bytes, with any compression and in JSON', async () => {

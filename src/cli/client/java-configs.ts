@@ -1,8 +1,13 @@
 /** Reads the configs of Java's producer and consumer from a client's properties. Invalid values cause Java's messages. */
+import type { AssignorName } from '../../client/member/assignors.ts';
 import { durationMs } from './java-time.ts';
 
-/** Shorter than in Java, because people wait for the tools. */
-const [HEARTBEAT_MS, SESSION_MS, REBALANCE_MS] = [3000, 10_000, 60_000];
+const ASSIGNORS: ReadonlyMap<string, AssignorName> = new Map([
+  ['org.apache.kafka.clients.consumer.RangeAssignor', 'range'],
+  ['org.apache.kafka.clients.consumer.RoundRobinAssignor', 'roundrobin'],
+  ['org.apache.kafka.clients.consumer.StickyAssignor', 'sticky'],
+  ['org.apache.kafka.clients.consumer.CooperativeStickyAssignor', 'cooperative-sticky'],
+]);
 
 export type Configs = ReadonlyMap<string, string>;
 
@@ -30,44 +35,35 @@ export function readerOf(configs: Configs) {
 
 export type ConsumerConfigs = ReturnType<typeof consumerConfigs>;
 
-/** Throws an Error. `library` contains options of the client library's consumer. */
+/** Returns the options of a member, and those of its reader in `reader`. Throws an Error. */
 export function consumerConfigs(configs: Configs) {
   const { oneOf, flag, count } = readerOf(configs);
-  const isNew = oneOf('group.protocol', ['classic', 'consumer'], 'classic', true) === 'consumer';
-  const heartbeatInterval = count('heartbeat.interval.ms') ?? HEARTBEAT_MS;
-  const sessionTimeout = count('session.timeout.ms') ?? Math.max(SESSION_MS, 3 * heartbeatInterval);
-  const library = {
-    groupInstanceId: configs.get('group.instance.id'),
-    heartbeatInterval,
-    sessionTimeout,
-    // The library refuses a shorter time than the session, which Java accepts.
-    rebalanceTimeout: Math.max(count('max.poll.interval.ms', 1) ?? REBALANCE_MS, sessionTimeout),
-    ...(isNew && { groupProtocol: 'consumer', groupRemoteAssignor: configs.get('group.remote.assignor') }),
-    minBytes: count('fetch.min.bytes'),
-    maxBytes: count('fetch.max.bytes'),
-    maxWaitTime: count('fetch.max.wait.ms'),
-    maxBytesPerPartition: count('max.partition.fetch.bytes'),
-    metadataMaxAge: count('metadata.max.age.ms'),
-  };
-  const isolationLevel =
-    oneOf('isolation.level', ['read_committed', 'read_uncommitted'], 'read_uncommitted') === 'read_committed' ? 1 : 0;
+  const isolationLevel = oneOf('isolation.level', ['read_committed', 'read_uncommitted'], 'read_uncommitted');
+  const classes = configs.get('partition.assignment.strategy')?.split(',') ?? [];
+  const assignors = classes.flatMap((name) => ASSIGNORS.get(name.trim()) ?? []);
   return {
-    isolationLevel,
     reader: {
-      isolationLevel,
+      isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
+      autoOffsetReset:
+        startIn(configs) ??
+        (oneOf('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as 'earliest' | 'latest' | 'none'),
       minBytes: count('fetch.min.bytes'),
       maxBytes: count('fetch.max.bytes'),
       maxWaitMs: count('fetch.max.wait.ms'),
       partitionMaxBytes: count('max.partition.fetch.bytes'),
       checksCrcs: flag('check.crcs'),
     },
-    startAt:
-      startIn(configs) ??
-      (oneOf('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as 'earliest' | 'latest' | 'none'),
-    commitMs: flag('enable.auto.commit') === false ? Infinity : count('auto.commit.interval.ms'),
+    protocol: oneOf('group.protocol', ['classic', 'consumer'], 'classic', true) as 'classic' | 'consumer',
+    instanceId: configs.get('group.instance.id'),
+    assignors: assignors.length > 0 ? assignors : undefined,
+    serverAssignor: configs.get('group.remote.assignor'),
+    heartbeatIntervalMs: count('heartbeat.interval.ms'),
+    sessionTimeoutMs: count('session.timeout.ms'),
+    rebalanceTimeoutMs: count('max.poll.interval.ms', 1),
+    commitIntervalMs: flag('enable.auto.commit') === false ? Infinity : count('auto.commit.interval.ms'),
+    metadataMaxAgeMs: count('metadata.max.age.ms'),
     createsTopics: flag('allow.auto.create.topics') ?? true,
     includesInternalTopics: flag('exclude.internal.topics') === false,
-    library: Object.fromEntries(Object.entries(library).filter(([, value]) => value !== undefined)),
   };
 }
 

@@ -2,16 +2,17 @@
  * `kafka-console-consumer`: Apache Kafka's ConsoleConsumer. Without `--group`, it reads the partitions directly. The Java tool
  * joins a new group with a random name instead.
  */
+import { GroupMember } from '../../client/member/group-member.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import type { Assignment } from '../../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../wire/thrown.ts';
+import type { Timer } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { propertiesIn } from '../client/client-config.ts';
 import { statusOf } from '../../world/node-program.ts';
 import { refusal } from '../client/failure.ts';
-import { GroupReader } from '../client/group-reader.ts';
 import { type ConsumerConfigs, consumerConfigs } from '../client/java-configs.ts';
 import { shownBytes } from '../client/output.ts';
 import type { TopicRecord } from '../client/record-format.ts';
@@ -22,6 +23,8 @@ import { type ToolOptions, UsageError } from './tool-options.ts';
 const NEW_TOPIC_MS = 100;
 /** The signals that end the command. Each one has its own exit code. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+const warn = (text: string): void => tell(`WARN ${text}\n`);
 
 export const KAFKA_CONSOLE_CONSUMER: Tool = {
   configOptions: ['consumer.config', 'command-config'],
@@ -37,8 +40,8 @@ export const KAFKA_CONSOLE_CONSUMER: Tool = {
     const reset = client.config.others.get('auto.offset.reset');
     if (options.has('from-beginning') && reset !== undefined && reset !== 'earliest')
       throw new Error(`Can't simultaneously specify --from-beginning and 'auto.offset.reset=${reset}', please remove one option`);
-    const found = consumerConfigs(client.config.others);
-    const configs = options.has('from-beginning') ? { ...found, startAt: 'earliest' as const } : found;
+    const fromBeginning = options.has('from-beginning') ? [['auto.offset.reset', 'earliest'] as const] : [];
+    const configs = consumerConfigs(new Map([...client.config.others, ...fromBeginning]));
     const group = options.value('group') ?? client.config.others.get('group.id');
     if (group !== undefined && options.has('partition'))
       throw new UsageError('Options group and partition cannot be specified together.');
@@ -46,8 +49,10 @@ export const KAFKA_CONSOLE_CONSUMER: Tool = {
     try {
       if (group === undefined && include === undefined) await readPartitions(call, printer, configs);
       else if (group !== undefined) await readAsMember(call, printer, group, configs, include);
-      else await readAsMember(call, printer, `console-consumer-${process.pid}`, { ...configs, commitMs: Infinity }, include);
+      else
+        await readAsMember(call, printer, `console-consumer-${process.pid}`, { ...configs, commitIntervalMs: Infinity }, include);
     } finally {
+      printer.close();
       tell(`Processed a total of ${printer.count} messages\n`);
       if (options.has('enable-systest-events')) await out.write('shutdown_complete\n');
     }
@@ -79,6 +84,8 @@ class Printer {
   readonly #max: number;
   readonly #clock = new NodeClock();
   #lastMs = this.#clock.monotonic();
+  #isWriting = false;
+  #timer: Timer | undefined;
   #wake: () => void = () => undefined;
 
   constructor(call: ToolCall, format: (record: TopicRecord) => Buffer) {
@@ -97,11 +104,13 @@ class Printer {
   }
 
   get isOver(): boolean {
-    return this.status !== 0 || this.count >= this.#max || this.#call.out.isGone || this.#silentMs > this.timeoutMs;
+    const isComplete = this.count >= this.#max && !this.#isWriting;
+    return this.status !== 0 || isComplete || this.#call.out.isGone || this.#silentMs > this.timeoutMs;
   }
 
+  /** A blocked output is no silence of the topic. */
   get #silentMs(): number {
-    return this.#clock.monotonic() - this.#lastMs;
+    return this.#isWriting ? 0 : this.#clock.monotonic() - this.#lastMs;
   }
 
   /** Calls `end` as soon as the command should stop, even if no record arrives. */
@@ -109,15 +118,22 @@ class Printer {
     this.#wake = end;
     const look = (): void => {
       if (this.isOver) end();
-      else if (this.timeoutMs !== Infinity) this.#clock.after(this.timeoutMs - this.#silentMs + 1, look);
+      else if (this.timeoutMs !== Infinity) this.#timer = this.#clock.after(this.timeoutMs - this.#silentMs + 1, look);
     };
     look();
   }
 
-  async print(records: readonly TopicRecord[]): Promise<void> {
+  /** Cancels the timer, which would keep the process running. */
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Calls `onPrinted` with the number of printed or skipped records, also if a later record cannot be formatted. */
+  async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     if (records.length === 0) return;
     const { options, out } = this.#call;
     const parts: Buffer[] = [];
+    const countBefore = this.count;
     let problem: unknown;
     for (const record of records.slice(0, this.#max - this.count)) {
       this.count++;
@@ -131,7 +147,10 @@ class Printer {
       }
     }
     const bytes = Buffer.concat(parts);
+    this.#isWriting = true;
     await out.write(out.isTerminal ? shownBytes(bytes) : bytes);
+    this.#isWriting = false;
+    onPrinted?.(this.count - countBefore - (problem === undefined ? 0 : 1));
     if (problem !== undefined) throw problem as Error;
     this.#lastMs = this.#clock.monotonic();
   }
@@ -144,8 +163,7 @@ async function readPartitions({ client, options }: ToolCall, printer: Printer, c
   const partition = options.int('partition');
   const partitions = partition === undefined ? topic.partitions.map(({ partitionIndex }) => partitionIndex) : [partition];
   const start = startOf(options, configs);
-  const warn = (text: string): void => tell(`WARN ${text}\n`);
-  const reader = new PartitionReader(client, { ...configs.reader, autoOffsetReset: configs.startAt, warn });
+  const reader = new PartitionReader(client, { ...configs.reader, warn });
   for (const one of partitions) reader.assign({ topic: topic.name, partition: one, start });
   printer.onOver(() => reader.close());
   for await (const { records } of reader) {
@@ -176,37 +194,34 @@ async function awaitTopic(
   }
 }
 
-function startOf(options: ToolOptions, { startAt }: ConsumerConfigs): Assignment['start'] {
+function startOf(options: ToolOptions, { reader: { autoOffsetReset } }: ConsumerConfigs): Assignment['start'] {
   const offset = options.value('offset')?.toLowerCase();
   if (offset !== undefined && /^\d+$/.test(offset)) return { offset: Number(offset) };
   if (offset !== undefined && offset !== 'earliest' && offset !== 'latest')
     throw new UsageError(
       `The provided offset value '${offset}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
     );
-  if (offset === undefined && startAt === 'none' && !options.has('partition'))
+  if (offset === undefined && autoOffsetReset === 'none' && !options.has('partition'))
     throw new Error('Undefined offset with no reset policy: auto.offset.reset is none');
-  return offset ?? (startAt === 'none' ? 'latest' : undefined);
+  return offset ?? (autoOffsetReset === 'none' ? 'latest' : undefined);
 }
 
 async function readAsMember(
   { client, options }: ToolCall,
   printer: Printer,
-  group: string,
+  groupId: string,
   configs: ConsumerConfigs,
   include?: string,
 ): Promise<void> {
-  const pattern = include === undefined ? undefined : new RegExp(`^(?:${include.replaceAll(',', '|')})$`);
-  const topics =
-    pattern === undefined
-      ? options.values('topic')
-      : (await topicsOf(client))
-          .filter(({ name, isInternal }) => pattern.test(name) && (configs.includesInternalTopics || !isInternal))
-          .map(({ name }) => name);
-  if (pattern === undefined && (await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
-  const reader = new GroupReader(client, { ...configs, group, topics });
-  printer.onOver(() => reader.stop());
-  await reader.read(async (record) => {
-    await printer.print([record]);
-    return !printer.isOver;
+  const topics = include === undefined ? options.values('topic') : new RegExp(`^(?:${include.replaceAll(',', '|')})$`);
+  // The member waits for a cluster without a limit, so a wrong address has to fail here.
+  if (topics instanceof RegExp) await topicsOf(client, []);
+  else if ((await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
+  const reader = { ...configs.reader, warn };
+  const member = new GroupMember(client, { ...configs, groupId, topics, reader, timeoutMs: client.config.timeoutMs, warn });
+  printer.onOver(() => member.stop());
+  await member.read(async (records, onWritten) => {
+    await printer.print(records, onWritten);
+    if (printer.isOver) member.stop();
   });
 }

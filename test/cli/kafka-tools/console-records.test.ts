@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
-import { GroupReader } from '../../../src/cli/client/group-reader.ts';
+import { GroupMember } from '../../../src/client/member/group-member.ts';
 import { consumerConfigs } from '../../../src/cli/client/java-configs.ts';
 import { producerConfigs } from '../../../src/cli/client/producer-configs.ts';
 import { type Pieces, RecordSender, requestsOf, type SenderOptions } from '../../../src/cli/client/record-sender.ts';
@@ -153,30 +153,34 @@ describe('the console tools of Kafka', function () {
         ['auto.offset.reset', 'by_duration:PT1H'],
       ]),
     );
-    expect([consumer.commitMs, consumer.library['groupProtocol']]).to.deep.equal([Infinity, 'consumer']);
-    expect(consumer.startAt).to.deep.equal({ agoMs: 3_600_000 });
+    expect([consumer.commitIntervalMs, consumer.protocol]).to.deep.equal([Infinity, 'consumer']);
+    expect(consumer.reader.autoOffsetReset).to.deep.equal({ agoMs: 3_600_000 });
     const internals = 'org.apache.kafka.clients.producer.internals';
     const ignoresKeys = (name: string) => producerConfigs(new Map([['partitioner.class', `${internals}.${name}`]])).ignoresKeys;
     expect([ignoresKeys('DefaultPartitioner'), ignoresKeys('UniformStickyPartitioner')]).to.deep.equal([undefined, true]);
   });
 
   it('accept every combination of timeouts that Java accepts', async () => {
-    for (const configs of [
+    await runClient(broker.bootstrapServers, ['produce', 'timeouts', 'one']);
+    const combinations = [
       { 'session.timeout.ms': '120000' },
       { 'heartbeat.interval.ms': '12000' },
       { 'max.poll.interval.ms': '5000' },
       { 'max.poll.interval.ms': '5000', 'group.protocol': 'consumer' },
-    ]) {
-      const options = { ...consumerConfigs(new Map(Object.entries(configs))), group: 'g', topics: [] };
-      expect(() => new GroupReader(client, options)).not.to.throw();
+    ];
+    for (const [index, combination] of combinations.entries()) {
+      const configs = consumerConfigs(new Map(Object.entries({ ...combination, 'auto.offset.reset': 'earliest' })));
+      expect(await firstValueOf(new GroupMember(client, { ...configs, groupId: `g${index}`, topics: ['timeouts'] }))).to.equal(
+        'one',
+      );
     }
   });
 
-  async function firstValueOf(reader: GroupReader): Promise<string | undefined> {
+  async function firstValueOf(member: GroupMember): Promise<string | undefined> {
     let value: string | undefined;
-    await reader.read(({ record }) => {
-      value = record.value?.toString();
-      return Promise.resolve(false);
+    await member.read(([first]) => {
+      value = first?.record.value?.toString();
+      return Promise.resolve(member.stop());
     });
     return value;
   }
@@ -189,7 +193,7 @@ describe('the console tools of Kafka', function () {
     );
     await sender.close();
     const configs = consumerConfigs(new Map([['auto.offset.reset', 'by_duration:PT1H']]));
-    const reader = new GroupReader(client, { ...configs, group: 'timed', topics: ['times'] });
+    const reader = new GroupMember(client, { ...configs, groupId: 'timed', topics: ['times'] });
     expect(await firstValueOf(reader)).to.equal('60000');
   });
 
@@ -206,11 +210,13 @@ describe('the console tools of Kafka', function () {
       await sender.close();
     }
     const readerOf = (reset: string) => {
-      const configs = consumerConfigs(new Map(Object.entries({ 'auto.offset.reset': reset, 'heartbeat.interval.ms': '100' })));
-      return new GroupReader(client, { ...configs, group: 'sharing', topics: ['shared'] });
+      // As in Java, a member also commits the offset that it has started at.
+      const own = { 'auto.offset.reset': reset, 'heartbeat.interval.ms': '100', 'enable.auto.commit': 'false' };
+      const configs = consumerConfigs(new Map(Object.entries(own)));
+      return new GroupMember(client, { ...configs, groupId: 'sharing', topics: ['shared'] });
     };
     const first = readerOf('latest');
-    const rest = first.read(() => Promise.resolve(true));
+    const rest = first.read(() => Promise.resolve());
     await broker.waitFor({ group: 'sharing', state: 'Stable' });
     const second = readerOf('by_duration:PT1H');
     expect(await firstValueOf(second)).to.equal('60000');

@@ -1,0 +1,54 @@
+/** Reads and commits the offsets of a member's partitions. Each function makes one attempt, and throws a Refusal. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
+import type { OffsetAndEpoch } from '../reader/fetched-records.ts';
+import { refuse } from '../refused.ts';
+import type { Group, Membership } from './group.ts';
+
+const REQUIRE_STABLE_VERSION = 7;
+
+function refuseFor({ groupId }: Group, topic: string, undone: string, errorCode: number): void {
+  refuse(errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? `topic ${topic}` : `group ${groupId}`, undone, errorCode);
+}
+
+/** The keys come from `placeOf`. Fails with a retriable error while an open transaction has offsets for the partitions. */
+export async function committedOffsets(
+  group: Group,
+  partitions: readonly TopicPartition[],
+): Promise<Map<string, OffsetAndEpoch>> {
+  const { kafka, groupId, signal } = group;
+  const topics = byTopic(partitions).map(([name, of]) => ({ name, partitionIndexes: of.map(({ partition }) => partition) }));
+  const requireStable = await kafka.takes('offsetFetch', REQUIRE_STABLE_VERSION);
+  const answer = await kafka.coordinator(groupId, 'offsetFetch', { groupId, topics, requireStable }, { signal });
+  const undone = 'does not report the committed offsets';
+  refuse(`group ${groupId}`, undone, answer.errorCode);
+  const found = new Map<string, OffsetAndEpoch>();
+  for (const { name: topic, partitions: told } of answer.topics) {
+    for (const { partitionIndex: partition, committedOffset, committedLeaderEpoch: leaderEpoch, errorCode } of told) {
+      refuseFor(group, topic, undone, errorCode);
+      if (committedOffset >= 0) found.set(placeOf({ topic, partition }), { offset: Number(committedOffset), leaderEpoch });
+    }
+  }
+  return found;
+}
+
+export async function commitOffsets(
+  group: Group,
+  { memberId, epoch }: Pick<Membership, 'memberId' | 'epoch'>,
+  offsets: readonly (TopicPartition & OffsetAndEpoch)[],
+): Promise<void> {
+  const { kafka, groupId, instanceId, signal } = group;
+  const topics = byTopic(offsets).map(([name, of]) => ({
+    name,
+    partitions: of.map(({ partition, offset, leaderEpoch }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: '',
+    })),
+  }));
+  const request = { groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: instanceId, topics };
+  const answer = await kafka.coordinator(groupId, 'offsetCommit', request, { signal });
+  for (const { name, partitions } of answer.topics)
+    for (const { errorCode } of partitions) refuseFor(group, name, 'did not accept the offsets', errorCode);
+}
