@@ -16,6 +16,8 @@ import { compared, type Variant, withBroker } from './variants.ts';
 const STARTS = 12;
 const LOADS = 8;
 const RECORDS = 200_000;
+/** Some releases read much more slowly in a group. */
+const GROUP_RECORDS = 20_000;
 /** `copy` reads at most 16 MB/s, which would hide its own speed with larger records. */
 const LINE = `${'x'.repeat(39)}\n`;
 const PARTITIONS = '4';
@@ -67,20 +69,19 @@ async function compare(before: Variant, after: Variant, source: string, target: 
     'copy: one record, ms': (await run(main, target, copy('one'))).totalMs,
   });
   const loads = async ({ main }: Variant) => {
-    const all = {
-      produce: await run(main, source, ['produce', 'load'], input),
-      consume: await run(main, source, ['consume', 'many']),
-      'consume --group': await run(main, source, ['consume', 'many', '--max', String(RECORDS), ...newGroup()]),
-      copy: await run(main, target, copy('many')),
+    const figures: Record<string, number> = {};
+    const measure = async (name: string, count: number, servers: string, args: readonly string[], lines?: string) => {
+      const { totalMs, cpuMs, stdout } = await run(main, servers, args, lines);
+      if (args[0] === 'consume' && stdout.length !== count * LINE.length)
+        throw new Error(`${main} ${name} printed ${stdout.length / LINE.length} of ${count} records`);
+      figures[`${name}: ${TIME}`] = (totalMs * 1000) / count;
+      figures[`${name}: CPU time of a record, µs`] = (cpuMs * 1000) / count;
     };
-    for (const { stdout } of [all.consume, all['consume --group']])
-      if (stdout.length !== input.length) throw new Error(`${main} printed ${stdout.length} of ${input.length} bytes`);
-    return Object.fromEntries(
-      Object.entries(all).flatMap(([name, { totalMs, cpuMs }]) => [
-        [`${name}: ${TIME}`, (totalMs * 1000) / RECORDS],
-        [`${name}: CPU time of a record, µs`, (cpuMs * 1000) / RECORDS],
-      ]),
-    );
+    await measure('produce', RECORDS, source, ['produce', 'load'], input);
+    await measure('consume', RECORDS, source, ['consume', 'many']);
+    await measure('consume --group', GROUP_RECORDS, source, ['consume', 'many', '--max', String(GROUP_RECORDS), ...newGroup()]);
+    await measure('copy', RECORDS, target, copy('many'));
+    return figures;
   };
 
   // The first calls read the files from the disk, and create topics.
