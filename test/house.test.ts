@@ -137,8 +137,12 @@ function groupByFile(all: readonly Import[]): Map<string, Import[]> {
 
 const roomOf = (path: string): string => path.split('/')[1] ?? '';
 
-const BELOW_BROKER =
-  'world wire log config machine client security partition host api admin metrics lab control registry inspect'.split(' ');
+/** The drawing in ARCHITECTURE.md. */
+const FOUNDATION = ['world', 'wire', 'config'];
+const BROKER_WING = ['log', 'machine', 'security', 'partition', 'host', 'api', 'metrics'];
+const CLIENT_WING = ['client', 'admin', 'registry', 'inspect'];
+
+const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, 'lab', 'control'];
 
 /** The other rooms that each room may import. `types` lists rooms from which only `import type` is allowed. */
 const ROOMS: Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }> = {
@@ -153,7 +157,7 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   host: { values: ['wire', 'config', 'log', 'partition', 'machine', 'client'], types: ['world'] },
   api: { values: ['wire', 'config'], types: ['machine'] },
   metrics: { values: ['wire', 'config', 'machine', 'host'], types: ['world', 'log', 'partition', 'api'] },
-  admin: { values: ['wire', 'config', 'machine', 'client'], types: ['world', 'host', 'api'] },
+  admin: { values: ['wire', 'config', 'client'], types: ['world'] },
   inspect: { values: ['wire', 'config', 'client', 'admin', 'registry'], types: ['world'] },
   lab: {
     values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry', 'inspect'],
@@ -164,7 +168,7 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
     types: ['world', 'host'],
   },
   registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world'] },
-  console: { values: ['registry'], types: ['control'] },
+  console: { values: ['registry'], types: ['control', 'inspect'] },
   broker: { values: BELOW_BROKER, types: [] },
   prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'broker'] },
   cli: { values: [...BELOW_BROKER, 'broker', 'prove'], types: [] },
@@ -181,7 +185,7 @@ const FURTHER: Record<string, { readonly types: readonly string[] }> = {
 /** Every room may import the values of these files, which access no system. Apart from them, world/ exports only interfaces. */
 const SHARED_VALUES = new Set(['src/world/files.ts', 'src/world/pause.ts', 'src/world/work-thread.ts']);
 /** The console decodes some messages that the broker cannot decode, and compares them with the same filters. */
-const VALUES_FOR_CONSOLE = new Set(['src/control/filter/message-filter.ts']);
+const VALUES_FOR_CONSOLE = new Set(['src/inspect/filter/message-filter.ts']);
 
 function misdirected(one: Import): boolean {
   if (!one.to.startsWith('src/')) return !/^(?:node:|[@a-z])/.test(one.to) || /(?:^|\/)(?:test|protocol|compat)\//.test(one.to);
@@ -194,6 +198,14 @@ function misdirected(one: Import): boolean {
   if (from === 'console' && VALUES_FOR_CONSOLE.has(one.to)) return false;
   if (one.typeOnly && (rule.types.includes(to) || (FURTHER[one.from]?.types.includes(to) ?? false))) return false;
   return !(SHARED_VALUES.has(one.to) && rule.types.includes('world'));
+}
+
+/** Returns the imports of `rooms`, including those of types, from other folders of src than these rooms and `allowed`. */
+function importsLeaving(rooms: readonly string[], allowed: readonly string[]): string[] {
+  const isIn = (path: string, folders: readonly string[]): boolean => folders.some((one) => path.startsWith(`src/${one}/`));
+  return imports
+    .filter(({ from, to }) => isIn(from, rooms) && to.startsWith('src/') && !isIn(to, [...rooms, ...allowed]))
+    .map(({ from, to }) => `${from} -> ${to}`);
 }
 
 /** Returns the lines that match `pattern`, as `path:line text`. */
@@ -245,6 +257,18 @@ describe('the code', () => {
     it('follow the dependency order of the rooms in src', () => {
       const wrong = imports.filter((one) => one.from.startsWith('src/') && misdirected(one));
       expect(wrong.map((one) => `${one.from} -> ${one.to}`)).to.deep.equal([]);
+    });
+
+    it('stay within the foundation', () => {
+      expect(importsLeaving(FOUNDATION, [])).to.deep.equal([]);
+    });
+
+    it('lead from the client wing only to the foundation', () => {
+      expect(importsLeaving(CLIENT_WING, FOUNDATION)).to.deep.equal([]);
+    });
+
+    it("lead from the broker wing only to the foundation and the client's connections", () => {
+      expect(importsLeaving(BROKER_WING, [...FOUNDATION, 'client/connections'])).to.deep.equal([]);
     });
 
     it('are covered by a rule for each room', () => {

@@ -3,9 +3,9 @@
  * interface for details about clients that only Blumfeld records.
  */
 import type { KafkaClient } from '../client/kafka-client.ts';
-import type { Explanation } from '../lab/explain/cause.ts';
-import type { Question } from '../lab/explain/question.ts';
-import { explainWithKafka } from '../lab/explain/with-kafka.ts';
+import type { Explanation } from '../inspect/explain/cause.ts';
+import type { Question } from '../inspect/explain/question.ts';
+import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { isError, messageOf } from '../wire/thrown.ts';

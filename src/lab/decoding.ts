@@ -1,5 +1,5 @@
 /** Decodes requests and responses by their schemas, for code that inspects or changes messages of any API. */
-import { bytesOf } from '../admin/own-broker.ts';
+import { bytesOf } from './own-broker.ts';
 import { APIS, type Api } from '../wire/generated/apis.ts';
 import { API_VERSIONS_KEY, type RequestHead } from '../wire/header.ts';
 import { Reader } from '../wire/reader.ts';

@@ -1,22 +1,22 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
 import type { Kafka } from '../client/kafka.ts';
-import { kafkaOf } from '../admin/own-broker.ts';
+import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
 import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import { explained, type Explanation } from './explain/cause.ts';
+import { explained, type Explanation } from '../inspect/explain/cause.ts';
 import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
 import { MembershipLog } from './explain/membership-log.ts';
 import { watchMembers } from './explain/members.ts';
-import { answerTo, checkQuestion, type Insight, type Question } from './explain/question.ts';
+import { answerTo, checkQuestion, type Insight, type Question } from '../inspect/explain/question.ts';
 import { causesOfEvictions, causesOfRebalances } from './explain/rebalances.ts';
 import type { RunningBroker } from './broker-access.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
 
-export type { Explanation } from './explain/cause.ts';
-export type { Question } from './explain/question.ts';
+export type { Explanation } from '../inspect/explain/cause.ts';
+export type { Question } from '../inspect/explain/question.ts';
 
 type Pause = (ms: number) => Promise<void>;
 

@@ -1,7 +1,7 @@
 /** The functions with which a test controls and inspects a broker. Each feature is loaded when it is first used. */
 import type { Services } from '../api/context.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
-import { askOf, kafkaOf, kafkaOfAny } from '../admin/own-broker.ts';
+import { askOf, kafkaOf, kafkaOfAny } from './own-broker.ts';
 import type { Explanation, Question } from './explain.ts';
 import type { Faults } from './faults.ts';
 import type { SharedCount } from './faults/fault.ts';

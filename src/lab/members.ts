@@ -2,7 +2,7 @@
 import { describedGroups, type Group, type Member } from '../admin/group-kinds.ts';
 import { findGroup, listedGroups, missingGroup } from '../admin/groups.ts';
 import type { Ask } from '../client/kafka.ts';
-import { kafkaOf } from '../admin/own-broker.ts';
+import { kafkaOf } from './own-broker.ts';
 import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { RunningBroker } from './broker-access.ts';

@@ -1,12 +1,12 @@
 /** Reads the messages of a topic and follows new ones, for assertions without a client. */
 import type { Services } from '../api/context.ts';
 import type { Partition } from '../partition/partition.ts';
-import { ListMemory, memoryOf } from './messages/answer-memory.ts';
-import { type Followed, foundLater } from './messages/following.ts';
+import { ListMemory, memoryOf } from '../inspect/messages/answer-memory.ts';
+import { type Followed, foundLater } from '../inspect/messages/following.ts';
 import { type Message, messageOf } from './messages/message.ts';
 import { readable } from './messages/own-partition.ts';
-import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './messages/records.ts';
-import { slices } from './messages/pace.ts';
+import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from '../inspect/messages/records.ts';
+import { slices } from '../inspect/messages/pace.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 export type { Message } from './messages/message.ts';

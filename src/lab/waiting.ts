@@ -1,7 +1,7 @@
 /** Waits until a condition holds, and checks it after each relevant change. */
 import { messageOf } from '../wire/thrown.ts';
 import type { Clock } from '../world/clock.ts';
-import { ChangeSignal } from './change-signal.ts';
+import { ChangeSignal } from '../inspect/change-signal.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { RunningBroker } from './broker-access.ts';
 import { type Condition, type Met, DEFAULT_TIMEOUT_MS, type WaitOptions, type Watched } from './waiting/condition.ts';

@@ -1,7 +1,7 @@
 /** Filters for messages, which the broker and the console share. */
 import { expect } from 'chai';
-import { InvalidExpression } from '../../src/control/filter/expression.ts';
-import { type Filtered, filterOf } from '../../src/control/filter/message-filter.ts';
+import { InvalidExpression } from '../../src/inspect/filter/expression.ts';
+import { type Filtered, filterOf } from '../../src/inspect/filter/message-filter.ts';
 
 const ORDER = {
   total: 120.5,

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
 import { followedHere } from '../../src/lab/messages.ts';
-import { foundLater } from '../../src/lab/messages/following.ts';
+import { foundLater } from '../../src/inspect/messages/following.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';

@@ -2,7 +2,7 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { explained } from '../../src/lab/explain/cause.ts';
+import { explained } from '../../src/inspect/explain/cause.ts';
 import type { Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';

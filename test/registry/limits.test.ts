@@ -1,6 +1,6 @@
 /** Requests that are too large or malformed get an error in the form of Confluent's registry. */
 import { expect } from 'chai';
-import { kafkaOf } from '../../src/admin/own-broker.ts';
+import { kafkaOf } from '../../src/lab/own-broker.ts';
 import { Registry } from '../../src/registry/registry.ts';
 import { type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 

@@ -1,7 +1,7 @@
 /** After a restart between any two requests, and after compaction, the registry has the same schemas and gives no id twice. */
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { kafkaOf } from '../../src/admin/own-broker.ts';
+import { kafkaOf } from '../../src/lab/own-broker.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { RegistryState, type StoredRecord } from '../../src/registry/state/registry-state.ts';
 import { SEED, THOROUGH } from '../support/property.ts';

@@ -1,5 +1,5 @@
 /** A schema registry over a broker in this process, with a simple schema format, for tests of everything but the formats. */
-import { kafkaOf } from '../../src/admin/own-broker.ts';
+import { kafkaOf } from '../../src/lab/own-broker.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { endOf } from '../../src/broker/registry/topic-end.ts';
 import type { RegistryHost } from '../../src/broker/registry/registry-access.ts';

@@ -87,7 +87,7 @@ export async function openOwnRegistry(
 async function loadFor(listener: Listener, { running, log, clock, threads }: Around): Promise<OpenRegistry> {
   const [{ openRegistry }, { kafkaOfAny }, { registryAccess }, host] = await Promise.all([
     import('../../registry/open-registry.ts'),
-    import('../../admin/own-broker.ts'),
+    import('../../lab/own-broker.ts'),
     import('./registry-access.ts'),
     running,
   ]);

@@ -3,7 +3,7 @@
  * broker reads the schemas from the topic `_schemas`, whichever registry writes them. The code of the registry is loaded with the
  * first record for such a topic.
  */
-import type { OwnBroker } from '../../admin/own-broker.ts';
+import type { OwnBroker } from '../../lab/own-broker.ts';
 import type { ConnectionInfo, SchemaValidation } from '../../api/context.ts';
 import { ProduceQueues } from '../../api/shared/produce-queue.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
@@ -82,7 +82,7 @@ class Validation implements SchemaValidation {
   async #open(): Promise<RegistrySchemas> {
     const [{ RegistrySchemas: Loaded }, { kafkaOf }, { endOfInSync }] = await Promise.all([
       import('../../registry/records/registry-schemas.ts'),
-      import('../../admin/own-broker.ts'),
+      import('../../lab/own-broker.ts'),
       import('./topic-end.ts'),
     ]);
     const { partitions, nodeId } = this.#broker.services;

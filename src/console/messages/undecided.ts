@@ -3,7 +3,7 @@ import { decodedContent } from '../schemas/decoded.ts';
 import { hasRegistry } from '../schemas/registry.ts';
 import { detectFormat } from './format.ts';
 import { type Message, schemaHeaderOf } from './message.ts';
-import type { Filters } from '../../control/filter/message-filter.ts';
+import type { Filters } from '../../inspect/filter/message-filter.ts';
 
 const TEXT = new TextDecoder();
 
@@ -16,7 +16,7 @@ export async function matching(
   filters: Filters & { readonly topic: string },
 ): Promise<readonly Message[]> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return messages;
-  const { filterOf } = await import('../../control/filter/message-filter.ts');
+  const { filterOf } = await import('../../inspect/filter/message-filter.ts');
   const matches = filterOf(filters);
   const decided = messages.map(async (message) => {
     if (message.isUndecided !== true) return true;

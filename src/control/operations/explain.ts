@@ -1,7 +1,7 @@
 /** Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open. */
 import { Type } from 'typebox';
 import { isKnownElsewhere, together } from '../../lab/explain.ts';
-import { explainWithKafka } from '../../lab/explain/with-kafka.ts';
+import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { Failure } from '../failure.ts';
 import { operation } from '../operation.ts';
 

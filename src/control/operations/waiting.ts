@@ -1,7 +1,7 @@
 /** Waits for a condition, so that tests need no sleep. */
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
-import { checkJsonLength } from '../../lab/messages/answer-memory.ts';
+import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
 import { Failure, failureOf } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';

@@ -8,10 +8,10 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { hostAndPort } from '../../wire/host-and-port.ts';
 import { textOfPrincipal } from '../../wire/principal.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
-import { type Action, type Cause, some } from './cause.ts';
-import { allowing, commandAllowing, TYPES } from './rights.ts';
+import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
+import { allowing, commandAllowing, TYPES } from '../../inspect/explain/rights.ts';
 import { hostOf } from './members.ts';
-import { missingTopic } from './topic.ts';
+import { missingTopic } from '../../inspect/explain/topic.ts';
 
 /** Finds principals of open connections that may not read any of these resources. */
 export function deniedTo(

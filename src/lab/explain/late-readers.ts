@@ -4,8 +4,8 @@ import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
-import { type Cause, countOf, some } from './cause.ts';
-import { AT_END } from './group.ts';
+import { type Cause, countOf, some } from '../../inspect/explain/cause.ts';
+import { AT_END } from '../../inspect/explain/group.ts';
 
 interface FetchRequest {
   readonly topics: readonly {

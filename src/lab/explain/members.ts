@@ -7,8 +7,8 @@ import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { type Cause, some } from './cause.ts';
-import type { Position } from './group.ts';
+import { type Cause, some } from '../../inspect/explain/cause.ts';
+import type { Position } from '../../inspect/explain/group.ts';
 
 interface FetchRequest {
   readonly sessionId: number;

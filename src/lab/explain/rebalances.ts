@@ -1,5 +1,5 @@
 /** Finds out why a group keeps rebalancing, from the recorded events of its members. */
-import { type Cause, some } from './cause.ts';
+import { type Cause, some } from '../../inspect/explain/cause.ts';
 import type { Evicted } from '../../machine/group/input.ts';
 import type { MembershipEvent } from './membership-log.ts';
 

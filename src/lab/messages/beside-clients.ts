@@ -1,6 +1,6 @@
 /** Slows a long read while the broker serves clients. */
 import type { RunningBroker } from '../broker-access.ts';
-import { type Pace, slices } from './pace.ts';
+import { type Pace, slices } from '../../inspect/messages/pace.ts';
 
 /**
  * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and

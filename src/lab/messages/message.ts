@@ -1,7 +1,7 @@
 /** A record for assertions, with key, value and headers as strings. Other properties contain the exact bytes. */
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
-import type { Found } from './records.ts';
+import type { Found } from '../../inspect/messages/records.ts';
 
 export interface Message {
   readonly partition: number;

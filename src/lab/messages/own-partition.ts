@@ -1,7 +1,7 @@
 /** Reads a partition of this broker directly from its log. */
 import type { Partition } from '../../partition/partition.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import type { Found, ReadablePartition } from './records.ts';
+import type { Found, ReadablePartition } from '../../inspect/messages/records.ts';
 
 export const readable = (partition: Partition): ReadablePartition => ({
   index: partition.index,

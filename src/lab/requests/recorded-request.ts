@@ -7,7 +7,7 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
 import { bodyPosition, type Struct } from '../decoding.ts';
-import { hasSecrets, type Shown, shown } from './shown.ts';
+import { hasSecrets, type Shown, shown } from '../../inspect/shown.ts';
 
 /** The contents of larger messages are not kept. */
 const MOST_BYTES = 64 * 1024;

@@ -1,7 +1,7 @@
 /** Samples requests while a console page is open: records a few of each connection and API, and counts the others. */
 import type { Answer, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
-import { ChangeSignal } from '../change-signal.ts';
+import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';

@@ -3,8 +3,8 @@ import type { Assigned, GroupType, Member } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Fault, FaultScope, FaultHit } from '../faults/fault.ts';
 import type { Message } from '../messages/message.ts';
-import type { Isolation } from '../messages/records.ts';
-import type { ChangeSignal } from '../change-signal.ts';
+import type { Isolation } from '../../inspect/messages/records.ts';
+import type { ChangeSignal } from '../../inspect/change-signal.ts';
 
 export interface MessagesCondition {
   readonly topic: string;

@@ -1,7 +1,7 @@
 /** Reports changes of partitions and of the metadata. */
 import type { Services } from '../../api/context.ts';
 import type { Partition } from '../../partition/partition.ts';
-import type { ChangeSignal } from '../change-signal.ts';
+import type { ChangeSignal } from '../../inspect/change-signal.ts';
 
 type Controller = Services['controller'];
 

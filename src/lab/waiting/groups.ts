@@ -2,7 +2,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import { kafkaOf } from '../../admin/own-broker.ts';
+import { kafkaOf } from '../own-broker.ts';
 import { isKnownElsewhere } from '../explain.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { GroupCondition, GroupView, Watched } from './condition.ts';

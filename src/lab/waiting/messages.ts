@@ -2,8 +2,8 @@
 import type { Services } from '../../api/context.ts';
 import { ledPartitions, merged, type Message, messagesOf, partitionsOf } from '../messages.ts';
 import { readable } from '../messages/own-partition.ts';
-import { slices } from '../messages/pace.ts';
-import { endOf, recordsIn } from '../messages/records.ts';
+import { slices } from '../../inspect/messages/pace.ts';
+import { endOf, recordsIn } from '../../inspect/messages/records.ts';
 import type { MessagesCondition, Watched } from './condition.ts';
 import { Events } from './events.ts';
 

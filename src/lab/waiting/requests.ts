@@ -5,7 +5,7 @@ import { requestOf } from '../decoding.ts';
 import { checkedApi, checkScope } from '../faults/checks.ts';
 import { isWithin, sift } from '../faults/parts.ts';
 import { isOfClient } from '../faults/pattern.ts';
-import type { ChangeSignal } from '../change-signal.ts';
+import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RequestCondition, SeenRequest, Watched } from './condition.ts';
 

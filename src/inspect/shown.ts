@@ -1,6 +1,6 @@
 /** Converts decoded messages to JSON: bytes in base64, record sets as their size, and secrets hidden. */
-import { BROKER_CONFIGS, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../wire/generated/configs.ts';
-import type { ApiName } from '../../wire/generated/apis.ts';
+import { BROKER_CONFIGS, GROUP_CONFIGS, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
+import type { ApiName } from '../wire/generated/apis.ts';
 
 export type Shown = null | boolean | number | string | readonly Shown[] | { readonly [field: string]: Shown };
 

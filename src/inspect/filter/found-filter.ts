@@ -1,6 +1,6 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
-import type { Found } from '../../lab/messages/records.ts';
-import { shown } from '../../lab/requests/shown.ts';
+import type { Found } from '../messages/records.ts';
+import { shown } from '../shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
