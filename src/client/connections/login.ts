@@ -46,9 +46,11 @@ async function authenticate(login: Login, { connection, apis, versions, timeoutM
   const version = versions === undefined ? api.maxVersion : commonVersion(api, versions);
   const answerTo = await login.begin();
   const handshake = await connection.request(apis.saslHandshake, version === undefined ? 0 : 1, { mechanism }, timeoutMs);
+  if (handshake.errorCode === ErrorCode.ILLEGAL_SASL_STATE)
+    throw new Error('it does not use SASL at this port; check the port and the security protocol');
   if (handshake.errorCode !== ErrorCode.NONE) {
     const error = ERROR_NAMES.get(handshake.errorCode) ?? handshake.errorCode;
-    throw new Error(`it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no SASL'}`);
+    throw new Error(`it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no mechanism'}`);
   }
   let lifetimeMs = 0;
   let challenge: Buffer = Buffer.alloc(0);

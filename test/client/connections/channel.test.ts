@@ -129,6 +129,13 @@ describe('the connections of a client', function () {
     expect(isTransient(await refusalOf(client.broker(7, 'metadata', NO_TOPICS)))).to.equal(true);
   });
 
+  it('says that a listener does not use SASL', async () => {
+    const jaas = 'a.B required username="ann" password="secret";';
+    const login = { 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN', 'sasl.jaas.config': jaas };
+    const { message } = await refusalOf(clientTo(broker.bootstrapServers, login).brokerIds());
+    expect(message).to.include('rejected this client: it does not use SASL at this port');
+  });
+
   it('ends its requests and timers when it is closed', async () => {
     const waiting = client.broker(1, 'fetch', fetchOf(600_000), { waitsMs: 600_000, lane: 'fetch' });
     await client.broker(1, 'metadata', NO_TOPICS, { lane: 'other' });
