@@ -9,6 +9,7 @@ import { clientConfig, clientOf } from './client/client-config.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
+import { deliveryMsOf } from './client/producer-configs.ts';
 import type { ReadRecord } from './client/record-json.ts';
 import { RecordSchemas } from './client/record-schemas.ts';
 import { RecordSender } from './client/record-sender.ts';
@@ -184,7 +185,8 @@ async function copyTopic(
   copier: RecordCopier,
   report: MaskReport,
 ): Promise<void> {
-  const sender = await RecordSender.open(target, { topic, partition: undefined, compression: 'none', acks: -1 });
+  const deliveryMs = deliveryMsOf(target.config.others);
+  const sender = await RecordSender.open(target, { topic, partition: undefined, deliveryMs });
   let [copied, leftOut] = [0, 0];
   let why = '';
   try {
@@ -204,6 +206,7 @@ async function copyTopic(
       await sender.send(copies);
       copied += copies.length;
     }
+    await sender.flush();
   } finally {
     await sender.close();
   }

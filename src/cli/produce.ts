@@ -6,12 +6,12 @@ import type { Command, Session, Values } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
-import { ACKS } from './client/producer-configs.ts';
-import { COMPRESSIONS } from './client/record-codecs.ts';
+import { ACKS, deliveryMsOf } from './client/producer-configs.ts';
 import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
 import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
 import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
+import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { messageOf } from '../wire/thrown.ts';
 import { PRODUCE_HELP } from './help.ts';
 
@@ -33,11 +33,11 @@ export const PRODUCE: Command = {
   action(values, [topic, ...records]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
     const compression = values.text('compression') ?? 'none';
-    if (!COMPRESSIONS.includes(compression))
-      throw new Error(`--compression ${compression} is not one of ${COMPRESSIONS.join(', ')}`);
+    const codec = CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec | -1;
+    if (codec === -1) throw new Error(`--compression ${compression} is not one of ${CODEC_NAMES.join(', ')}`);
     const acks = ACKS[values.text('acks') ?? 'all'];
     if (acks === undefined) throw new Error(`--acks ${values.text('acks')} is not one of all, 1, 0`);
-    const options: SenderOptions = { topic, partition: values.count('partition', 0), compression, acks, isRoundRobin: true };
+    const options: SenderOptions = { topic, partition: values.count('partition', 0), codec, acks, isRoundRobin: true };
     const readerWith = values.has('json') ? jsonReader : plainReader(values);
     const encodersFor = encodersOf(values, topic);
     const delimiter = unescaped(values.text('delimiter') ?? '\\n');
@@ -48,24 +48,22 @@ export const PRODUCE: Command = {
       if (!values.has('json') && encoders.value === undefined)
         return produce(session, options, read, piecesOf(process.stdin, delimiter));
       const lines = new JsonLines(delimiter);
-      return produce(
-        session,
-        options,
-        (line, number) => read(line, lines.numberOf(line) ?? number),
-        lines.ofStream(process.stdin),
-      );
+      return produce(session, options, read, lines.ofStream(process.stdin), lines);
     };
   },
 };
 
 type Read = (piece: Buffer, number: number) => ReadRecord;
 
-async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces): Promise<void> {
+async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces, lines?: JsonLines): Promise<void> {
   const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
-  const sender = await RecordSender.open(client, { ...options, onMissing });
+  const sender = await RecordSender.open(client, { ...options, onMissing, deliveryMs: deliveryMsOf(client.config.others) });
   try {
-    let number = 0;
-    await sender.sendAll(input, (piece) => read(piece, ++number));
+    await sender.sendAll(input, read, (line) => lines?.numberOf(line));
+  } catch (error) {
+    // Otherwise, a pending read keeps the process running.
+    process.stdin.destroy();
+    throw error;
   } finally {
     await sender.close();
   }

@@ -3,7 +3,6 @@ import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { messageOf } from '../wire/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 import { pause } from '../world/pause.ts';
@@ -12,7 +11,7 @@ import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
 import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
 import type { Versions } from './connections/versions.ts';
-import { type Answer, type Draft, type Kafka, type RequestOptions, versionOf } from './kafka.ts';
+import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
 
@@ -112,7 +111,8 @@ export class KafkaClient implements Kafka {
         throw error;
       });
     } catch (error) {
-      throw inWords(error);
+      const thrown = inWords(error);
+      throw thrown instanceof Refusal && !isSent ? new NotSent(thrown.kind, thrown.message, thrown.error) : thrown;
     }
   }
 
@@ -375,15 +375,6 @@ const isLost = (error: unknown): boolean => error instanceof ConnectionFailure &
 function errorsIn(answer: unknown): readonly number[] {
   if (typeof answer !== 'object' || answer === null || ArrayBuffer.isView(answer)) return [];
   return Object.entries(answer).flatMap(([name, value]) => (name === 'errorCode' ? [Number(value)] : errorsIn(value)));
-}
-
-/** Returns the innermost causes of an error of the client library, without duplicates. */
-export function causesOf(error: unknown): string[] {
-  if (typeof error !== 'object' || error === null) return [String(error)];
-  const { errors, cause, code } = error as { errors?: readonly unknown[]; cause?: unknown; code?: unknown };
-  if (errors !== undefined && errors.length > 0) return [...new Set(errors.flatMap(causesOf))];
-  if (cause !== undefined) return causesOf(cause);
-  return [code === 'ECONNREFUSED' ? 'nothing listens there' : messageOf(error)];
 }
 
 const inWords = (error: unknown): unknown => (error instanceof ConnectionFailure ? unavailable([error]) : error);

@@ -4,6 +4,7 @@
  * distinguish them.
  */
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
+import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
@@ -18,6 +19,9 @@ export type Answer<N extends ApiName> = ApiTypes[N]['response'];
 
 /** Sends a request. Protocol errors are part of the response. */
 export type Ask = <N extends ApiName>(name: N, request: Draft<N>) => Promise<Answer<N>>;
+
+/** `Kafka.broker` rejects with this if it could not connect, so that the broker has certainly not got the request. */
+export class NotSent extends Refusal {}
 
 export interface RequestOptions {
   /** How long the broker may hold the request, as it does with Fetch and JoinGroup. The request timeout grows by this time. */

@@ -1,5 +1,5 @@
 /** What a proof runs: the application, its input, and the access to this machine that only the command line has. */
-import type { NewRecord } from '../admin/producing.ts';
+import type { NewRecord } from '../client/writer/produce-request.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Varying } from './varying.ts';

@@ -3,7 +3,7 @@ import { describedGroups } from '../admin/group-kinds.ts';
 import { moveOffsets } from '../admin/group-changes.ts';
 import { listedGroups } from '../admin/groups.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { produceBatch } from '../admin/producing.ts';
+import { produceBatch } from '../client/writer/produce-request.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';

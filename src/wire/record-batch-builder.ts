@@ -138,6 +138,12 @@ function bodyBytes(record: RecordDraft, offsetDelta: number, timestampDelta: num
   return size;
 }
 
+/** The size of a record in a batch without compression. */
+export function recordBytes(record: RecordDraft, offsetDelta: number, timestampDelta: number): number {
+  const size = bodyBytes(record, offsetDelta, timestampDelta);
+  return varintBytes(size) + size;
+}
+
 function writeField(w: Writer, value: Buffer | null): void {
   if (value === null) {
     w.varint(-1);

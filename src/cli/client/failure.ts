@@ -1,7 +1,6 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import { causesOf } from '../../client/kafka-client.ts';
 import { answeredErrorOf, Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
 export const EXIT = {
@@ -55,17 +54,4 @@ export function failureOf(thrown: unknown): unknown {
   const error = answeredErrorOf(thrown);
   if (error === undefined) return new Failure(thrown.message, EXIT_CODES[thrown.kind] ?? EXIT.failed);
   return refusal(sentence(error.what), error.errorCode, error.errorMessage);
-}
-
-/** Converts an error of the client library's producer or consumer. */
-export function libraryFailure(what: string, error: unknown): Failure {
-  const causes = causesOf(error).join('; ');
-  const isUnreachable = /PLT_KFK_(?:NETWORK|AUTHENTICATION|TIMEOUT)/.test(codesOf(error).join());
-  return new Failure(`${what}: ${causes}`, isUnreachable ? EXIT.unreachable : EXIT.failed);
-}
-
-function codesOf(error: unknown): string[] {
-  if (typeof error !== 'object' || error === null) return [];
-  const { errors = [], cause, code } = error as { errors?: readonly unknown[]; cause?: unknown; code?: unknown };
-  return [String(code), ...errors.flatMap(codesOf), ...codesOf(cause)];
 }

@@ -1,22 +1,20 @@
 /** Reads the configs of Java's producer from a client's properties. */
-import { CODEC_NAMES } from '../../wire/compression/codec.ts';
+import { CODEC_NAMES, type CompressionCodec } from '../../wire/compression/codec.ts';
 import { type Configs, readerOf } from './java-configs.ts';
 
 /** Undefined values were not set. */
 export type ProducerConfigs = ReturnType<typeof producerConfigs>;
+
+/** The only producer config that `produce` and `copy` read from a client's properties. */
+export const deliveryMsOf = (configs: Configs): number | undefined => readerOf(configs).count('delivery.timeout.ms');
 
 export const ACKS: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
 
 const ROUND_ROBIN = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
 /** Classes of Apache Kafka 3 that files still name. Without `partitioner.class`, producers now work like these. */
 const BUILT_IN = /^(?:org\.apache\.kafka\.clients\.producer\.internals\.(?:Default|(UniformSticky))Partitioner)?$/;
-/** The default of Java's producer. Without this limit, a large number of `retries` would never end. */
-const DELIVERY_MS = 120_000;
 
-/**
- * `acks` is 0, 1, or -1 for all in-sync replicas. With `isRoundRobin`, each record without a key goes to the next partition,
- * instead of each batch. Throws an Error.
- */
+/** Returns the options of a writer. Throws an Error. */
 export function producerConfigs(configs: Configs) {
   const { invalid, oneOf, flag, count } = readerOf(configs);
   const partitioner = configs.get('partitioner.class') ?? '';
@@ -28,20 +26,23 @@ export function producerConfigs(configs: Configs) {
   const compression = oneOf('compression.type', CODEC_NAMES, 'none');
   const isIdempotent = flag('enable.idempotence');
   if (isIdempotent === true && acks !== -1) throw new Error('Must set acks to all in order to use the idempotent producer.');
+  if (isIdempotent === true && count('retries') === 0)
+    throw new Error('Must set retries to non-zero when using the idempotent producer.');
   return {
     acks,
-    compression,
+    codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
     isIdempotent,
     level: count(`compression.${compression}.level`, -Infinity),
     batchBytes: count('batch.size'),
     lingerMs: count('linger.ms'),
-    maxRecordBytes: Math.min(count('max.request.size') ?? Infinity, count('buffer.memory') ?? Infinity),
+    maxRequestBytes: count('max.request.size'),
+    bufferBytes: count('buffer.memory'),
     retries: count('retries'),
     retryMs: count('retry.backoff.ms'),
     requestsAtOnce: count('max.in.flight.requests.per.connection', 1),
-    deliveryMs: count('delivery.timeout.ms') ?? DELIVERY_MS,
+    deliveryMs: deliveryMsOf(configs),
     metadataMaxAgeMs: count('metadata.max.age.ms'),
-    ignoresKeys: builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
+    ignoresKeys: partitioner === ROUND_ROBIN || builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
     isRoundRobin: partitioner === ROUND_ROBIN,
   };
 }

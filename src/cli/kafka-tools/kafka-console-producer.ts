@@ -43,7 +43,7 @@ export const KAFKA_CONSOLE_PRODUCER: Tool = {
       ...producerConfigs(new Map([...client.config.others, ['compression.type', codec]])),
       topic,
       partition: undefined,
-      ...(options.has('sync') ? { lingerMs: 0 } : { onRefused: (record, why) => tellRefused(topic, record, why) }),
+      ...(options.has('sync') ? { isSync: true } : { onRefused: (record, why) => tellRefused(topic, record, why) }),
     });
     try {
       await sender.sendAll(linesOf(call), (line) => read(line.toString().replace(/\r$/, '')));

@@ -1,6 +1,7 @@
 /** `kafka-producer-perf-test`: Apache Kafka's ProducerPerformance. */
 import { resolve } from 'node:path';
 import { NodeFiles } from '../../world/node-files.ts';
+import { pause } from '../../world/pause.ts';
 import { type ProducerConfigs, producerConfigs } from '../client/producer-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
@@ -21,8 +22,6 @@ interface Plan {
   /** Records per second. A negative value means no limit. */
   readonly throughput: number;
   readonly batchBytes: number;
-  readonly lingerMs: number;
-  readonly requestsAtOnce: number;
   valueOf(index: number): Buffer;
 }
 
@@ -37,7 +36,13 @@ export const KAFKA_PRODUCER_PERF_TEST: Tool = {
       if (options.has(old))
         await out.write(`Option --${old} has been deprecated and will be removed in a future version. Use --${now} instead.\n`);
     const topic = options.value('topic') ?? '';
-    const sender = await RecordSender.open(client, { ...configs, topic, partition: undefined, isConcurrent: true });
+    const sender = await RecordSender.open(client, {
+      ...configs,
+      batchBytes: plan.batchBytes,
+      requestsAtOnce: configs.requestsAtOnce ?? REQUESTS_AT_ONCE,
+      topic,
+      partition: undefined,
+    });
     try {
       await measure(call, sender, plan);
     } finally {
@@ -69,9 +74,7 @@ async function planOf(call: ToolCall, configs: ProducerConfigs): Promise<Plan> {
     );
   const throughput = Number(options.value('throughput'));
   if (Number.isNaN(throughput)) throw new UsageError(`argument --throughput: could not convert '${options.value('throughput')}'`);
-  const { batchBytes = BATCH_BYTES, lingerMs = 0, requestsAtOnce = REQUESTS_AT_ONCE } = configs;
-  const limits = { batchBytes: Math.max(1, batchBytes), lingerMs, requestsAtOnce };
-  return { count, warmup, throughput, ...limits, valueOf: await valuesOf(call) };
+  return { count, warmup, throughput, batchBytes: Math.max(1, configs.batchBytes ?? BATCH_BYTES), valueOf: await valuesOf(call) };
 }
 
 async function valuesOf({ client, options, out }: ToolCall): Promise<(index: number) => Buffer> {
@@ -93,10 +96,10 @@ async function valuesOf({ client, options, out }: ToolCall): Promise<(index: num
 }
 
 async function measure({ client, options, out }: ToolCall, sender: RecordSender, plan: Plan): Promise<void> {
-  const { count, warmup, throughput, batchBytes, lingerMs, requestsAtOnce, valueOf } = plan;
+  const { count, warmup, throughput, batchBytes, valueOf } = plan;
   if (warmup > 0)
     await out.write(`Warmup first ${warmup} records. Steady state results will print after the complete test summary.\n`);
-  const now = (): number => client.now();
+  const now = (): number => client.clock.monotonic();
   const intervalMs = numberOf(options, 'reporting-interval', 1, 5000);
   const startMs = now();
   const all = latencies(now);
@@ -108,9 +111,7 @@ async function measure({ client, options, out }: ToolCall, sender: RecordSender,
     window = latencies(now);
     await out.write(past.windowText());
   };
-  const sending = new Set<Promise<void>>();
-  const problems: unknown[] = [];
-  for (let index = 0; index < count && problems.length === 0; ) {
+  for (let index = 0; index < count; ) {
     if (index >= warmup && warmup > 0) steady ??= latencies(now);
     const end = index < warmup ? warmup : count;
     const records: ReadRecord[] = [];
@@ -121,24 +122,19 @@ async function measure({ client, options, out }: ToolCall, sender: RecordSender,
       bytes += value.length;
     }
     if (records.length === 0) {
-      await client.pause(Math.max(1, lingerMs, Math.min(1000 / throughput, 100)));
+      await pause(client.clock, Math.max(1, Math.min(1000 / throughput, 100))).over;
       continue;
     }
     const sentMs = now();
     const counters = [all, ...(steady === undefined ? [] : [steady])];
-    const sent = sender.send(records).then(
-      () => {
-        for (const { value } of records)
-          for (const counter of [...counters, window]) counter.count(now() - sentMs, value?.length ?? 0);
-      },
-      (error: unknown) => void problems.push(error),
-    );
-    const ended = sent.then(() => void sending.delete(ended));
-    sending.add(ended);
-    if (sending.size >= requestsAtOnce) await Promise.race(sending);
+    await sender.send(records, ({ value }) => {
+      for (const counter of counters) counter.count(now() - sentMs, value?.length ?? 0);
+      window.count(now() - sentMs, value?.length ?? 0);
+    });
+    // The writer sends, and receives its answers, only between turns.
+    await new Promise<void>((resolve) => client.clock.endOfTurn(resolve));
     await report();
   }
-  await Promise.all(sending);
-  if (problems.length > 0) throw problems[0];
+  await sender.flush();
   await out.write(all.totalText('') + (steady?.totalText(' steady state') ?? ''));
 }

@@ -4,7 +4,7 @@
  */
 import { describedConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { produceBatch, type ProducerState } from '../../admin/producing.ts';
+import { produceBatch, type ProducerState } from '../../client/writer/produce-request.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
 import { type Fetched, fetchOnce, READ_UNCOMMITTED, unreadable } from '../../client/reader/fetch.ts';
 import { offsetsForTime } from '../../client/reader/leader-offsets.ts';

@@ -5,7 +5,7 @@
  *
  * Other vendors' registries do not follow this protocol.
  */
-import type { ProducerState } from '../../admin/producing.ts';
+import type { ProducerState } from '../../client/writer/produce-request.ts';
 import { integerOf, isObject, parsed, textOf } from '../json.ts';
 
 /** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */

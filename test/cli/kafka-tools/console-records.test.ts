@@ -9,7 +9,7 @@ import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts
 import { GroupMember } from '../../../src/client/member/group-member.ts';
 import { consumerConfigs } from '../../../src/cli/client/java-configs.ts';
 import { producerConfigs } from '../../../src/cli/client/producer-configs.ts';
-import { type Pieces, RecordSender, requestsOf, type SenderOptions } from '../../../src/cli/client/record-sender.ts';
+import { type Pieces, RecordSender, type SenderOptions } from '../../../src/cli/client/record-sender.ts';
 import { recordFormatter } from '../../../src/cli/kafka-tools/record-formatter.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
@@ -123,13 +123,6 @@ describe('the console tools of Kafka', function () {
       expect(countsOf(await written({ [name]: '150' }, input, { onRefused })), name).to.deep.equal([2]);
     expect(refused).to.have.length(2);
     expect(refused[0]).to.include('larger than 150');
-  });
-
-  it('form requests in linear time, each with the next batch of every partition', () => {
-    const batchesFor = (partition: number, count: number) => Array.from({ length: count }, () => ({ partition, records: [] }));
-    const [first, second] = [batchesFor(0, 3), batchesFor(1, 1)];
-    expect([...requestsOf([...first, ...second])]).to.deep.equal([[first[0], second[0]], [first[1]], [first[2]]]);
-    expect([...requestsOf(batchesFor(0, 50_000))]).to.have.length(50_000);
   });
 
   it('refuse invalid values of configs', () => {

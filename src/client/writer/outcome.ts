@@ -1,0 +1,55 @@
+/** What became of a record, and what the errors of Produce say about it. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { Refusal } from '../../wire/refusal.ts';
+import { NotSent } from '../kafka.ts';
+import { ALL_REPLICAS } from './produce-request.ts';
+
+export interface Stored {
+  /** With acks=0, this only means that the record was sent. */
+  readonly status: 'stored';
+  readonly partition: number;
+  /** -1 if the broker does not tell it. */
+  readonly offset: number;
+  /** The record was sent again without idempotence, although an earlier attempt may have stored it. */
+  readonly mayBeDoubled: boolean;
+}
+
+export interface Failed {
+  readonly status: 'not stored' | 'unknown';
+  readonly refusal: Refusal;
+}
+
+export type Outcome = Stored | Failed;
+
+const TOO_LARGE: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE];
+const ABOUT_RECORDS: readonly number[] = [...TOO_LARGE, ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP];
+
+const BEFORE_APPEND: ReadonlySet<number> = new Set([
+  ...ABOUT_RECORDS,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.INVALID_REQUIRED_ACKS,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+  ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+  ErrorCode.UNKNOWN_PRODUCER_ID,
+]);
+
+export const codeOf = (refusal: Refusal): number => refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+
+export const isTooLarge = (refusal: Refusal): boolean => TOO_LARGE.includes(codeOf(refusal));
+
+/** True for errors that concern single records, so that the broker may accept the other records. */
+export const isAboutRecords = (refusal: Refusal): boolean => ABOUT_RECORDS.includes(codeOf(refusal));
+
+/** A broker that loses the leadership while it waits for its followers has appended the batch, and the new leader may have it. */
+export function mayHaveStored(refusal: Refusal, acks = ALL_REPLICAS): boolean {
+  if (refusal instanceof NotSent) return false;
+  return codeOf(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER ? acks === ALL_REPLICAS : !BEFORE_APPEND.has(codeOf(refusal));
+}

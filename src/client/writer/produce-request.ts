@@ -1,0 +1,76 @@
+/** Sends record batches to the leader of their partitions, once. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { buildBatch } from '../../wire/record-batch-builder.ts';
+import type { RecordHeader } from '../../wire/record.ts';
+import type { Kafka } from '../kafka.ts';
+import type { TopicPartition } from '../partition-offsets.ts';
+import { refuse } from '../refused.ts';
+
+export interface NewRecord {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers?: readonly RecordHeader[];
+  /** Default: now. */
+  readonly timestamp?: number | undefined;
+}
+
+/** With these fields, the broker recognizes repeated batches, and rejects those of an outdated producer. */
+export interface ProducerState {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+}
+
+export interface ProduceTarget {
+  readonly topic: string;
+  /** If negative, any broker gets the request, and its error tells why the partition has no leader. */
+  readonly leader: number;
+  readonly acks?: number | undefined;
+  /** How long the leader waits for its followers. */
+  readonly requestTimeoutMs?: number | undefined;
+}
+
+export interface PartitionAnswer {
+  readonly errorCode: number;
+  readonly errorMessage?: string | null;
+  /** -1 if the broker does not tell it. */
+  readonly baseOffset: number | bigint;
+  readonly logStartOffset?: number | bigint;
+}
+
+export const ALL_REPLICAS = -1;
+/** The default of `request.timeout.ms`. */
+const REQUEST_TIMEOUT_MS = 30_000;
+
+const UNACKNOWLEDGED: PartitionAnswer = { errorCode: ErrorCode.NONE, baseOffset: -1 };
+const OMITTED: PartitionAnswer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, baseOffset: -1 };
+
+/** Sends one batch for each partition. The result returns the answer for a partition. */
+export async function sendBatches(
+  kafka: Kafka,
+  { topic, leader, acks = ALL_REPLICAS, requestTimeoutMs = REQUEST_TIMEOUT_MS }: ProduceTarget,
+  partitionData: readonly { readonly index: number; readonly records: Buffer }[],
+): Promise<(partition: number) => PartitionAnswer> {
+  const request = { transactionalId: null, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };
+  const response = await (leader < 0 ? kafka.any('produce', request) : kafka.broker(leader, 'produce', request));
+  if (acks === 0) return () => UNACKNOWLEDGED;
+  const answers = new Map(response.responses[0]?.partitionResponses.map((answer) => [answer.index, answer]));
+  return (partition) => answers.get(partition) ?? OMITTED;
+}
+
+/** Produces all records in one batch, so that either all or none are written. Returns the offset of the first one. */
+export async function produceBatch(
+  { topic, partition, leader }: TopicPartition & { readonly leader: number },
+  records: readonly NewRecord[],
+  kafka: Kafka,
+  state?: ProducerState,
+): Promise<number> {
+  const now = kafka.clock.now();
+  const drafts = records.map(({ timestamp = now, ...content }) => ({ ...content, timestamp }));
+  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: drafts, ...state });
+  const answerFor = await sendBatches(kafka, { topic, leader }, [{ index: partition, records: batch }]);
+  const { errorCode, errorMessage, baseOffset } = answerFor(partition);
+  if (records.length === 1) refuse('the record', 'was not written', errorCode, errorMessage);
+  else refuse('the records', 'were not written', errorCode, errorMessage);
+  return Number(baseOffset);
+}

@@ -1,0 +1,30 @@
+/** Asks the cluster for the id with which brokers recognize a producer's repeated batches. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { Kafka } from '../kafka.ts';
+import { refuse } from '../refused.ts';
+import { ALL_REPLICAS, type ProducerState } from './produce-request.ts';
+import type { WriterOptions } from './writer-options.ts';
+
+export type ProducerId = Omit<ProducerState, 'baseSequence'>;
+
+/** Brokers ignore the timeout of a producer without transactions. Java sends this value. */
+const NO_TIMEOUT_MS = 0x7fff_ffff;
+
+/** Errors of InitProducerId and Produce after which the same records can be written without idempotence. */
+export const NO_IDEMPOTENCE: readonly number[] = [
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+];
+
+/** Returns undefined if the writer works without idempotence. Throws a Refusal. */
+export async function newProducerId(kafka: Kafka, options: WriterOptions): Promise<ProducerId | undefined> {
+  const { acks = ALL_REPLICAS, retries, isIdempotent } = options;
+  if (!(isIdempotent ?? (acks === ALL_REPLICAS && retries !== 0))) return undefined;
+  const { errorCode, producerId, producerEpoch } = (await kafka.takes('initProducerId'))
+    ? await kafka.any('initProducerId', { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS })
+    : { errorCode: ErrorCode.UNSUPPORTED_VERSION, producerId: -1, producerEpoch: -1 };
+  if (isIdempotent === undefined && NO_IDEMPOTENCE.includes(errorCode)) return undefined;
+  refuse('the idempotent producer', 'got no id', errorCode);
+  return { producerId: Number(producerId), producerEpoch };
+}

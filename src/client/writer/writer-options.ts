@@ -1,0 +1,43 @@
+/** The options of a writer. Their defaults are those of Java's producer, unless a comment names another one. */
+import type { CompressionCodec } from '../../wire/compression/codec.ts';
+
+export interface WriterOptions {
+  /** 0, 1, or -1 for all in-sync replicas. */
+  readonly acks?: number | undefined;
+  readonly codec?: CompressionCodec | undefined;
+  readonly level?: number | undefined;
+  /** Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster has to allow it. */
+  readonly isIdempotent?: boolean | undefined;
+  /** `batch.size`. Default: slightly below the default `max.message.bytes` of brokers. */
+  readonly batchBytes?: number | undefined;
+  /** Default: a batch is sent at the end of the turn. */
+  readonly lingerMs?: number | undefined;
+  /** `max.request.size`. Default: only the broker limits the size of a record. */
+  readonly maxRequestBytes?: number | undefined;
+  /** `buffer.memory`: `room` waits while the records without an outcome need more. */
+  readonly bufferBytes?: number | undefined;
+  /** `max.block.ms`: how long `open` waits for the topic and the producer id. */
+  readonly blockMs?: number | undefined;
+  /** `delivery.timeout.ms`: every record has an outcome after this time. */
+  readonly deliveryMs?: number | undefined;
+  readonly requestTimeoutMs?: number | undefined;
+  readonly retries?: number | undefined;
+  /** `retry.backoff.ms`. */
+  readonly retryMs?: number | undefined;
+  /**
+   * `max.in.flight.requests.per.connection`. Without idempotence, a retry can change the order of several batches in flight, so
+   * the default then is one batch for each partition.
+   */
+  readonly requestsAtOnce?: number | undefined;
+  readonly metadataMaxAgeMs?: number | undefined;
+  /** Treats all records like those without a key. */
+  readonly ignoresKeys?: boolean | undefined;
+  /** Each record without a key goes to the next partition. */
+  readonly isRoundRobin?: boolean | undefined;
+  /** After a record has failed, the later records of its partition fail too, and so do all new records. */
+  readonly stopsAtFailure?: boolean | undefined;
+  /** Splits a batch with an invalid record until only this record fails. Such a failure does not stop the writer. */
+  readonly skipsInvalid?: boolean | undefined;
+  /** Called if the topic does not exist, before the broker is asked to create it. */
+  readonly onMissing?: (() => Promise<void>) | undefined;
+}
