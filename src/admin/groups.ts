@@ -1,7 +1,7 @@
 /** Lists and describes groups of all types, with their members, offsets and lag. */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { Refusal } from '../wire/refusal.ts';
+import { answeredErrorOf, Refusal } from '../wire/refusal.ts';
 import { type Committed, committedOffsets, describedGroups, type Group } from './group-kinds.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
@@ -83,9 +83,10 @@ export async function groupSummaries(kafka: Kafka, topic?: string) {
   });
   const omitted = [...refusals]
     .sort(([a], [b]) => a - b)
-    .map(([nodeId, { error, message }]) => {
+    .map(([nodeId, refusal]) => {
       const what = `The groups of broker ${nodeId}`;
-      return error === undefined ? `${what}: ${message}` : refusalFor(what, error).message;
+      const error = answeredErrorOf(refusal);
+      return error === undefined ? `${what}: ${refusal.message}` : refusalFor(what, error).message;
     });
   const { size } = denied;
   if (size > 0) omitted.push(`${size} ${size === 1 ? 'group' : 'groups'} that the user of this connection may not describe`);
