@@ -24,8 +24,6 @@ export interface ClientConfig
   readonly patienceMs?: number;
   /** Other properties in the file: producer and consumer configs with Java's names. */
   readonly others: ReadonlyMap<string, string>;
-  /** The options for the client library's producer and consumer. */
-  readonly connection: { readonly requestTimeout?: number };
 }
 
 export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
@@ -184,17 +182,6 @@ export class KafkaClient implements Kafka {
     this.#cluster = { ...answer, topics: [] };
     this.#clusterEndMs = this.clock.monotonic() + METADATA_MAX_AGE_MS;
     return this.#cluster;
-  }
-
-  /** Starts the timeout for retries while a broker is not ready. */
-  deadline(): { isOver(): boolean } {
-    const end = this.clock.monotonic() + this.config.timeoutMs;
-    return { isOver: () => this.clock.monotonic() > end };
-  }
-
-  /** The monotonic time in milliseconds. */
-  now(): number {
-    return this.clock.monotonic();
   }
 
   pause(ms: number): Promise<void> {

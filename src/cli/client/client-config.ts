@@ -21,7 +21,6 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { contextOf } from '../../world/node-tls.ts';
 import { type Properties, refused, requireOwnClasses } from './client-file.ts';
 import { EXIT, Failure } from './failure.ts';
-import { withLibraryOptions } from './library-options.ts';
 import { misspeltNames } from './misspelt-names.ts';
 import { shownLines } from './output.ts';
 import { JAAS_FILE, loginOf } from './sasl-login.ts';
@@ -74,7 +73,7 @@ export function clientConfig(
   if (!PROTOCOLS.includes(protocol))
     throw refused('security.protocol', where, `${protocol} is not one of ${PROTOCOLS.join(', ')}`);
   const servers = o.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
-  return withLibraryOptions({
+  return {
     clientId: properties.get('client.id') ?? 'blumfeld',
     brokers: addressesOf(servers),
     connectTimeoutMs: msOf(properties, 'socket.connection.setup.timeout.ms', where) ?? CONNECT_TIMEOUT_MS,
@@ -85,7 +84,7 @@ export function clientConfig(
       : undefined,
     timeoutMs: msOf(properties, 'default.api.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
     others: properties,
-  });
+  };
 }
 
 /** Returns a client that uses the network and the clock of this machine. */

@@ -12,6 +12,7 @@ import type { Timer } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { propertiesIn } from '../client/client-config.ts';
 import { statusOf } from '../../world/node-program.ts';
+import { pause } from '../../world/pause.ts';
 import { refusal } from '../client/failure.ts';
 import { type ConsumerConfigs, consumerConfigs } from '../client/java-configs.ts';
 import { shownBytes } from '../client/output.ts';
@@ -190,7 +191,7 @@ async function awaitTopic(
       throw refusal(`Topic ${name}`, error);
     if (isFirst) tell(`Topic ${name} does not exist yet\n`);
     if (printer.isOver) return undefined;
-    await client.pause(NEW_TOPIC_MS);
+    await pause(client.clock, NEW_TOPIC_MS).over;
   }
 }
 
