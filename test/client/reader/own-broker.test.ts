@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { kafkaOf } from '../../../src/admin/own-broker.ts';
+import { kafkaOf } from '../../../src/lab/own-broker.ts';
 import { produce } from '../../../src/admin/producing.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
