@@ -21,7 +21,7 @@ export async function administrateCluster(
 }
 
 /** Deletes records up to a random offset. The leader responds when all live replicas have moved their log start offset. */
-async function deleteRecords(client: ClusterClient, target: ClusterTarget): Promise<void> {
+export async function deleteRecords(client: ClusterClient, target: ClusterTarget): Promise<void> {
   const { random, world } = client;
   const { topic, index, model } = target;
   const leader = await client.leader(target);

@@ -10,7 +10,7 @@ import { moveLeaders } from './elections.ts';
 import { commitAlone, type GroupWorld, checkCommitted, runMember } from './member.ts';
 import type { Target } from './producer.ts';
 import { createTopicInCluster, RoutedClient } from './routed-client.ts';
-import { run } from './run.ts';
+import { runCluster } from './run.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { demand } from './violation.ts';
 
@@ -83,13 +83,7 @@ export async function simulateClusterGroups(seed: number, showTrace = false): Pr
     'group.initial.rebalance.delay.ms': '100',
   };
   const world = new GroupsWorld(seed, settings, showTrace);
-  const uncaught = (error: unknown): void => world.fail(error);
-  process.on('unhandledRejection', uncaught);
-  try {
-    await run(world, scenario(world, new SeededRandom(seed ^ 0x31c5_7e09)));
-  } finally {
-    process.off('unhandledRejection', uncaught);
-  }
+  await runCluster(world, scenario(world, new SeededRandom(seed ^ 0x31c5_7e09)));
   const { trace, events, generations, moves } = world;
   return { hash: trace.hash, events, generations, moves };
 }

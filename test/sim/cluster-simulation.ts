@@ -8,7 +8,7 @@ import { ClusterClient, type ClusterTarget, EARLIEST, fetchFrom, offsetAt, readF
 import { produceToCluster } from './cluster-producer.ts';
 import { ClusterWorld, MIN_INSYNC_REPLICAS } from './cluster-world.ts';
 import { PartitionModel, type SeenRecord } from './partition-model.ts';
-import { run } from './run.ts';
+import { runCluster } from './run.ts';
 import { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
@@ -26,14 +26,7 @@ export async function simulateCluster(seed: number, showTrace = false): Promise<
   const random = new SeededRandom(seed ^ 0x2c1b_3c6d);
   const world = new ClusterWorld(seed, {}, showTrace, true);
   const targets: ClusterTarget[] = [];
-  // In a real node, an unhandled rejection would terminate the process, so here it fails the simulation.
-  const uncaught = (error: unknown): void => world.fail(error);
-  process.on('unhandledRejection', uncaught);
-  try {
-    await run(world, scenario(world, random, targets));
-  } finally {
-    process.off('unhandledRejection', uncaught);
-  }
+  await runCluster(world, scenario(world, random, targets));
   const acknowledged = targets.reduce((sum, { model }) => sum + model.acknowledged, 0);
   return { hash: world.trace.hash, steps: world.trace.steps, events: world.events, acknowledged };
 }

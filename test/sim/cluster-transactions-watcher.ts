@@ -2,12 +2,11 @@
  * Checks transactions in a cluster. Reads the committed batches of all partitions, and compares the outcome of each transaction
  * between its partitions, with the log of its coordinator, and with the responses to clients.
  */
-import type { Log } from '../../src/log/log.ts';
 import { isPrepared, type Transaction } from '../../src/machine/transaction/transaction.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import { TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
-import { batchesIn, committedIn, type Span, Spans, statesOf } from './transaction-log.ts';
+import { batchesBetween, committedIn, type Span, Spans, statesOf } from './transaction-log.ts';
 import { isSame, numberIn, type TransactionModel } from './transaction-model.ts';
 import { demand } from './violation.ts';
 
@@ -79,7 +78,7 @@ export class ClusterTransactionWatcher {
       );
       partition.leader = replica.leaderId;
       if (highWatermark <= partition.end) continue;
-      for (const batch of newIn(log, partition.end, highWatermark)) newBatches.push({ partition, batch });
+      for (const batch of batchesBetween(log, partition.end, highWatermark)) newBatches.push({ partition, batch });
       partition.end = highWatermark;
     }
     if (newBatches.length === 0) return;
@@ -193,10 +192,3 @@ const marksOf = (transaction: Transaction): string[] => namesIn(transaction).map
 
 const namesIn = ({ partitions }: Transaction): string[] =>
   [...partitions].flatMap(([topic, indexes]) => [...indexes].map((index) => `${topic}-${index}`));
-
-function* newIn(log: Log, from: number, upTo: number): Generator<RecordBatch> {
-  for (const batch of batchesIn(log)) {
-    if (batch.baseOffset >= upTo) return;
-    if (batch.baseOffset >= from) yield batch;
-  }
-}

@@ -3,7 +3,6 @@
  * some of which two producers share. `read_committed` consumers read the records, and the brokers and the controller fail at
  * random.
  */
-import type { Partition } from '../../src/partition/partition.ts';
 import { injectClusterFaults } from './cluster-simulation.ts';
 import { ClusterTransactionWatcher } from './cluster-transactions-watcher.ts';
 import { ClusterWorld } from './cluster-world.ts';
@@ -11,7 +10,7 @@ import { moveLeaders } from './elections.ts';
 import { read, readingsOf } from './fetcher.ts';
 import type { Target } from './producer.ts';
 import { createTopicInCluster, RoutedClient } from './routed-client.ts';
-import { run } from './run.ts';
+import { runCluster } from './run.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { describe, ABORT_INTERVAL_MS, checkOffsets } from './transaction-auditor.ts';
 import { type TransactionalId, TransactionModel } from './transaction-model.ts';
@@ -30,10 +29,19 @@ export interface ClusterTransactionOutcome {
 
 const TIMEOUTS_MS = [1000, 3000, 8000];
 /** A request can take effect this late, because a new coordinator may first have to load it from the log. */
-const LATE_REQUEST_MS = 30_000;
+export const LATE_REQUEST_MS = 30_000;
 /** The maximum time to write the markers and complete a transaction while all brokers run. */
 const GRACE_MS = 5000;
 const READ_COMMITTED = 1;
+
+export const COORDINATOR_SETTINGS = {
+  'offsets.topic.num.partitions': '2',
+  'offsets.topic.replication.factor': '3',
+  'transaction.state.log.num.partitions': '2',
+  'transaction.state.log.replication.factor': '3',
+  'transaction.state.log.min.isr': '2',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': `${ABORT_INTERVAL_MS}`,
+};
 
 class TransactionsWorld extends ClusterWorld {
   readonly transactions = new TransactionModel(() => {
@@ -46,29 +54,11 @@ class TransactionsWorld extends ClusterWorld {
     super.check();
     this.watcher.check(this.replicas());
   }
-
-  private *replicas(): Generator<Partition> {
-    for (const { broker } of this.brokers) if (broker !== undefined) yield* broker.services.partitions.all();
-  }
 }
 
 export async function simulateClusterTransactions(seed: number, showTrace = false): Promise<ClusterTransactionOutcome> {
-  const settings = {
-    'offsets.topic.num.partitions': '2',
-    'offsets.topic.replication.factor': '3',
-    'transaction.state.log.num.partitions': '2',
-    'transaction.state.log.replication.factor': '3',
-    'transaction.state.log.min.isr': '2',
-    'transaction.abort.timed.out.transaction.cleanup.interval.ms': `${ABORT_INTERVAL_MS}`,
-  };
-  const world = new TransactionsWorld(seed, settings, showTrace);
-  const uncaught = (error: unknown): void => world.fail(error);
-  process.on('unhandledRejection', uncaught);
-  try {
-    await run(world, scenario(world, new SeededRandom(seed ^ 0x5a17_90c3)));
-  } finally {
-    process.off('unhandledRejection', uncaught);
-  }
+  const world = new TransactionsWorld(seed, COORDINATOR_SETTINGS, showTrace);
+  await runCluster(world, scenario(world, new SeededRandom(seed ^ 0x5a17_90c3)));
   const { attempts } = world.transactions;
   const ended = (ending: string): number => attempts.filter(({ seen }) => seen?.ending === ending).length;
   const { events, trace, watcher } = world;

@@ -6,6 +6,7 @@
  * limit.
  */
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
+import type { Partition } from '../../src/partition/partition.ts';
 import { ClusterAuditor } from './cluster-auditor.ts';
 import { FakeNetwork } from './fake-network.ts';
 import type { Link, LinkWorld } from './link.ts';
@@ -18,7 +19,7 @@ import { demand } from './violation.ts';
 export const MIN_INSYNC_REPLICAS = 2;
 const CONTROLLER_ID = 100;
 const BROKERS = [1, 2, 3] as const;
-const portOf = (id: number): number => 9000 + id;
+export const portOf = (id: number): number => 9000 + id;
 
 const TIMES = {
   'broker.heartbeat.interval.ms': '300',
@@ -34,10 +35,13 @@ const RECOVERY_TIMEOUT_MS = 60_000;
 const MAX_AHEAD_MS = 3_600_000;
 const MAX_DRIFT = 0.02;
 
-function clockError(random: SeededRandom): ClockError {
+export function clockError(random: SeededRandom): ClockError {
   if (random.oneIn(3)) return { aheadMs: 0, rate: 1 };
   return { aheadMs: random.between(-MAX_AHEAD_MS, MAX_AHEAD_MS), rate: 1 + (MAX_DRIFT * random.between(-8, 8)) / 8 };
 }
+
+/** A node or a client, as the faults of the network see it. */
+export type Endpoint = Pick<SimulatedNode, 'id' | 'port' | 'cut' | 'silence'>;
 
 export class ClusterWorld implements NodeWorld {
   readonly seed: number;
@@ -77,7 +81,14 @@ export class ClusterWorld implements NodeWorld {
         port: portOf(id),
         random: this.random.fork(),
         clockError: doClocksDiffer ? clockError(this.random) : EXACT,
-        settings: () => ({ 'node.id': `${id}`, 'controller.listener.names': 'CONTROLLER', ...TIMES, ...settings, ...own }),
+        settings: () => ({
+          'node.id': `${id}`,
+          'controller.listener.names': 'CONTROLLER',
+          ...TIMES,
+          ...settings,
+          ...own,
+          ...this.settingsOf(id),
+        }),
         clusterId: () => (id === CONTROLLER_ID ? undefined : this.clusterId),
       });
     this.controller = node(CONTROLLER_ID, {
@@ -96,6 +107,21 @@ export class ClusterWorld implements NodeWorld {
         ...(LIKE !== undefined && { 'min.insync.replicas': `${MIN_INSYNC_REPLICAS}` }),
       }),
     );
+  }
+
+  /** Settings that a simulation adds for one node. */
+  protected settingsOf(_id: number): Readonly<Record<string, string>> {
+    return {};
+  }
+
+  /** The replicas whose committed batches must never change. */
+  protected audited(replicas: Iterable<Partition>): Iterable<Partition> {
+    return replicas;
+  }
+
+  /** The replicas on all running brokers. */
+  protected *replicas(): Generator<Partition> {
+    for (const { broker } of this.brokers) if (broker !== undefined) yield* broker.services.partitions.all();
   }
 
   fail(error: unknown): void {
@@ -140,7 +166,7 @@ export class ClusterWorld implements NodeWorld {
   }
 
   /** Closes all connections from `from` to `to`, and rejects new ones for a while. */
-  cut(from: SimulatedNode, to: SimulatedNode, forMs: number): void {
+  cut(from: Endpoint, to: Endpoint, forMs: number): void {
     this.count('cut off');
     this.trace.record(this.scheduler.nowMs, `--- no way from ${from.id} to ${to.id} for ${forMs} ms`);
     const way = `${from.id}-${to.port}`;
@@ -157,7 +183,7 @@ export class ClusterWorld implements NodeWorld {
   }
 
   /** Loses all packets from `from` to `to` for a while. Neither side gets an error. */
-  silence(from: SimulatedNode, to: SimulatedNode, forMs: number): void {
+  silence(from: Endpoint, to: Endpoint, forMs: number): void {
     const way = `${from.port}-${to.port}`;
     if (from === to || this.holes.has(way)) return;
     this.count('silence');
@@ -246,7 +272,7 @@ export class ClusterWorld implements NodeWorld {
 
   check(): void {
     for (const { id, broker } of this.brokers) {
-      if (broker !== undefined) this.auditor.check(id, broker.services.partitions.all());
+      if (broker !== undefined) this.auditor.check(id, this.audited(broker.services.partitions.all()));
     }
   }
 
@@ -257,6 +283,6 @@ export class ClusterWorld implements NodeWorld {
   /** Checks all replicas completely, beginning at their log start offset. */
   checkEverything(): void {
     for (const { id, broker } of this.brokers)
-      for (const partition of broker?.services.partitions.all() ?? []) this.auditor.look(id, partition);
+      for (const partition of this.audited(broker?.services.partitions.all() ?? [])) this.auditor.look(id, partition);
   }
 }

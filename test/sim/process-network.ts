@@ -71,9 +71,22 @@ export class ProcessNetwork implements Network {
     return this.callers.get(remotePort) ?? remotePort;
   }
 
+  get openConnections(): number {
+    return [...this.sides].filter(({ isClosed }) => !isClosed).length;
+  }
+
   /** Closes all connections to a port. Bytes in transit are lost. */
   cut(port: number): void {
     for (const side of this.sides) if (side.remotePort === port) side.destroy();
+  }
+
+  /** Delays what the open connections send to a port, so that new ones overtake them. The returned function ends the delay. */
+  stall(port: number): () => void {
+    const peers = [...this.sides].filter(({ remotePort }) => remotePort === port).map(({ peer }) => peer);
+    for (const peer of peers) peer.hold();
+    return () => {
+      for (const peer of peers) peer.release();
+    };
   }
 
   /** Starts or stops losing everything that the node at `port` sends to this process. Neither side gets an error. */

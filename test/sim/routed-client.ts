@@ -127,8 +127,14 @@ function keyOf(role: Role): string {
 }
 
 /** Creates a topic with three replicas. */
-export async function createTopicInCluster(client: RoutedClient, name: string, numPartitions: number): Promise<TopicModel> {
-  const topics = [{ name, numPartitions, replicationFactor: 3, assignments: [], configs: [] }];
+export async function createTopicInCluster(
+  client: RoutedClient,
+  name: string,
+  numPartitions: number,
+  own: Readonly<Record<string, string>> = {},
+): Promise<TopicModel> {
+  const configs = Object.entries(own).map(([name, value]) => ({ name, value }));
+  const topics = [{ name, numPartitions, replicationFactor: 3, assignments: [], configs }];
   const answer = await client.askAny('createTopics', 7, { topics, timeoutMs: 30_000 });
   const created = answer?.topics[0];
   demand(
@@ -136,5 +142,5 @@ export async function createTopicInCluster(client: RoutedClient, name: string, n
     () => `creating ${name} returned error ${created?.errorCode}: ${created?.errorMessage}`,
   );
   // With flush.messages=1, the model expects that no acknowledged record is lost. Here, replication must guarantee that.
-  return new ClusterModel().topicCreated(name, created.topicId, numPartitions, { 'flush.messages': '1' });
+  return new ClusterModel().topicCreated(name, created.topicId, numPartitions, { ...own, 'flush.messages': '1' });
 }

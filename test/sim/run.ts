@@ -42,3 +42,14 @@ export async function run(world: RunWorld, scenario: Promise<void>): Promise<voi
     );
   }
 }
+
+/** Like `run`. In a real node, an unhandled rejection would terminate the process, so here it fails the simulation. */
+export async function runCluster(world: RunWorld & { fail(error: unknown): void }, scenario: Promise<void>): Promise<void> {
+  const uncaught = (error: unknown): void => world.fail(error);
+  process.on('unhandledRejection', uncaught);
+  try {
+    await run(world, scenario);
+  } finally {
+    process.off('unhandledRejection', uncaught);
+  }
+}

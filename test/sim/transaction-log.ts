@@ -79,12 +79,19 @@ export function statesOf(batch: RecordBatch): readonly { readonly id: string; re
   });
 }
 
-export function* batchesIn(log: Log): Iterable<RecordBatch> {
+function* batchesIn(log: Log): Iterable<RecordBatch> {
   for (const segment of log.segmentList()) {
     const file = segment.handles.file(segment.path);
     const bytes = Buffer.alloc(file.size());
     file.read(bytes, 0);
     yield* batchesOf(bytes);
+  }
+}
+
+export function* batchesBetween(log: Log, from: number, upTo: number): Generator<RecordBatch> {
+  for (const batch of batchesIn(log)) {
+    if (batch.baseOffset >= upTo) return;
+    if (batch.baseOffset >= from) yield batch;
   }
 }
 

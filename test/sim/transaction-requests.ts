@@ -167,7 +167,11 @@ function bytesOf({ records, baseSequence }: Batch, identity: Identity): Buffer {
     transactional: true,
     ...identity,
     baseSequence,
-    records: records.map(({ value, timestamp }) => ({ key: null, value: Buffer.from(value, 'latin1'), timestamp })),
+    records: records.map(({ key, value, timestamp }) => ({
+      key: key === null ? null : Buffer.from(key),
+      value: Buffer.from(value, 'latin1'),
+      timestamp,
+    })),
   });
 }
 

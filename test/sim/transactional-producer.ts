@@ -188,7 +188,7 @@ export class TransactionalProducer {
       const number = id.records++;
       return {
         value: `${name}:${number} ${tokenOf(attempt)} ${PADDING.slice(0, random.below(random.oneIn(6) ? PADDING.length : 40))}`,
-        key: null,
+        key: target.topic.configs.get('cleanup.policy') === 'compact' ? `key-${random.below(10)}` : null,
         timestamp: world.scheduler.wallMs(),
         headers: 0,
         order: { producer: id.name, number },

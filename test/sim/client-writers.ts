@@ -1,0 +1,113 @@
+/** Runs RecordWriter in a simulated cluster, and compares what it reports with the logs. */
+import { Retries } from '../../src/client/retries.ts';
+import { RecordWriter } from '../../src/client/writer/record-writer.ts';
+import type { StoredLog, StoredRecord } from './client-log.ts';
+import { ClientProcess, type ClientWorld, TOPIC } from './client-world.ts';
+import { demand } from './violation.ts';
+
+const PADDING = 'x'.repeat(600);
+
+interface Sent {
+  readonly key: string | undefined;
+  readonly timestamp: number;
+  readonly partition: number | undefined;
+  /** The places in the logs that have the record. */
+  readonly places: { readonly log: StoredLog; readonly offset: number }[];
+  status?: 'stored' | 'not stored' | 'unknown';
+}
+
+export class Writers {
+  private readonly world: ClientWorld;
+  private readonly needsKeys: boolean;
+  /** The records of all writers, by value. */
+  private readonly sent = new Map<string, Sent>();
+
+  constructor(world: ClientWorld, needsKeys: boolean) {
+    this.world = world;
+    this.needsKeys = needsKeys;
+    world.onStored = (log, record) => this.stored(log, record);
+  }
+
+  private stored(log: StoredLog, { value, key, timestamp, offset, transaction }: StoredRecord): void {
+    if (transaction !== undefined) return;
+    const sent = this.sent.get(value);
+    const where = `${log.model.name} at ${offset}: ${shown(value)}`;
+    demand(sent !== undefined && sent.key === key && sent.timestamp === timestamp, () => `${where} was never written`);
+    demand(sent.partition === undefined || this.world.logOf(sent.partition) === log, () => `${where} is in another partition`);
+    demand(sent.status !== 'not stored', () => `${where} was reported as not stored`);
+    // A replica that starts after deleted records does not know their producers, as in Apache Kafka.
+    const other = sent.places.find((place) => place.log !== log || place.offset >= log.model.deletedTo);
+    demand(other === undefined, () => `${where} is doubled; it is also in ${other?.log.model.name} at ${other?.offset}`);
+    sent.places.push({ log, offset });
+  }
+
+  /** Writes records until `isOver`, and then waits for their outcomes. `mayGiveUp` allows a deadline that faults can exceed. */
+  async run(name: string, mayGiveUp: boolean, isOver: () => boolean): Promise<void> {
+    const { world } = this;
+    const process = new ClientProcess(world, name);
+    const { random } = process;
+    const isImpatient = mayGiveUp && random.oneIn(3);
+    const options = {
+      batchBytes: random.pick([200, 1000, 16_384]),
+      lingerMs: random.pick([0, 5, 100]),
+      requestsAtOnce: random.pick([1, 2, 5, 5]),
+      ...(random.oneIn(3) && { bufferBytes: 20_000 }),
+      ...(isImpatient && { deliveryMs: random.between(500, 4000) }),
+    };
+    // `open` fails at once if no broker can be reached.
+    const writer = await new Retries(process.kafka, Infinity).run(() => RecordWriter.open(process.kafka, TOPIC, options));
+    const own: Sent[] = [];
+    do {
+      for (let burst = random.between(1, random.oneIn(4) ? 20 : 3); burst > 0; burst--) {
+        await writer.room();
+        own.push(this.write(process, writer, own.length, isImpatient));
+      }
+      if (random.oneIn(20)) await writer.flush();
+      await process.rest(random.oneIn(3) ? 600 : 20);
+    } while (!isOver());
+    await writer.flush();
+    const open = own.findIndex(({ status }) => status === undefined);
+    demand(open < 0, () => `${name}:${open} has no outcome after flush`);
+    checkOrder(name, own);
+    writer.close();
+    await process.exit();
+  }
+
+  private write({ name, random, clock }: ClientProcess, writer: RecordWriter, number: number, mayFail: boolean): Sent {
+    const { world } = this;
+    const value = `${name}:${number} ${PADDING.slice(0, random.below(random.oneIn(8) ? PADDING.length : 30))}`;
+    const key = this.needsKeys || random.oneIn(2) ? `key-${random.below(random.oneIn(2) ? 10 : 1000)}` : undefined;
+    const partition = random.oneIn(3) ? random.below(world.logs.length) : undefined;
+    const sent: Sent = { key, timestamp: clock.now(), partition, places: [] };
+    this.sent.set(value, sent);
+    const record = { key: key === undefined ? null : Buffer.from(key), value: Buffer.from(value), timestamp: sent.timestamp };
+    writer.write({ ...record, ...(partition !== undefined && { partition }) }, (outcome) => {
+      const fail = (what: string): void => world.fail(new Error(`${shown(value)} ${what}`));
+      if (sent.status !== undefined) fail('has two outcomes');
+      sent.status = outcome.status;
+      world.count(`record ${outcome.status}`);
+      if (outcome.status === 'stored') {
+        const log = world.logs[outcome.partition];
+        const isThere = sent.places.some((place) => place.log === log && [place.offset, -1].includes(outcome.offset));
+        if (!isThere) fail(`is acknowledged in partition ${outcome.partition} at ${outcome.offset}, but is not there`);
+      } else if (!mayFail) fail(`is ${outcome.status} before its deadline: ${outcome.refusal.message}`);
+      else if (outcome.status === 'not stored' && sent.places.length > 0) fail('is in the log, but reported as not stored');
+    });
+    return sent;
+  }
+}
+
+/** A record with an unknown outcome may arrive late, so only acknowledged records have an order. */
+function checkOrder(name: string, own: readonly Sent[]): void {
+  const last = new Map<StoredLog, number>();
+  for (const [number, { status, places }] of own.entries()) {
+    const [place] = places;
+    if (status !== 'stored' || place === undefined) continue;
+    const { log, offset } = place;
+    const before = last.get(log) ?? -1;
+    demand(offset > before, () => `${log.model.name}: ${name}:${number} is at ${offset}, before an earlier record at ${before}`);
+    last.set(log, offset);
+  }
+}
+
+const shown = (value: string): string => value.slice(0, value.indexOf(' '));
