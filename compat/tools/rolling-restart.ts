@@ -110,7 +110,9 @@ async function consumerFault(comparison: Comparison, consumer: Consumer, stored:
   if (hasEnded(command)) return `ended by itself: ${(await command.done).stderr}`;
   command.process.kill('SIGINT');
   const { code, stdout, stderr } = await command.done;
-  if (code !== 0 && code !== SIGINT_STATUS) return `exit code ${code}: ${stderr}`;
+  // A command that has nothing to commit lets the signal end it.
+  const isInterrupted = code === SIGINT_STATUS || (group === undefined && command.process.signalCode === 'SIGINT');
+  if (code !== 0 && !isInterrupted) return `exit code ${code}: ${stderr}`;
   const fault = differenceOf('the records', stored.map(shown), byPartition(recordsIn(stdout.toString())).map(shown));
   if (fault !== undefined || group === undefined) return fault;
   const commits = await commitsOf(comparison, group);
