@@ -32,31 +32,6 @@ const COMMON: BuildOptions = {
 };
 
 /**
- * Replacements for modules that the client library loads but these commands do not need. The library takes most of its startup
- * time to validate options, the commands use no schemas, and the broker's own code computes checksums and compresses.
- */
-const UNUSED: Readonly<Record<string, string>> = {
-  'ajv/dist/2020.js': 'export class Ajv2020 { addKeyword() {} compile() { return () => true; } }',
-  avsc: 'export default undefined;',
-  './crc32c.js': `import { crc32c as checksum } from '../src/wire/crc32c.js';
-export const crc32c = (data) => checksum(Buffer.isBuffer(data) ? data : data.buffer);`,
-  '@platformatic/wasm-utils': ['lz4Compress', 'lz4Decompress', 'snappyCompress', 'snappyDecompress']
-    .map((name) => `export const ${name} = undefined;`)
-    .join(''),
-};
-
-const LEAN_CLIENT: Plugin = {
-  name: 'lean-client',
-  setup: (build) => {
-    const namespace = 'unused';
-    build.onResolve({ filter: /./ }, ({ path, importer }) =>
-      importer.includes('@platformatic') && Object.hasOwn(UNUSED, path) ? { path, namespace } : undefined,
-    );
-    build.onLoad({ filter: /./, namespace }, ({ path }) => ({ contents: UNUSED[path] ?? '', resolveDir: here }));
-  },
-};
-
-/**
  * Brokers use one half of each codec, and clients the other. esbuild does not divide modules, so clients import a second copy.
  * Each copy then contains only the functions that are used.
  */
@@ -82,7 +57,7 @@ const entryPoints = {
   library: join(here, 'classes.js'),
 };
 const ofParts = await bundleParts(
-  { ...COMMON, entryPoints, plugins: [LEAN_CLIENT, CODEC_HALVES] },
+  { ...COMMON, entryPoints, plugins: [CODEC_HALVES] },
   { first: 'start', second: 'client' },
   parts,
 );

@@ -271,6 +271,13 @@ describe('the code', () => {
       expect(importsLeaving(BROKER_WING, [...FOUNDATION, 'client/connections'])).to.deep.equal([]);
     });
 
+    it('bring no other Kafka client into src, so that these clients remain independent judges in tests', () => {
+      const foreign = imports.filter(
+        ({ from, to }) => from.startsWith('src/') && !to.startsWith('src/') && /kafka|avsc/i.test(to),
+      );
+      expect(foreign.map((one) => `${one.from} -> ${one.to}`)).to.deep.equal([]);
+    });
+
     it('are covered by a rule for each room', () => {
       const rooms = new Set(sources.map(roomOf));
       expect([...rooms].filter((room) => ROOMS[room] === undefined)).to.deep.equal([]);

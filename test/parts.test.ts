@@ -40,7 +40,7 @@ describe('the parts of the package', function () {
     expect(cache).to.include('/proc/sys/kernel/random/boot_id');
   });
 
-  it('load the client library only for commands that need it', () => {
+  it('load the Kafka client only for commands that need it', () => {
     const users = files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('./client.cjs'));
     expect(users).to.have.members(['command.cjs']);
   });

@@ -1,5 +1,5 @@
 /**
- * The commands for any Kafka cluster. They are in a separate bundle with their client library, which other commands do not load.
+ * The commands for any Kafka cluster. They are in a separate bundle, which other commands do not load.
  */
 import { type Command, runClientCommand } from './client/command.ts';
 import { CONFIG } from './config.ts';

@@ -9,7 +9,7 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { hostAndPort } from '../wire/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { Failure, refusal } from './client/failure.ts';
+import { Failure, failureFor } from './client/failure.ts';
 import { warn } from './client/output.ts';
 import type { CopyRange } from './copy-ranges.ts';
 
@@ -113,7 +113,7 @@ async function holdsRecords(topic: string, partitions: Topic['partitions'], targ
 async function configsToCopy(name: string, source: Kafka): Promise<Configs> {
   const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, source, COPIED);
   if (errorCode !== 0) {
-    const why = refusal(`The configs of topic ${name} cannot be read`, errorCode).message;
+    const why = failureFor(`The configs of topic ${name} cannot be read`, errorCode).message;
     warn(`${why}; the copy has the defaults of the target`);
   }
   return valuesOf(configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG));

@@ -1,6 +1,6 @@
 /**
  * The interface through which clients send requests. `kafka-client.ts` implements it for any cluster over TCP, and
- * `admin/own-broker.ts` for the broker of this process, without a connection. Both use the same API versions, so callers need not
+ * `lab/own-broker.ts` for the broker of this process, without a connection. Both use the same API versions, so callers need not
  * distinguish them.
  */
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';

@@ -1,5 +1,5 @@
 /** Errors of the client commands, with exit codes for scripts. */
-import { ErrorCode } from '../../wire/generated/errors.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { answeredErrorOf, Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
@@ -28,18 +28,16 @@ export class Failure extends Error {
   }
 }
 
-const NAMES = new Map(Object.entries(ErrorCode).map(([name, code]) => [code as number, name]));
-
 const MISSING: readonly number[] = [
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.UNKNOWN_TOPIC_ID,
 ];
 
-const errorName = (code: number): string => NAMES.get(code) ?? `error ${code}`;
+const errorName = (code: number): string => ERROR_NAMES.get(code) ?? `error ${code}`;
 
 /** Converts an error code of a response, with the broker's error message if there is one. */
-export function refusal(what: string, code: number, message?: string | null): Failure {
+export function failureFor(what: string, code: number, message?: string | null): Failure {
   if (MISSING.includes(code)) return new Failure(`${what} does not exist`, EXIT.missing);
   const why = message === null || message === undefined || message === '' ? errorName(code) : message.replace(/\.$/, '');
   return new Failure(`${what}: ${why}`);
@@ -47,11 +45,11 @@ export function refusal(what: string, code: number, message?: string | null): Fa
 
 const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 
-/** Converts a `Refusal` from `src/admin`, or the error of a schema registry, to a Failure. Returns other errors unchanged. */
+/** Converts a Refusal to a Failure. Returns other errors unchanged. */
 export function failureOf(thrown: unknown): unknown {
   if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), EXIT_CODES[thrown.kind] ?? EXIT.failed);
   if (!(thrown instanceof Refusal)) return thrown;
   const error = answeredErrorOf(thrown);
   if (error === undefined) return new Failure(thrown.message, EXIT_CODES[thrown.kind] ?? EXIT.failed);
-  return refusal(sentence(error.what), error.errorCode, error.errorMessage);
+  return failureFor(sentence(error.what), error.errorCode, error.errorMessage);
 }

@@ -5,7 +5,7 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { propertiesIn } from '../client/client-config.ts';
-import { refusal } from '../client/failure.ts';
+import { failureFor } from '../client/failure.ts';
 import { alterQuotas, type Changes, type ConfigEntity, describeQuotas, QUOTA_TYPES } from './kafka-configs-quotas.ts';
 import { tell, type Tool, type ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
@@ -124,7 +124,7 @@ function changesOf(options: ToolOptions): Changes {
 async function configsOf(client: KafkaClient, type: string, name: string, isAll: boolean) {
   const { resourceType, source } = TYPES[type] as EntityType;
   const found = await describedConfigs({ type: resourceType, name }, client);
-  if (found.errorCode !== 0) throw refusal(name, found.errorCode, found.errorMessage);
+  if (found.errorCode !== 0) throw failureFor(name, found.errorCode, found.errorMessage);
   const own = type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
   return found.configs
     .filter(({ configSource }) => isAll || own === undefined || configSource === own)
@@ -176,7 +176,7 @@ async function describe({ client, options, out }: ToolCall, { type, name }: Conf
 async function alter({ client }: ToolCall, { type, name = '' }: ConfigEntity, changes: ConfigChanges): Promise<void> {
   const { resourceType } = TYPES[type] as EntityType;
   const { errorCode, errorMessage } = await alterConfigs({ type: resourceType, name }, changes, client);
-  if (errorCode !== 0) throw refusal(`${type} ${name}`, errorCode, errorMessage);
+  if (errorCode !== 0) throw failureFor(`${type} ${name}`, errorCode, errorMessage);
 }
 
 function fileConfigs(options: ToolOptions): [string, string][] {

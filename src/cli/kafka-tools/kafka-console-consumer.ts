@@ -13,7 +13,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { propertiesIn } from '../client/client-config.ts';
 import { statusOf } from '../../world/node-program.ts';
 import { pause } from '../../world/pause.ts';
-import { refusal } from '../client/failure.ts';
+import { failureFor } from '../client/failure.ts';
 import { type ConsumerConfigs, consumerConfigs } from '../client/java-configs.ts';
 import { shownBytes } from '../client/output.ts';
 import type { TopicRecord } from '../client/record-format.ts';
@@ -188,7 +188,7 @@ async function awaitTopic(
     const error = topics[0]?.errorCode ?? 0;
     if (error === 0) return (await topicsOf(client, [name]))[0];
     if (error !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && error !== ErrorCode.LEADER_NOT_AVAILABLE)
-      throw refusal(`Topic ${name}`, error);
+      throw failureFor(`Topic ${name}`, error);
     if (isFirst) tell(`Topic ${name} does not exist yet\n`);
     if (printer.isOver) return undefined;
     await pause(client.clock, NEW_TOPIC_MS).over;

@@ -6,7 +6,7 @@ import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { createTopics, deleteTopics, growTopics } from '../../admin/topic-changes.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { refusal } from '../client/failure.ts';
+import { failureFor } from '../client/failure.ts';
 import type { Tool, ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
@@ -110,7 +110,7 @@ async function create({ client, options, out }: ToolCall): Promise<void> {
   };
   const [made] = await createTopics([topic], client);
   if (made?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return;
-  if (made !== undefined && made.errorCode !== 0) throw new Error(made.errorMessage ?? refusal(name, made.errorCode).message);
+  if (made !== undefined && made.errorCode !== 0) throw new Error(made.errorMessage ?? failureFor(name, made.errorCode).message);
   await out.write(`Created topic ${name}.\n`);
 }
 
@@ -118,14 +118,14 @@ async function alter(call: ToolCall): Promise<void> {
   const count = call.options.int('partitions') ?? 0;
   const names = (await existing(call)).map(({ name }) => name);
   for (const { name, errorCode, errorMessage } of await growTopics(names, count, call.client, assignmentsOf(call.options)))
-    if (errorCode !== 0) throw new Error(errorMessage ?? refusal(name, errorCode).message);
+    if (errorCode !== 0) throw new Error(errorMessage ?? failureFor(name, errorCode).message);
 }
 
 async function remove(call: ToolCall): Promise<void> {
   const names = (await existing(call)).map(({ name }) => name);
   if (names.length === 0) return;
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client))
-    if (errorCode !== 0) throw new Error(errorMessage ?? refusal(name ?? '', errorCode).message);
+    if (errorCode !== 0) throw new Error(errorMessage ?? failureFor(name ?? '', errorCode).message);
 }
 
 type DescribedPartition = Answer<'describeTopicPartitions'>['topics'][number]['partitions'][number];
