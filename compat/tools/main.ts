@@ -11,10 +11,13 @@ import { CLUSTERS, LIKES, withCluster } from './clusters.ts';
 import { compareConsumers } from './console-consumer.ts';
 import { compareProducers } from './console-producer.ts';
 import { restartBrokers } from './rolling-restart.ts';
+import { shareGroups } from './shared-groups.ts';
 import type { Comparison } from './topics.ts';
 
 const [toolJars = '', brokerJars = '', ...named] = process.argv.slice(2);
-const parts = (named.length > 0 ? named : ['calls', ...CLUSTERS, 'like']).flatMap((part) => (part === 'like' ? LIKES : [part]));
+const parts = (named.length > 0 ? named : ['calls', 'groups', ...CLUSTERS, 'like']).flatMap((part) =>
+  part === 'like' ? LIKES : [part],
+);
 const folder = temporaryFolder('tools');
 const checks = new Checks();
 
@@ -39,14 +42,18 @@ async function compareRecords(part: string, java: ToolServer): Promise<void> {
   });
 }
 
+function runPart(part: string, java: ToolServer): Promise<void> {
+  if (part === 'calls') return compareCalls(java, checks);
+  return part === 'groups' ? shareGroups(join(folder, part), toolJars, checks) : compareRecords(part, java);
+}
+
 console.log(`SEED=${SEED}`);
 const compiling = ['-J-XX:TieredStopAtLevel=1', '-proc:none', '-encoding', 'UTF-8', '-cp', `${toolJars}/*`, '-d', folder];
 execFileSync('javac', [...compiling, 'compat/tools/Topics.java']);
 const java = startToolServer(toolJars, folder);
 try {
   for (const part of parts) {
-    const done = part === 'calls' ? compareCalls(java, checks) : compareRecords(part, java);
-    await done.catch((error: unknown) => checks.broke(part, error));
+    await runPart(part, java).catch((error: unknown) => checks.broke(part, error));
   }
 } finally {
   await java.stop();

@@ -37,6 +37,17 @@ const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
 ]);
 
+/** The responses of this protocol have no error messages. */
+const REASONS: ReadonlyMap<number, string> = new Map([
+  [ErrorCode.FENCED_INSTANCE_ID, 'another member has joined with the same group.instance.id'],
+  [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, 'its members are no consumers, or have no assignor in common with this member'],
+  [
+    ErrorCode.INVALID_SESSION_TIMEOUT,
+    'session.timeout.ms is not between group.min.session.timeout.ms and group.max.session.timeout.ms',
+  ],
+  [ErrorCode.GROUP_MAX_SIZE_REACHED, 'it has as many members as group.max.size allows'],
+]);
+
 export class ClassicMembership implements Membership {
   memberId = '';
   epoch = NO_GENERATION;
@@ -191,7 +202,7 @@ export class ClassicMembership implements Membership {
   /** Returns false if the member has to join again. Throws a Refusal for other errors. */
   #accepts(errorCode: number): boolean {
     if (!REJOIN.has(errorCode)) {
-      refuse(`group ${this.#group.groupId}`, 'does not accept this member', errorCode);
+      refuse(`group ${this.#group.groupId}`, 'does not accept this member', errorCode, REASONS.get(errorCode));
       return true;
     }
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.memberId = '';

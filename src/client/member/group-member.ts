@@ -88,7 +88,7 @@ export class GroupMember {
    * limit. Throws what `write` throws, or a Refusal if the cluster refuses the member or the last commit.
    */
   async read(write: Write): Promise<void> {
-    const { kafka, groupId, spawn } = this.#group;
+    const { kafka, groupId, spawn, warn } = this.#group;
     const { signal } = this.#stopped;
     if (signal.aborted) return;
     spawn(this.#takePart());
@@ -96,7 +96,8 @@ export class GroupMember {
     const reading = this.#owned.read(write, signal).catch((thrown: unknown) => this.#fail(thrown));
     void reading.then(() => this.stop());
     await new Alarm(kafka.clock).sleep(Infinity, signal);
-    await this.#endsWithin(LAST_WRITE_MS, reading);
+    if (!(await this.#endsWithin(LAST_WRITE_MS, reading)))
+      warn(`The output is blocked, so group ${groupId} will read the last records again`);
     this.#reader.close();
     const { timeoutMs = CLOSE_TIMEOUT_MS } = this.#o;
     const committing = this.#owned.commit(timeoutMs).catch((thrown: unknown) => this.#fail(thrown));

@@ -6,9 +6,10 @@ import { refuse } from '../refused.ts';
 import type { Group, Membership } from './group.ts';
 
 const REQUIRE_STABLE_VERSION = 7;
+const TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
 function refuseFor({ groupId }: Group, topic: string, undone: string, errorCode: number): void {
-  refuse(errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? `topic ${topic}` : `group ${groupId}`, undone, errorCode);
+  refuse(TOPIC_ERRORS.has(errorCode) ? `topic ${topic}` : `group ${groupId}`, undone, errorCode);
 }
 
 /** The keys come from `placeOf`. Fails with a retriable error while an open transaction has offsets for the partitions. */

@@ -142,9 +142,8 @@ export class OwnedPartitions {
       try {
         return await attempt;
       } catch (thrown) {
-        // The topic was deleted. The coordinator has accepted the offsets of the other topics.
-        if (errorCodeOf(thrown) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return;
-        if (!isWorthRetry(thrown) || retries.isOver || signal.aborted) throw thrown;
+        const isDeleted = errorCodeOf(thrown) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+        if (isDeleted || !isWorthRetry(thrown) || retries.isOver || signal.aborted) throw thrown;
       }
       await retries.pause(signal);
     }
