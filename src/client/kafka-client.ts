@@ -184,10 +184,6 @@ export class KafkaClient implements Kafka {
     return this.#cluster;
   }
 
-  pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.clock.after(ms, resolve));
-  }
-
   async takes(name: ApiName, version = 0): Promise<boolean> {
     const range = (await this.versions()).get(APIS[name].key);
     return range !== undefined && range.maxVersion >= version;
@@ -306,7 +302,7 @@ export class KafkaClient implements Kafka {
     const found = channelIn(await this.#refreshed());
     if (found === undefined) {
       const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
-      throw failure ?? new Refusal('unavailable', `Broker ${nodeId} does not exist, or is not running`, error);
+      throw failure ?? new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error);
     }
     if (found === known && failure !== undefined) throw failure;
     await found.versions();

@@ -2,6 +2,7 @@
  * Thrown when a requested operation cannot be done. The message is written for people and names the thing, the value and the
  * remedy. Programs in Node.js get this error; other programs get its message over HTTP.
  */
+import { ErrorCode } from './generated/errors.ts';
 
 /**
  * `invalid`: the request is not valid. `missing`: the request names something that does not exist. `conflict`: the current state
@@ -32,8 +33,10 @@ export class Refusal extends Error {
 }
 
 /**
- * The error that a broker has answered with. A broker that is unavailable has not answered: the error code only tells whether to
- * retry, and the message of the Refusal names the cause.
+ * The error that a broker has answered with. A broker that is unavailable or unknown has not answered: the error code only tells
+ * whether to retry, and the message of the Refusal names the cause.
  */
 export const answeredErrorOf = (thrown: unknown): ProtocolError | undefined =>
-  thrown instanceof Refusal && thrown.kind !== 'unavailable' ? thrown.error : undefined;
+  thrown instanceof Refusal && thrown.kind !== 'unavailable' && thrown.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
+    ? thrown.error
+    : undefined;

@@ -33,6 +33,7 @@ describe('blumfeld config', function () {
     const { code, stderr } = await config('set', 'topic', 'orders', 'retention=1');
     expect([code, stderr]).to.deep.equal([1, 'blumfeld: Topic orders: Unknown topic config name: retention\n']);
     expect((await config('describe', 'topic', 'nix')).code).to.equal(4);
+    expect((await config('describe', 'broker', '7')).code).to.equal(4);
     expect((await config('describe', 'topics', 'nix')).code).to.equal(2);
   });
 });

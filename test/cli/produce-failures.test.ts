@@ -71,7 +71,7 @@ describe('blumfeld produce, after a failure,', function () {
   for (const [why, topic, settings, exitCode] of [
     ['auto.create.topics.enable=false', 'orders', { 'auto.create.topics.enable': 'false' }, 4],
     ['replication factor', 'orders', { 'default.replication.factor': '3' }, 4],
-    ['INVALID_TOPIC', 'a b', {}, 1],
+    ['the name is invalid', 'a b', {}, 1],
     ['TOPIC_AUTHORIZATION', 'orders', { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }, 1],
   ] as const)
     it(`names a topic that cannot be created: ${why}`, async () => {

@@ -50,6 +50,7 @@ export async function firstLeaders(kafka: Kafka, topic: string, options: WriterO
   // A cluster that cannot be reached at all is reported at once.
   const first = await metadataOf(kafka, topic, false);
   const isMissing = errorIn(first) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  if (errorIn(first) === ErrorCode.INVALID_TOPIC_EXCEPTION) throw notCreated(topic, errorIn(first));
   if (errorIn(first) === ErrorCode.NONE || !isRetriable(errorIn(first))) return leadersIn(first, topic);
   if (isMissing) await options.onMissing?.();
   const startMs = kafka.clock.monotonic();

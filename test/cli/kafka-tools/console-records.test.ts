@@ -15,6 +15,7 @@ import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { TOOLS } from '../../../src/cli/client.ts';
 import { CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { pause } from '../../../src/world/pause.ts';
 import { runClient, startClient } from '../../support/client-command.ts';
 
 describe('the console tools of Kafka', function () {
@@ -95,7 +96,7 @@ describe('the console tools of Kafka', function () {
     };
     const topic = `t${topics}`;
     const done = written({ 'linger.ms': '20' }, input());
-    while ((await batchesIn(topic)).length === 0) await client.pause(5);
+    while ((await batchesIn(topic)).length === 0) await pause(client.clock, 5).over;
     arrived();
     expect(countsOf(await done)).to.deep.equal([2, 1]);
   });
