@@ -27,6 +27,8 @@ interface Owned extends TopicPartition {
   /** All records before this offset were written out. */
   written?: OffsetAndEpoch | undefined;
   committedOffset?: number | undefined;
+  /** A commit without a response may still arrive, and overwrite a later one. Java's consumer always repeats its commits. */
+  hasLostCommit?: boolean;
   writing?: Promise<boolean>;
 }
 
@@ -49,6 +51,8 @@ const isWorthRetry = (thrown: unknown): boolean => isTransient(thrown) || errorC
 
 const isUncommitted = ({ written, committedOffset }: Owned): boolean =>
   written !== undefined && written.offset !== committedOffset;
+
+const isDue = (one: Owned): boolean => one.hasLostCommit === true || isUncommitted(one);
 
 /** Writes the next records from `index` on. Resolves with false if `write` has left some of them. */
 async function writeSome(write: Write, owned: Owned, { records, next }: Polled, index: number): Promise<boolean> {
@@ -159,10 +163,15 @@ export class OwnedPartitions {
   }
 
   async #commitOnce(): Promise<void> {
-    const due = this.#o.commits ? [...this.#owned.values()].filter(isUncommitted) : [];
+    const due = this.#o.commits ? [...this.#owned.values()].filter(isDue) : [];
     if (due.length === 0) return;
     const offsets = due.map(({ topic, partition, written }) => ({ topic, partition, ...(written as OffsetAndEpoch) }));
-    await commitOffsets(this.#group, this.#o.membership(), offsets);
+    try {
+      await commitOffsets(this.#group, this.#o.membership(), offsets);
+    } catch (thrown) {
+      if (isTransient(thrown)) for (const one of due) one.hasLostCommit = true;
+      throw thrown;
+    }
     for (const [index, one] of due.entries()) one.committedOffset = offsets[index]?.offset;
   }
 

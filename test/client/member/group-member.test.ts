@@ -6,7 +6,7 @@ import type { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { GroupMember, type MemberOptions } from '../../../src/client/member/group-member.ts';
 import { placeOf } from '../../../src/client/partition-offsets.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import type { Refusal } from '../../../src/wire/refusal.ts';
+import { Refusal } from '../../../src/wire/refusal.ts';
 import { client as kafkajs } from '../../support/kafkajs.ts';
 
 const SETTINGS = {
@@ -95,7 +95,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
         (thrown: unknown) => thrown as Refusal,
       );
       ends.push(() => stop().catch(() => undefined));
-      return { seen, stop, failure };
+      return { kafka, seen, stop, failure };
     }
 
     async function committed(): Promise<number[]> {
@@ -110,6 +110,23 @@ for (const protocol of ['classic', 'consumer'] as const) {
         : admin.coordinator(name, 'consumerGroupDescribe', { groupIds: [name], includeAuthorizedOperations: false }));
       return groups.flatMap(({ members }) => members.map(({ memberId }) => memberId));
     }
+
+    it('commits again after an earlier commit has arrived late', async () => {
+      const { kafka, seen, stop } = join({ commitIntervalMs: 20 });
+      const send = kafka.coordinator.bind(kafka);
+      let sendLate: (() => Promise<unknown>) | undefined;
+      kafka.coordinator = (groupId, api, draft, o) => {
+        if (api !== 'offsetCommit' || sendLate !== undefined) return send(groupId, api, draft, o);
+        sendLate = () => send(groupId, api, draft);
+        return Promise.reject(new Refusal('unavailable', 'no response', { what: '', errorCode: ErrorCode.REQUEST_TIMED_OUT }));
+      };
+      await until(() => sendLate !== undefined);
+      await produce(['a', 'b', 'c', 'd']);
+      await until(async () => seen.values.length === 4 && (await committed()).every((offset) => offset === 2));
+      await sendLate?.();
+      await stop();
+      expect(await committed()).to.deep.equal([2, 2]);
+    });
 
     it('commits before it gives up partitions, and leaves at the end', async () => {
       await produce(['a', 'b']);
