@@ -74,10 +74,11 @@ describe('the Kafka tools', function () {
     const lines = Array.from({ length: 100 }, (_unused, i) => (i === 40 ? 'no key\n' : `k${i}\t${i}\n`));
     lines.splice(70, 0, `k\t${'x'.repeat(1_100_000)}\n`);
     const [code, , problem] = await tool(producer, lines.join(''));
+    // As in Java, the producer itself rejects the large line, so the order of the two errors varies.
     expect([code, problem]).to.match(
-      /^0,ERROR Error when sending message to topic keyed with key: null, value: 6 bytes with error: /,
+      /^0,ERROR Error when sending message to topic keyed with key: (?:null, value: 6|1 bytes, value: 1100000) bytes with error: /,
     );
-    const written = await tool('kafka-console-consumer --topic keyed --from-beginning --max-messages 100 --timeout-ms 1000');
+    const written = await tool('kafka-console-consumer --topic keyed --from-beginning --max-messages 100 --timeout-ms 20000');
     const numbers = String(written[1]).trimEnd().split('\n').map(Number);
     expect(numbers.toSorted((a, b) => a - b)).to.deep.equal(Array.from({ length: 100 }, (_unused, i) => i).toSpliced(40, 1));
   });

@@ -63,7 +63,7 @@ describe('blumfeld produce and consume', function () {
     expect((await run(['consume', 'lines', '--from', '-2'])).stdout.toString()).to.equal('of\narguments\n');
   });
 
-  for (const like of ['kafka:2.1', 'kafka:2.4', 'kafka:2.8']) {
+  for (const like of ['kafka:0.11', 'kafka:1.1', 'kafka:2.1', 'kafka:2.4', 'kafka:2.8']) {
     it(`work with a cluster like ${like}`, async () => {
       await using older = await Broker.start({ port: 0, like });
       const written = await runClient(older.bootstrapServers, ['produce', 'new', 'old']);
@@ -73,10 +73,10 @@ describe('blumfeld produce and consume', function () {
     });
   }
 
-  it('name the first release that they work with', async () => {
+  it('name the first release that has zstd', async () => {
     await using older = await Broker.start({ port: 0, like: 'kafka:2.0', topics: { old: 1 } });
-    const written = await runClient(older.bootstrapServers, ['produce', 'old', 'one']);
-    expect(written.stderr).to.include('only to Apache Kafka 2.1 and later');
+    const written = await runClient(older.bootstrapServers, ['produce', 'old', 'one', '--compression', 'zstd']);
+    expect(written.stderr).to.include('older than Apache Kafka 2.1, and does not know zstd');
   });
 
   it('preserve all bytes, with any compression and in JSON', async () => {

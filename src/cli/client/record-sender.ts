@@ -1,4 +1,5 @@
 /** Writes the input of a command to a topic. After a failure, it tells which records were stored. */
+import { ZSTD } from '../../wire/compression/codec.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Failed, isAboutRecords, type Outcome } from '../../client/writer/outcome.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
@@ -8,8 +9,9 @@ import { warn } from './output.ts';
 import type { ReadRecord } from './record-json.ts';
 import { type Unconfirmed, unconfirmedLines, unconfirmedRecords } from './unconfirmed.ts';
 
-/** The version of Produce in release 2.1. */
-const FIRST_PRODUCE_VERSION = 7;
+/** The first versions of Produce with record batches, and with zstd. */
+const BATCHES_VERSION = 3;
+const ZSTD_VERSION = 7;
 
 export interface SenderOptions extends WriterOptions {
   readonly topic: string;
@@ -47,10 +49,12 @@ export class RecordSender {
   /** Lets the broker create a missing topic, if auto.create.topics.enable allows it. */
   static async open(client: KafkaClient, options: SenderOptions): Promise<RecordSender> {
     const { topic, partition, onRefused } = options;
-    if (!(await client.takes('produce', FIRST_PRODUCE_VERSION)))
+    if (!(await client.takes('produce', BATCHES_VERSION)))
       throw new Failure(
-        'This command writes records only to Apache Kafka 2.1 and later; use a client of the same release as the cluster',
+        'This command writes records only to Apache Kafka 0.11 and later; use a client of the same release as the cluster',
       );
+    if (options.codec === ZSTD && !(await client.takes('produce', ZSTD_VERSION)))
+      throw new Failure('The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression');
     const writer = await RecordWriter.open(client, topic, {
       blockMs: client.config.timeoutMs,
       requestTimeoutMs: client.config.requestTimeoutMs,
