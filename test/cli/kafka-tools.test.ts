@@ -78,8 +78,8 @@ describe('the Kafka tools', function () {
     expect([code, problem]).to.match(
       /^0,ERROR Error when sending message to topic keyed with key: (?:null, value: 6|1 bytes, value: 1100000) bytes with error: /,
     );
-    const written = await tool('kafka-console-consumer --topic keyed --from-beginning --max-messages 100 --timeout-ms 20000');
-    const numbers = String(written[1]).trimEnd().split('\n').map(Number);
+    const written = await runClient(broker.bootstrapServers, ['consume', 'keyed']);
+    const numbers = String(written.stdout).trimEnd().split('\n').map(Number);
     expect(numbers.toSorted((a, b) => a - b)).to.deep.equal(Array.from({ length: 100 }, (_unused, i) => i).toSpliced(40, 1));
   });
 
