@@ -109,8 +109,10 @@ async function consume({ client }: Session, name: string, o: ConsumeOptions, pri
   if (missing !== undefined) throw new Failure(`Topic ${name} has no partition ${missing}`, EXIT.missing);
   const partitions = o.partitions.length > 0 ? o.partitions : there;
   const { isolationLevel, isFollowing } = o;
+  // Only the last records depend on the isolation level: `end` lies behind open transactions.
+  const isCounted = typeof o.from === 'object' && 'offset' in o.from && o.from.offset < 0;
   const [from, until] = await Promise.all([
-    offsetsOf(client, topic, partitions, o.from),
+    offsetsOf(client, topic, partitions, o.from, isCounted ? isolationLevel : undefined),
     isFollowing ? undefined : offsetsOf(client, topic, partitions, 'latest', isolationLevel),
   ]);
   const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;

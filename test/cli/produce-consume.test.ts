@@ -194,6 +194,9 @@ describe('blumfeld produce and consume', function () {
     await produce(['follow', 'after']);
     expect((await run(['consume', 'follow', '--from', '2'])).stdout.toString()).to.equal('after\n');
     expect((await run(['consume', 'follow', '--from', '2', '--uncommitted'])).stdout.toString()).to.equal('aborted\nafter\n');
+    const all = (await run(['consume', 'follow'])).stdout.toString().split(/(?<=\n)/);
+    for (const count of [1, 2, 3, 100])
+      expect((await run(['consume', 'follow', '--from', `-${count}`])).stdout.toString()).to.equal(all.slice(-count).join(''));
   });
 
   it('escape control characters of records on a terminal', () => {

@@ -17,6 +17,8 @@ export const EXIT = {
 
 const EXIT_CODES: { readonly [K in RefusalKind]?: number } = { missing: EXIT.missing, unavailable: EXIT.unreachable };
 
+export const exitCodeOf = (kind: RefusalKind): number => EXIT_CODES[kind] ?? EXIT.failed;
+
 /** Ends the command with one sentence on standard error. */
 export class Failure extends Error {
   override readonly name = 'Failure';
@@ -47,9 +49,9 @@ const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${t
 
 /** Converts a Refusal to a Failure. Returns other errors unchanged. */
 export function failureOf(thrown: unknown): unknown {
-  if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), EXIT_CODES[thrown.kind] ?? EXIT.failed);
+  if (thrown instanceof RegistryRefusal) return new Failure(sentence(thrown.message), exitCodeOf(thrown.kind));
   if (!(thrown instanceof Refusal)) return thrown;
   const error = answeredErrorOf(thrown);
-  if (error === undefined) return new Failure(thrown.message, EXIT_CODES[thrown.kind] ?? EXIT.failed);
+  if (error === undefined) return new Failure(thrown.message, exitCodeOf(thrown.kind));
   return failureFor(sentence(error.what), error.errorCode, error.errorMessage);
 }

@@ -1,10 +1,11 @@
 /** Writes the input of a command to a topic. After a failure, it tells which records were stored. */
 import { ZSTD } from '../../wire/compression/codec.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Failed, isAboutRecords, type Outcome } from '../../client/writer/outcome.ts';
 import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
-import { EXIT, Failure } from './failure.ts';
+import { EXIT, exitCodeOf, Failure } from './failure.ts';
 import { warn } from './output.ts';
 import type { ReadRecord } from './record-json.ts';
 import { type Unconfirmed, unconfirmedLines, unconfirmedRecords } from './unconfirmed.ts';
@@ -145,7 +146,9 @@ export class RecordSender {
   async #finish(report: () => string): Promise<void> {
     await this.#writer.flush();
     if (this.#failed === undefined) return;
-    const exitCode = this.#failed.refusal.kind === 'unavailable' ? EXIT.unreachable : EXIT.failed;
+    const { kind, error } = this.#failed.refusal;
+    const isDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const exitCode = exitCodeOf(isDeleted ? 'missing' : kind);
     throw new Failure(`Topic ${this.#options.topic}: ${this.#failed.refusal.message}\n${report()}`, exitCode);
   }
 }

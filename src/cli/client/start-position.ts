@@ -2,8 +2,10 @@
 import { LATEST_TIME_MS, type Position } from '../../admin/group-changes.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
+import type { TopicPartition } from '../../client/partition-offsets.ts';
 import { READ_UNCOMMITTED } from '../../client/reader/fetch.ts';
 import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
+import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksZone, timestampOfDate } from './date-time.ts';
 import { warn } from './output.ts';
@@ -54,10 +56,49 @@ export async function offsetsOf(
   if (typeof position === 'string') return at(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
   if ('timeMs' in position) return at(Math.max(0, position.timeMs));
   const [starts, ends] = await Promise.all([at(EARLIEST_TIMESTAMP), at(LATEST_TIMESTAMP)]);
-  return new Map(
-    [...ends].map(([partition, end]) => {
-      const offset = position.offset < 0 ? end + position.offset : position.offset;
-      return [partition, Math.min(end, Math.max(starts.get(partition) ?? 0, offset))];
-    }),
-  );
+  const ranges = [...ends].map(([partition, end]) => ({ topic, partition, start: starts.get(partition) ?? 0, end }));
+  if (position.offset < 0) return offsetsOfLast(client, ranges, -position.offset, isolationLevel);
+  return new Map(ranges.map(({ partition, start, end }) => [partition, Math.min(end, Math.max(start, position.offset))]));
+}
+
+interface LogRange extends TopicPartition {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Reads backwards in growing steps, because markers, aborted records and compaction leave offsets without records. */
+async function offsetsOfLast(
+  client: KafkaClient,
+  ranges: readonly LogRange[],
+  count: number,
+  isolationLevel: number,
+): Promise<Map<number, number>> {
+  const found = new Map(ranges.map(({ partition, start }) => [partition, start]));
+  let open = ranges.map((range) => ({ ...range, missing: count }));
+  for (
+    let step = count;
+    (open = open.filter(({ start, end, missing }) => missing > 0 && end - start > missing)).length > 0;
+    step *= 2
+  ) {
+    const reader = new PartitionReader(client, {
+      isolationLevel,
+      autoOffsetReset: 'earliest',
+      timeoutMs: client.config.timeoutMs,
+    });
+    const offsets = new Map(open.map(({ partition }): [number, number[]] => [partition, []]));
+    for (const range of open) {
+      const { topic, partition, start, end } = range;
+      range.end = Math.max(start, end - step);
+      reader.assign({ topic, partition, start: { offset: range.end }, endOffset: end });
+    }
+    for await (const { partition, records } of reader)
+      for (const { record } of records) offsets.get(partition)?.push(record.offset);
+    for (const range of open) {
+      const read = offsets.get(range.partition) ?? [];
+      const first = read.at(-range.missing);
+      if (first !== undefined) found.set(range.partition, first);
+      range.missing -= read.length;
+    }
+  }
+  return found;
 }
