@@ -365,6 +365,14 @@ public class Blumfeld implements AutoCloseable {
         control().post("reset");
     }
 
+    /**
+     * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on. Topics, members,
+     * producers, schemas and the changelogs of Kafka Streams stay.
+     */
+    public void clear() {
+        control().post("clear");
+    }
+
     /** Stops the broker cleanly, and starts it again with the same data and at the same address. */
     public void restart() {
         restart(Duration.ZERO);

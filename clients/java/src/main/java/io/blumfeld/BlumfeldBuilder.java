@@ -21,6 +21,8 @@ public final class BlumfeldBuilder {
     @Nullable
     Boolean resetBeforeEach;
 
+    boolean clearBeforeEach;
+
     private boolean hasDataDir;
 
     BlumfeldBuilder(String... command) {
@@ -36,6 +38,7 @@ public final class BlumfeldBuilder {
         hasTls = other.hasTls;
         hasDataDir = other.hasDataDir;
         resetBeforeEach = other.resetBeforeEach;
+        clearBeforeEach = other.clearBeforeEach;
     }
 
     BlumfeldBuilder flags(String... flags) {
@@ -138,6 +141,15 @@ public final class BlumfeldBuilder {
      */
     public BlumfeldBuilder resetBeforeEach(boolean resetBeforeEach) {
         this.resetBeforeEach = resetBeforeEach;
+        return this;
+    }
+
+    /**
+     * Whether {@link Blumfeld#clear} runs before each test, in place of any reset. It also deletes the records of
+     * {@code @BeforeAll} methods. Has an effect only with {@link #build}. Data is never cleared while tests run in parallel.
+     */
+    public BlumfeldBuilder clearBeforeEach(boolean clearBeforeEach) {
+        this.clearBeforeEach = clearBeforeEach;
         return this;
     }
 

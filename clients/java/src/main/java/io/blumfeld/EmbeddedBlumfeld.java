@@ -50,4 +50,7 @@ public @interface EmbeddedBlumfeld {
      * of the application continue to run between tests, and each reset causes a rebalance.
      */
     boolean resetBeforeEach() default false;
+
+    /** Whether {@link Blumfeld#clear} runs before each test, in place of any reset. Listeners then keep their partitions. */
+    boolean clearBeforeEach() default false;
 }

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
 
-/** Resets the broker of an {@link EmbeddedBlumfeld} before each test if the user wants it, and reports on failed tests. */
+/** Resets or clears the broker of an {@link EmbeddedBlumfeld} before each test if the user wants it, and reports on failed tests. */
 final class EmbeddedBlumfeldListener implements TestExecutionListener {
     private static final String SNAPSHOT = "before-each";
     private static final String START = "blumfeld.start";
@@ -15,7 +15,8 @@ final class EmbeddedBlumfeldListener implements TestExecutionListener {
         if (options == null) return;
         Blumfeld kafka = test.getApplicationContext().getBean(Blumfeld.class);
         test.setAttribute(START, Instant.now());
-        if (!options.resetBeforeEach()) return;
+        if (options.clearBeforeEach()) kafka.clear();
+        if (options.clearBeforeEach() || !options.resetBeforeEach()) return;
         if (kafka.snapshots().stream().anyMatch(one -> one.name().equals(SNAPSHOT))) kafka.restore(SNAPSHOT);
         else kafka.snapshot(SNAPSHOT);
     }

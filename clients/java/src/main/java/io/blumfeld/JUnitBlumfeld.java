@@ -96,7 +96,9 @@ final class JUnitBlumfeld extends Blumfeld
         boolean isReset = options.resetBeforeEach == null
                 ? Collections.disjoint(extensions, APPLICATIONS)
                 : options.resetBeforeEach;
-        if (!isReset || classes.isEmpty() || isShared || isParallel(context)) return;
+        if (classes.isEmpty() || isShared || isParallel(context)) return;
+        if (options.clearBeforeEach) clear();
+        if (options.clearBeforeEach || !isReset) return;
         TestClass current = classes.getLast();
         if (current.hasStarted) {
             returnToData();
