@@ -1,0 +1,65 @@
+/** Runs the cells that ONLY selects, and prints the table. */
+import { SEED } from '../../../test/support/property.ts';
+import { Checks } from '../../checks.ts';
+import { type Cell, type Result, runCell, WAYS } from './cell.ts';
+import { type Client, type Role, ROLES } from './client.ts';
+import { CLIENTS } from './clients.ts';
+
+const TESTS = countIn('TESTS', 50);
+/** Cells wait most of the time. */
+const AT_ONCE = countIn('AT_ONCE', 24);
+const ONLY = process.env['ONLY']?.split(',') ?? [];
+
+function countIn(variable: string, usual: number): number {
+  const count = Number(process.env[variable] ?? usual);
+  if (!Number.isInteger(count) || count < 1) throw new Error(`${variable} is ${process.env[variable]}; set a number above 0`);
+  return count;
+}
+
+/** Returns the names that ONLY contains, or all if it contains none of them. */
+function selected<T extends string>(names: readonly T[]): readonly T[] {
+  const named = names.filter((name) => ONLY.includes(name));
+  return named.length === 0 ? names : named;
+}
+
+const clientNames = CLIENTS.map(({ name }) => name);
+const words: string[] = [...clientNames, ...ROLES, ...WAYS];
+const unknown = ONLY.find((word) => !words.includes(word));
+if (unknown !== undefined) throw new Error(`ONLY contains ${unknown}; use some of ${words.join(',')}`);
+
+const clients = CLIENTS.filter(({ name }) => selected(clientNames).includes(name));
+const roles = selected(ROLES);
+// Consumers take longest, and come first.
+const cells = roles.flatMap((role) =>
+  clients
+    .filter((client) => client.roles.includes(role))
+    .flatMap((client) => selected(WAYS).map((way) => ({ client, role, way }))),
+);
+if (cells.length === 0) throw new Error(`ONLY=${ONLY.join()} selects no role that these clients have`);
+
+const commands = new Map([...new Set(cells.map(({ client }) => client))].map((client) => [client, client.command()]));
+const checks = new Checks();
+const results = new Map<Cell, Result>();
+const waiting = [...cells];
+
+async function runWaitingCells(): Promise<void> {
+  for (let cell = waiting.shift(); cell !== undefined; cell = waiting.shift()) {
+    const result = await runCell(cell, commands.get(cell.client) ?? [], TESTS);
+    results.set(cell, result);
+    const slowest = `slowest test: ${(result.slowestMs / 1000).toFixed(1)} s`;
+    checks.check(`${cell.client.name},${cell.role},${cell.way} (${slowest})`, result.failure);
+  }
+}
+
+function shown(client: Client, role: Role): string {
+  if (!client.roles.includes(role)) return 'no such role';
+  const failed = cells.filter((cell) => cell.client === client && cell.role === role && results.get(cell)?.failure !== undefined);
+  return failed.length === 0 ? 'passes' : `FAILS with ${failed.map(({ way }) => way).join(', ')}`;
+}
+
+console.log(`SEED=${SEED}, ${cells.length} cells with ${TESTS} tests each`);
+await Promise.all(Array.from({ length: AT_ONCE }, runWaitingCells));
+console.log(`\n| ${selected(WAYS).join(', ')} | ${roles.join(' | ')} |\n|${'---|'.repeat(roles.length + 1)}`);
+for (const client of clients) console.log(`| ${client.name} | ${roles.map((role) => shown(client, role)).join(' | ')} |`);
+console.log();
+checks.end();
