@@ -1,4 +1,5 @@
 /** What the table knows about a client. README.md describes the lines that its program reads and prints. */
+import { execFileSync } from 'node:child_process';
 
 /** The group protocol, and `auto.offset.reset`. */
 export const CLASSIC_ROLES = ['classic-earliest', 'classic-latest'] as const;
@@ -21,3 +22,6 @@ export interface Client {
   /** Fetches and builds the program, and returns its command. */
   readonly command: () => string[];
 }
+
+export const printedBy = (script: string, ...words: string[]): string =>
+  execFileSync(script, words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim();

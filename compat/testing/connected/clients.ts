@@ -1,13 +1,9 @@
 /** All clients of the table. */
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { CLASSIC_ROLES, type Client, CONSUMER_ROLES } from './client.ts';
+import { CLASSIC_ROLES, type Client, CONSUMER_ROLES, printedBy } from './client.ts';
 import { COMPILED_CLIENTS } from './compiled-clients.ts';
 
 const FOLDER = 'compat/testing/connected';
-
-const printedBy = (script: string, ...words: string[]): string =>
-  execFileSync(script, words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }).trim();
 
 const python = (requirements: string, program: string) => (): string[] => [
   printedBy('compat/python/venv', requirements),

@@ -1,9 +1,7 @@
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import org.apache.kafka.common.serialization.Serdes;
-import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
@@ -12,22 +10,11 @@ import org.apache.kafka.streams.kstream.KStream;
 
 /** Kafka Streams, which copies records or counts them. System properties set `group.protocol` and `processing.guarantee`. */
 public final class Streams {
-  private static void delete(Path folder) {
-    try {
-      Utils.delete(folder.toFile());
-    } catch (IOException error) {
-      error.printStackTrace();
-    }
-  }
-
   public static void main(String[] arguments) throws IOException {
     Application application = Application.of(arguments);
-    Path state = Files.createTempDirectory("streams-");
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(state)));
-
     Map<String, Object> settings = application.settings();
     settings.put("application.id", "billing");
-    settings.put("state.dir", state.toString());
+    settings.put("state.dir", Files.createTempDirectory("streams-").toString());
     settings.put("default.key.serde", Serdes.StringSerde.class);
     settings.put("default.value.serde", Serdes.StringSerde.class);
     settings.put("statestore.cache.max.bytes", 0);
