@@ -171,8 +171,9 @@ async function* lines(things: AsyncIterable<unknown>): AsyncGenerator<string> {
 }
 
 async function bodyOf(operation: Operation, request: HttpRequest): Promise<unknown> {
-  const bytes = await request.body(MAX_BODY_BYTES);
-  if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${MAX_BODY_BYTES} bytes`);
+  const { maxBodyBytes = MAX_BODY_BYTES } = operation;
+  const bytes = await request.body(maxBodyBytes);
+  if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
   const body = bytes.length === 0 ? undefined : parsed(bytes.toString());
   if (operation.body !== undefined) checkBody(operation.body, body);
   else if (body !== undefined) throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');

@@ -44,6 +44,8 @@ interface Described<P extends TProperties, B extends TSchema> {
   readonly parameters?: P;
   /** Without a schema, the body must be empty. Objects reject properties that are not in their schema. */
   readonly body?: B;
+  /** Default: 1 MiB. */
+  readonly maxBodyBytes?: number;
   /**
    * An example for the OpenAPI document, which a test also sends. The test's broker has a topic `orders` with records in
    * partition 0, and a group `billing` that has read these records. Necessary if a parameter or the body is required.

@@ -1,6 +1,6 @@
 /** A node in another process: sends the steps of resets and snapshots to its control interface. */
 import { basename } from 'node:path';
-import type { Places, SnapshotNode } from '../lab/snapshots/node-snapshots.ts';
+import type { Former, Places, SnapshotNode } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { routeOf } from './routing.ts';
@@ -17,6 +17,8 @@ export function nodeElsewhere(actor: Actor): SnapshotNode {
   return {
     id: actor.id,
     hold: (isReplaced) => ask('hold', { isReplaced }),
+    former: () => ask<Former>('former'),
+    resume: (former) => ask('resume', former),
     release: () => ask('release'),
     copy: (folders, part) => ask('copy', { ...nameOf(folders), part }),
     finish: (folders) => ask('finish', nameOf(folders)),

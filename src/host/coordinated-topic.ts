@@ -70,13 +70,12 @@ export class CoordinatedTopic<H extends Hosting> implements LeadershipListener {
     this.#led.delete(partition.index);
   }
 
-  /** `begin` may append to an empty partition before it is loaded again. Only for partitions without followers. */
-  async clear(begin: (partition: Partition) => void = () => undefined): Promise<void> {
+  /** Deletes all records. Only for partitions without followers. */
+  async clear(): Promise<void> {
     for (const partition of [...this.#led.values()]) {
       if (partition.log.logEndOffset === 0 && !this.#hosts.has(partition.index)) continue;
       this.onResigned(partition);
       await partition.clear();
-      begin(partition);
       this.onLeader(partition);
     }
   }

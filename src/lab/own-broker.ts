@@ -62,12 +62,12 @@ export function kafkaOf(own: OwnBroker): Kafka {
   };
 }
 
-/** Works like `kafkaOf`, but sends each request to the broker that `find` returns at that time. */
-export function kafkaOfAny(find: () => OwnBroker): Kafka {
+/** Works like `kafkaOf`, but sends each request to the broker that `find` returns at that time, by way of `through`. */
+export function kafkaOfAny(find: () => OwnBroker, through = (broker: OwnBroker) => broker): Kafka {
   const known = new WeakMap<OwnBroker, Kafka>();
   const now = (): Kafka => {
     const broker = find();
-    const kafka = known.get(broker) ?? kafkaOf(broker);
+    const kafka = known.get(broker) ?? kafkaOf(through(broker));
     known.set(broker, kafka);
     return kafka;
   };

@@ -88,18 +88,22 @@ export class ProducerAppend {
   }
 
   /** Stages the batch. Returns the transaction that it starts or that its marker ends, a refusal, or nothing. */
-  add(batch: RecordBatch, transactionVersion: number): StartedTransaction | CompletedTransaction | ProducerRefusal | undefined {
+  add(
+    batch: RecordBatch,
+    transactionVersion: number,
+    followsGap: boolean,
+  ): StartedTransaction | CompletedTransaction | ProducerRefusal | undefined {
     if (batch.isTransactional) this.transactional = batch;
-    if (!batch.isControl) return this.addData(batch);
+    if (!batch.isControl) return this.addData(batch, followsGap);
     const marker = endMarkerOf(batch);
     return marker === undefined ? undefined : this.addMarker(batch, marker, transactionVersion);
   }
 
-  private addData(batch: RecordBatch): StartedTransaction | ProducerRefusal | undefined {
+  private addData(batch: RecordBatch, followsGap: boolean): StartedTransaction | ProducerRefusal | undefined {
     const { producerEpoch, baseOffset, lastOffset, isTransactional, maxTimestamp, lastSequence } = batch;
     const refused =
       this.checkEpoch(producerEpoch, baseOffset, -1) ??
-      (this.origin === 'client' ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset) : undefined);
+      (this.origin === 'client' && !followsGap ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset) : undefined);
     if (refused !== undefined) return refused;
     const { updated } = this;
     updated.addBatch(producerEpoch, { lastSequence, lastOffset, offsetDelta: lastOffset - baseOffset, timestamp: maxTimestamp });

@@ -45,6 +45,12 @@ export type ProducerCheck =
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 
+/** See `allowGap`. */
+interface Gap {
+  readonly offset: number;
+  readonly epochs: ReadonlyMap<number, number>;
+}
+
 /** Shared by all logs without producers; stays empty. */
 const NONE = new Map<number, never>();
 
@@ -66,6 +72,7 @@ export class ProducerState {
   private verifications: Verifications | undefined;
   private transactions: UnstableTransactions | undefined;
   private producers: Map<number, ProducerEntry> = NONE;
+  private gap: Gap | undefined;
   endOffset = 0;
   private lastSnapshotOffset = 0;
 
@@ -115,6 +122,20 @@ export class ProducerState {
     return { guard: this.verifications.start(batch, nowMs) };
   }
 
+  /**
+   * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers. The next batch may have any
+   * sequence number if the log has earlier batches of its producer, or if `epochs` has its epoch for the producer id.
+   */
+  allowGap(epochs: ReadonlyMap<number, number>): void {
+    if (this.producers.size > 0 || epochs.size > 0) this.gap = { offset: this.endOffset, epochs };
+  }
+
+  private followsGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
+    if (this.gap === undefined) return false;
+    const last = entry?.lastBatch;
+    return last === undefined ? this.gap.epochs.get(producerId) === producerEpoch : last.lastOffset < this.gap.offset;
+  }
+
   /** Validates the batches without changing the state. */
   check(
     batches: readonly RecordBatch[],
@@ -131,9 +152,12 @@ export class ProducerState {
       const { producerId } = batch;
       if (producerId < 0) continue;
       const entry = this.producers.get(producerId);
+      const followsGap = this.followsGap(batch, entry);
       if (o.origin === 'client') {
         const duplicate = entry?.duplicateOf(batch);
-        if (duplicate !== undefined) return { kind: 'duplicate', batch: duplicate };
+        // In the snapshot of another cluster, the producer id belongs to another producer.
+        if (duplicate !== undefined && (!followsGap || duplicate.timestamp === batch.maxTimestamp))
+          return { kind: 'duplicate', batch: duplicate };
       }
       if (o.origin === 'client' || o.origin === 'coordinator') {
         const refused = this.checkMembership(batch, entry, o.verificationGuard);
@@ -145,7 +169,7 @@ export class ProducerState {
         if (appends === undefined) appends = [append];
         else appends.push(append);
       }
-      const result = append.add(batch, o.transactionVersion);
+      const result = append.add(batch, o.transactionVersion, followsGap);
       if (result === undefined) continue;
       if (isRefusal(result)) return { kind: 'refused', ...result };
       if (transactions === undefined) transactions = [result];

@@ -61,3 +61,13 @@ export function contextNamed(text: string): string | undefined {
   if (plain.includes(':')) return undefined;
   return plain.startsWith('.') ? plain : `.${plain}`;
 }
+
+const OF_ID = /^__id-(\d+)$/;
+
+/** The subject by which former schemas refer to an id. It has one version, and is in no list. */
+export const subjectOfId = (context: string, id: number): string => subjectIn({ context, name: `__id-${id}` });
+
+export function idInSubject(subject: string): number | undefined {
+  const [, digits] = OF_ID.exec(partsOf(subject).name) ?? [];
+  return digits === undefined ? undefined : Number(digits);
+}

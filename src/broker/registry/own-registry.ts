@@ -85,14 +85,15 @@ export async function openOwnRegistry(
 }
 
 async function loadFor(listener: Listener, { running, log, clock, threads }: Around): Promise<OpenRegistry> {
-  const [{ openRegistry }, { kafkaOfAny }, { registryAccess }, host] = await Promise.all([
+  const [{ openRegistry }, { kafkaOfAny }, { heldLikeClients }, { registryAccess }, host] = await Promise.all([
     import('../../registry/open-registry.ts'),
     import('../../lab/own-broker.ts'),
+    import('../../lab/snapshots/replacing.ts'),
     import('./registry-access.ts'),
     running,
   ]);
   return openRegistry({
-    kafka: { ...kafkaOfAny(host), clock: clock ?? host().services.clock },
+    kafka: { ...kafkaOfAny(host, heldLikeClients), clock: clock ?? host().services.clock },
     access: registryAccess(listener, host),
     threads,
     end: (topic) => endOf(host().services.partitions.find(topic, 0)),

@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import { type Static, type TSchema, Type } from 'typebox';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import type { SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';
+import type { Former, SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';
 import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
 import { type Operation, operation } from '../operation.ts';
 
@@ -36,12 +36,24 @@ const Snapshot = Type.Object({ snapshot: Type.String() });
 const Part = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
 const Places = Type.Record(Type.String(), Type.String());
 const PARTITION = { topic: Type.String(), partition: Type.Integer() };
+const FormerState = Type.Unsafe<Former>(
+  Type.Object({ producers: Type.Array(Type.Unknown()), schemas: Type.Array(Type.Unknown()) }),
+);
+/** The body contains all schemas of the registry. */
+const MAX_FORMER_BYTES = 256 * 1024 * 1024;
 const Metadata = Type.Object({ metadataOffset: Type.Integer() });
 
 export const NODE_OPERATIONS: readonly Operation[] = [
   step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
     node.hold(isReplaced),
   ),
+  step('former', 'Get the producers and schemas that clients may keep using', Nothing, (node) => node.former(), FormerState),
+  {
+    ...step('resume', 'Let clients continue with these producers and schemas', FormerState, (node, former) =>
+      node.resume(former),
+    ),
+    maxBodyBytes: MAX_FORMER_BYTES,
+  },
   step('release', 'Release the requests of clients', Nothing, (node) => node.release()),
   step(
     'copy',

@@ -14,13 +14,11 @@ import type {
   TransactionRecord,
   TransactionReply,
 } from '../../machine/transaction/input.ts';
-import { ended } from '../../machine/transaction/end-transaction.ts';
-import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
+import { NO_PARTITIONS, type TopicPartitions, type Transaction } from '../../machine/transaction/transaction.ts';
 import { TransactionMachine } from '../../machine/transaction/transaction-machine.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { buildBatch, type RecordDraft } from '../../wire/record-batch-builder.ts';
 import type { Clock } from '../../world/clock.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
 import { Host } from '../host.ts';
@@ -75,6 +73,11 @@ export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions;
   readonly #settings: TransactionSettings;
   readonly #completions = new Map<string, Set<() => void>>();
+  /**
+   * Ids whose transaction was aborted by a reset or a restore. The producer does not know this, and an error would be fatal in
+   * most clients. So what it still writes or commits is a new transaction.
+   */
+  readonly #interrupted = new Set<string>();
   /** `__transaction_state`, keyed by transactional id. */
   readonly topic: CoordinatedTopic<TransactionHost>;
 
@@ -184,6 +187,7 @@ export class TransactionCoordinator {
     const answer = await this.#submitWithProducerId('init', transactionalId, (freshProducerId) => {
       return { kind: 'init', transactionalId, timeoutMs, expected, freshProducerId };
     });
+    if (answer.error === ErrorCode.NONE) this.#interrupted.delete(transactionalId);
     return identified(answer);
   }
 
@@ -197,15 +201,18 @@ export class TransactionCoordinator {
   /** Returns the partitions that are missing from the producer's transaction. */
   async verifyPartitions(claim: TransactionClaim, partitions: TopicPartitions): Promise<Answer<'verify'>> {
     if (claim.transactionalId === '') return failed(ErrorCode.INVALID_REQUEST);
+    if (this.#interrupted.has(claim.transactionalId)) await this.addPartitions(claim, partitions, 0);
     return this.#submit('verify', claim.transactionalId, { kind: 'verify', ...claim, partitions });
   }
 
   /** Returns the identity for the next transaction. With transaction.version 2, every transaction bumps the epoch. */
   async endTransaction(claim: TransactionClaim, committed: boolean, clientVersion: number): Promise<Identified> {
     if (claim.transactionalId === '') return identified(failed(ErrorCode.INVALID_REQUEST));
+    if (this.#interrupted.has(claim.transactionalId)) await this.addPartitions(claim, NO_PARTITIONS, clientVersion);
     const answer = await this.#submitWithProducerId('end', claim.transactionalId, (freshProducerId) => {
       return { kind: 'end', ...claim, committed, clientVersion, freshProducerId };
     });
+    if (answer.error === ErrorCode.NONE) this.#interrupted.delete(claim.transactionalId);
     return identified(answer);
   }
 
@@ -229,23 +236,21 @@ export class TransactionCoordinator {
     return { error: ErrorCode.NONE, transactions: answers.flatMap(({ reply }) => reply?.transactions ?? []) };
   }
 
-  /** Producers keep their ids and epochs, and can begin their next transaction. Only for partitions without followers. */
-  async clear(): Promise<void> {
-    const kept = new Map<number, RecordDraft[]>();
-    const all = { producerIds: new Set<number>(), states: undefined, durationMs: -1, matches: () => true };
-    for (const { transactionalId } of (await this.list(all)).transactions) {
-      const { description } = await this.describe(transactionalId);
-      if (description === undefined) continue;
-      const written = writeRecord({ transactionalId, transaction: ended(description.transaction) }, this.transactionVersion);
-      const index = this.topic.partitionOf(transactionalId);
-      kept.set(index, [...(kept.get(index) ?? []), { ...written, timestamp: this.#options.clock.now() }]);
-    }
-    await this.topic.clear((partition) => {
-      const records = kept.get(partition.index);
-      if (records === undefined) return;
-      const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: partition.leaderEpoch, records, codec: UNCOMPRESSED });
-      partition.append(batch, { requiredAcks: 1, origin: 'coordinator' });
-    });
+  /** Deletes all transactional ids. Only for partitions without followers. */
+  clear(): Promise<void> {
+    return this.topic.clear();
+  }
+
+  /** Whether the producer is still in a transaction that a reset or a restore has aborted. */
+  isInterrupted(transactionalId: string): boolean {
+    return this.#interrupted.has(transactionalId);
+  }
+
+  /** Lets a producer continue after a reset or a restore. `transaction` is the state that its id had before. */
+  async resume(transactionalId: string, transaction: Transaction): Promise<ErrorCode> {
+    if (transaction.state === 'Ongoing') this.#interrupted.add(transactionalId);
+    else this.#interrupted.delete(transactionalId);
+    return (await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })).error;
   }
 
   /** Submits the input without a new producer id first, and allocates an id only if the machine needs one. */

@@ -7,11 +7,15 @@ import { directoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
+import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
+import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import { removeMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
+import { type FormerProducer, formerProducers, resumeProducers, type Until } from './former-producers.ts';
+import { startReplacing } from './replacing.ts';
 import { holdRequests } from './holding.ts';
 import {
   hasAllReplicas,
@@ -37,11 +41,21 @@ export type Part = 'transactions' | 'others';
 /** Directory ids by broker, topic and partition index. */
 export type Places = Record<string, string>;
 
+/** What clients keep using after their topics were replaced. It is plain JSON. */
+export interface Former {
+  readonly producers: readonly FormerProducer[];
+  readonly schemas: readonly NewRecord[];
+}
+
 /** `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster. */
 export interface SnapshotNode {
   readonly id: number;
   /** Holds requests until `release`. Resolves when accepted records are on disk. `isReplaced`: topics will be replaced. */
   hold(isReplaced: boolean): Promise<void>;
+  /** The producers that this broker coordinates, and the schemas if it leads their topic. */
+  former(): Promise<Former>;
+  /** Lets clients continue with the producer ids and schema ids that they had on any broker before the topics were replaced. */
+  resume(former: Former): Promise<void>;
   /** Releases the held client requests. Removes received logs that were not used. */
   release(): Promise<void>;
   /** Copies the partitions that this broker leads into an unfinished snapshot. */
@@ -113,12 +127,31 @@ export class NodeSnapshots implements SnapshotNode {
     // Most records are then on disk before clients have to wait.
     if (!isReplaced) await Promise.all(Array.from(this.#services.partitions.all(), flushed));
     const { ready, release } = holdRequests(this.#broker.running(), isReplaced);
-    const timer = this.#broker.machineClock.after(LONGEST_HOLD_MS, release);
+    const endReplacing = isReplaced ? startReplacing(this.#broker.running()) : undefined;
+    const timer = this.#broker.machineClock.after(LONGEST_HOLD_MS, () => this.#letGo());
     this.#letGo = () => {
       timer.cancel();
       release();
+      endReplacing?.();
     };
     await ready;
+  }
+
+  async former(): Promise<Former> {
+    const { partitions, image } = this.#services;
+    const producers = await formerProducers(this.#services, this.#until);
+    const leadsSchemas =
+      partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true && image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
+    if (!leadsSchemas) return { producers, schemas: [] };
+    const { formerSchemas } = await import('./former-schemas.ts');
+    return { producers, schemas: await formerSchemas(this.#broker.running()) };
+  }
+
+  async resume({ producers, schemas }: Former): Promise<void> {
+    await resumeProducers(this.#services, producers, this.#until);
+    if (schemas.length === 0) return;
+    const { keepSchemas } = await import('./former-schemas.ts');
+    await keepSchemas(this.#broker.running(), schemas, this.#until);
   }
 
   async release(): Promise<void> {
@@ -248,16 +281,23 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async settle(metadataOffset: number): Promise<void> {
-    const { machineClock } = this.#broker;
     const running = this.#broker.running();
-    const deadline = machineClock.monotonic() + TIMEOUT_MS;
-    while (running.services.controller.appliedOffset < metadataOffset || !hasAllReplicas(running)) {
-      if (machineClock.monotonic() > deadline)
-        throw new Refusal('conflict', `broker ${running.services.nodeId} has not created its topics within ${TIMEOUT_MS} ms`);
-      await new Promise<void>((resolve) => void machineClock.after(POLL_INTERVAL_MS, resolve));
-    }
+    await this.#until(
+      'created its topics',
+      () => running.services.controller.appliedOffset >= metadataOffset && hasAllReplicas(running),
+    );
     if (this.#isReplaced) await removeMembers(running);
   }
+
+  readonly #until: Until = async (what, isDone) => {
+    const { machineClock } = this.#broker;
+    const deadline = machineClock.monotonic() + TIMEOUT_MS;
+    while (!(await isDone())) {
+      if (machineClock.monotonic() > deadline)
+        throw new Refusal('conflict', `broker ${this.id} has not ${what} within ${TIMEOUT_MS} ms`);
+      await new Promise<void>((resolve) => void machineClock.after(POLL_INTERVAL_MS, resolve));
+    }
+  };
 
   get #controller(): MetadataLog {
     const { controller } = this.#services;

@@ -102,7 +102,7 @@ function bumped(
   });
 }
 
-function prepare(turn: Turn, transactionalId: string, prepared: Transaction): void {
+export function prepare(turn: Turn, transactionalId: string, prepared: Transaction): void {
   const { producerId, producerEpoch } = prepared;
   put(turn, transactionalId, prepared);
   turn.after.push({ kind: 'prepared', transactionalId, producerId, producerEpoch });

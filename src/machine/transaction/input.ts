@@ -34,6 +34,8 @@ export type TransactionInput =
   | { readonly kind: 'abortTimedOut'; readonly transactionalId: string; readonly freshProducerId: number }
   /** The markers of these partitions are committed, or the partitions were deleted. */
   | (Producer & { readonly kind: 'marked'; readonly partitions: TopicPartitions })
+  /** `transaction`: the state of the id before a reset or a restore. */
+  | { readonly kind: 'resume'; readonly transactionalId: string; readonly transaction: Transaction }
   | { readonly kind: 'describe'; readonly transactionalId: string }
   | { readonly kind: 'list'; readonly filter: TransactionFilter };
 

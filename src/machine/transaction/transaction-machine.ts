@@ -19,6 +19,7 @@ import type {
   TransactionRecord,
   TransactionReply,
 } from './input.ts';
+import { resume } from './resume.ts';
 import { abortTimedOut, abortTimedOutWith, expire, retryTimeoutsLater } from './expiration.ts';
 import { isPrepared } from './transaction.ts';
 import { type DurableState, type VolatileState, type Turn, arm } from './turn.ts';
@@ -112,6 +113,8 @@ function decide(turn: Turn, requestId: number, input: TransactionInput): void {
       return abortTimedOutWith(turn, requestId, input);
     case 'marked':
       return onMarked(turn, requestId, input);
+    case 'resume':
+      return resume(turn, requestId, input);
     case 'describe':
       return describe(turn, requestId, input.transactionalId);
     case 'list':

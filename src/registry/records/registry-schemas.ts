@@ -51,7 +51,7 @@ export class RegistrySchemas {
   find(id: number | string, subject: string): SchemaVersion | undefined {
     if (typeof id === 'number') return findWithId(this.#state, id, subject);
     const [known] = idsWithGuid(this.#state, id);
-    return known && this.#state.ids(known.context).first(known.id);
+    return known && this.#state.ids(known.context).resolve(known.id);
   }
 
   withReferences({ subject, schemaType, schema, references }: SchemaVersion): WholeSchema {

@@ -101,11 +101,12 @@ class PartCheck {
     return `${schema} belongs to subject ${others}, not to ${listed(subjects, ' or ')}`;
   }
 
-  /** All versions with this id in the context of the subject. */
+  /** All versions with this id in the context of the subject, also those before a reset: serializers do not register again. */
   #versions(id: number | string, subject: string): readonly SchemaVersion[] {
     const context = contextOf(subject);
     const number = typeof id === 'number' ? id : idsWithGuid(this.#state, id).find((one) => one.context === context)?.id;
-    return number === undefined ? [] : this.#state.ids(context).versions(number);
+    const ids = this.#state.ids(context);
+    return number === undefined ? [] : [...ids.versions(number), ...ids.former(number)];
   }
 }
 

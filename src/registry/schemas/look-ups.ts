@@ -42,9 +42,11 @@ export function findWithId(state: RegistryState, id: number, subject: string): S
         .findLast((one) => one.subject === candidate);
       if (found !== undefined) return found;
     }
-    if (context !== DEFAULT_CONTEXT) return undefined;
+    const former = state.formerVersions().filter((one) => one.id === id && partsOf(one.subject).name === name);
+    const found = former.find((one) => one.subject === subject) ?? (context === DEFAULT_CONTEXT ? former[0] : undefined);
+    if (found !== undefined || context !== DEFAULT_CONTEXT) return found;
   }
-  return state.ids(context).first(id);
+  return state.ids(context).resolve(id);
 }
 
 /** The newest version of each subject that has the same id as the given one. */
@@ -57,10 +59,14 @@ export function sharing(state: RegistryState, { id, subject }: SchemaVersion, is
 /** The ids of a GUID in all contexts. */
 export function idsWithGuid(state: RegistryState, guid: string): readonly { readonly context: string; readonly id: number }[] {
   const plain = guid.toLowerCase();
-  return [DEFAULT_CONTEXT, ...state.contexts()].flatMap((context) => {
+  const current = [DEFAULT_CONTEXT, ...state.contexts()].flatMap((context) => {
     const id = state.ids(context).withGuid(plain);
     return id === undefined ? [] : [{ context, id }];
   });
+  const former = state.formerVersions().filter((one) => one.guid === plain);
+  const ids = new Map(former.map(({ subject, id }) => [contextOf(subject), id]));
+  for (const { context } of current) ids.delete(context);
+  return [...current, ...Array.from(ids, ([context, id]) => ({ context, id }))];
 }
 
 /** Subjects by prefix. The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */

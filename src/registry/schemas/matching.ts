@@ -4,6 +4,7 @@ import type { Config, Content, Reference, SchemaVersion } from '../entities.ts';
 import { guidOf, hashOf } from '../guid.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { contextOf } from '../subject.ts';
+import { referencesById } from './former-ids.ts';
 import type { Parsed, Parser } from './parsing.ts';
 
 const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
@@ -34,9 +35,16 @@ export async function candidateOf(
   return { content, schema, text, guid: guidOf(hashOf(content)) };
 }
 
-/** The id of equal content in the same context, also in other subjects. */
-export const idOf = (state: RegistryState, subject: string, { guid }: Candidate): number | undefined =>
-  state.ids(contextOf(subject)).withGuid(guid);
+/**
+ * The id of equal content in the same context, also in other subjects or before a reset. A GUID covers only the names of
+ * references, which may have meant other schemas then.
+ */
+export function idOf(state: RegistryState, subject: string, { guid, content }: Candidate): number | undefined {
+  const ids = state.ids(contextOf(subject));
+  const isEqual = (former: SchemaVersion): boolean =>
+    former.guid === guid && areEqual(former.references, referencesById(state, subject, content.references));
+  return ids.withGuid(guid) ?? ids.allFormer().find(isEqual)?.id;
+}
 
 /**
  * Whether a client's schema is the stored one. The client may have inlined the referenced schemas, or omitted the version number

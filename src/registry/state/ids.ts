@@ -7,9 +7,12 @@ export class Ids {
   readonly #versions = new Map<number, Set<SchemaVersion>>();
   /** Different ids can have the same content if they come from another registry. */
   readonly #byGuid = new Map<string, Set<number>>();
+  /** The versions that had an id before a reset or a restore, one for each subject. */
+  readonly #former = new Map<number, readonly SchemaVersion[]>();
 
   add(version: SchemaVersion): void {
     const { id, guid } = version;
+    this.#dropFormer(version);
     const others = this.#versions.get(id);
     if (others === undefined) this.#versions.set(id, new Set([version]));
     else others.add(version);
@@ -17,6 +20,32 @@ export class Ids {
     if (equal === undefined) this.#byGuid.set(guid, new Set([id]));
     else equal.add(id);
     this.highest = Math.max(this.highest, id);
+  }
+
+  addFormer(version: SchemaVersion): void {
+    this.#dropFormer(version);
+    this.#former.set(version.id, [...this.former(version.id), version]);
+    this.highest = Math.max(this.highest, version.id);
+  }
+
+  /** An import may give the id to another schema. */
+  #dropFormer({ id, subject, guid }: SchemaVersion): void {
+    const rest = this.former(id).filter((one) => one.subject !== subject && one.guid === guid);
+    if (rest.length > 0) this.#former.set(id, rest);
+    else this.#former.delete(id);
+  }
+
+  former(id: number): readonly SchemaVersion[] {
+    return this.#former.get(id) ?? [];
+  }
+
+  allFormer(): readonly SchemaVersion[] {
+    return [...this.#former.values()].flat();
+  }
+
+  /** The schema that the id means, even if it is in no subject since a reset or a restore. */
+  resolve(id: number): SchemaVersion | undefined {
+    return this.first(id) ?? this.former(id)[0];
   }
 
   remove(version: SchemaVersion): void {

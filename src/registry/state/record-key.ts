@@ -21,6 +21,10 @@ const TENANT = 'default';
  */
 export const HIGHEST_IDS_KEY = '{"keytype":"NOOP", "magic":0}';
 
+/** The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore the record. */
+export const formerKey = ({ subject, id }: { readonly subject: string; readonly id: number }): string =>
+  JSON.stringify({ keytype: 'NOOP', subject, magic: 0, formerId: id });
+
 export function textOfKey(key: RecordKey): string {
   switch (key.keytype) {
     case 'SCHEMA':

@@ -48,6 +48,23 @@ export function schemaIn(key: { readonly subject: string; readonly version: numb
   return { subject, version, id, guid, ...content, timestamp, isDeleted: value['deleted'] === true } satisfies SchemaVersion;
 }
 
+/** The GUID is stored, because the references are no longer those from which it was computed. */
+export function formerValue({ timestamp: _written, isDeleted, ...one }: SchemaVersion): string {
+  return JSON.stringify({ former: { ...one, deleted: isDeleted } });
+}
+
+/** Returns undefined if the value is not a schema from before a reset or a restore. */
+export function formerIn(value: unknown, timestamp: number): SchemaVersion | undefined {
+  const former = isObject(value) ? value['former'] : undefined;
+  if (!isObject(former)) return undefined;
+  const found = schemaIn(
+    { subject: textOf(former['subject']) ?? '', version: integerOf(former['version']) ?? 1 },
+    former,
+    timestamp,
+  );
+  return found && { ...found, guid: textOf(former['guid']) ?? found.guid };
+}
+
 const oneOf = <T extends string>(values: readonly T[], value: unknown): T | undefined => {
   const text = textOf(value)?.toUpperCase();
   return values.find((one) => one === text);

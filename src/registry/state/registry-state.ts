@@ -6,10 +6,10 @@
  */
 import type { Config, Level, Mode, Reference, SchemaVersion } from '../entities.ts';
 import { integerOf, isObject, parsed, textOf } from '../json.ts';
-import { contextOf, DEFAULT_CONTEXT, GLOBAL_PREFIX, isWithin, partsOf, prefixOf, relativeTo } from '../subject.ts';
+import { contextOf, DEFAULT_CONTEXT, GLOBAL_PREFIX, idInSubject, isWithin, partsOf, prefixOf, relativeTo } from '../subject.ts';
 import { Ids } from './ids.ts';
-import { HIGHEST_IDS_KEY, keyOf, type RecordKey, textOfKey } from './record-key.ts';
-import { configOf, modeOf, schemaIn } from './record-value.ts';
+import { keyOf, type RecordKey, textOfKey } from './record-key.ts';
+import { configOf, formerIn, modeOf, schemaIn } from './record-value.ts';
 
 export interface StoredRecord {
   readonly key: string;
@@ -77,16 +77,17 @@ export class RegistryState {
         if (isObject(value)) this.#contexts.add(key.context);
         else this.#contexts.delete(key.context);
         return;
-      case 'NOOP':
-        if (isObject(value) && isObject(value['highestIds']))
-          for (const [context, id] of Object.entries(value['highestIds']))
-            this.#idsIn(context).highest = Math.max(this.#idsIn(context).highest, integerOf(id) ?? 0);
+      case 'NOOP': {
+        const former = formerIn(value, timestamp);
+        if (former !== undefined) this.#idsIn(contextOf(former.subject)).addFormer(former);
+        for (const [context, id] of highestIn(value)) this.#idsIn(context).highest = Math.max(this.#idsIn(context).highest, id);
+      }
     }
   }
 
   #remember(key: RecordKey, text: string): void {
     const usual = textOfKey(key);
-    if (text === usual || text === HIGHEST_IDS_KEY) return;
+    if (text === usual || key.keytype === 'NOOP') return;
     const others = this.#spellings.get(usual) ?? new Set();
     this.#spellings.set(usual, others.add(text));
   }
@@ -168,7 +169,11 @@ export class RegistryState {
   }
 
   version(subject: string, version: number): SchemaVersion | undefined {
-    return this.#subjects.get(subject)?.get(version);
+    const versions = this.#subjects.get(subject);
+    if (versions !== undefined) return versions.get(version);
+    const id = idInSubject(subject);
+    const found = id === undefined || version !== 1 ? undefined : this.ids(contextOf(subject)).resolve(id);
+    return found && { ...found, subject, version, isDeleted: false };
   }
 
   /** All subjects, including those whose versions are all soft-deleted. */
@@ -182,13 +187,24 @@ export class RegistryState {
     return this.subjects().filter((subject) => isWithin(scope, subject));
   }
 
-  ids(context: string): Pick<Ids, 'highest' | 'versions' | 'first' | 'withGuid'> {
+  ids(context: string): Omit<Ids, 'add' | 'addFormer' | 'remove'> {
     return this.#ids.get(context) ?? new Ids();
   }
 
-  /** The value of the record that reserves all ids, also those of deleted schemas. */
-  highestIds(): string {
-    return JSON.stringify({ highestIds: Object.fromEntries([...this.#ids].map(([context, { highest }]) => [context, highest])) });
+  get hasAssignedIds(): boolean {
+    return [...this.#ids.values()].some(({ highest }) => highest > 0);
+  }
+
+  /** The schemas from before a reset or a restore, in all contexts. */
+  formerVersions(): readonly SchemaVersion[] {
+    return [...this.#ids.values()].flatMap((ids) => ids.allFormer());
+  }
+
+  /** The value of the record that reserves all ids, also those of deleted schemas, and those that the value `other` reserves. */
+  highestIds(other?: unknown): string {
+    const all = new Map([...this.#ids].map(([context, { highest }]) => [context, highest]));
+    for (const [context, id] of highestIn(other)) all.set(context, Math.max(all.get(context) ?? 0, id));
+    return JSON.stringify({ highestIds: Object.fromEntries(all) });
   }
 
   /** All contexts except the default one. */
@@ -227,6 +243,11 @@ export class RegistryState {
     const usual = textOfKey(key);
     return [usual, ...(this.#spellings.get(usual) ?? [])];
   }
+}
+
+function highestIn(value: unknown): readonly (readonly [context: string, id: number])[] {
+  const ids = isObject(value) ? value['highestIds'] : undefined;
+  return isObject(ids) ? Object.entries(ids).map(([context, id]) => [context, integerOf(id) ?? 0]) : [];
 }
 
 const placeOf = (subject: string, reference: Reference): string =>

@@ -131,10 +131,10 @@ export class SchemasTopic {
   }
 
   async #takeOver(): Promise<void> {
-    const { isGuest = false, name } = this.#options;
+    const { isGuest = false, kafka, name } = this.#options;
     if (isGuest && this.isOfOther)
       throw new RegistryError(409, `another registry writes to topic ${name}; name it with --schema-registry URL`);
-    await this.#inTime(this.#topicId === undefined ? this.#create() : this.#check());
+    await this.#inTime(this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#check());
     for (let attempt = 1; ; attempt++) {
       const { record, state } = this.#writer.takeOver();
       await this.#produce([record], state);
@@ -181,17 +181,6 @@ export class SchemasTopic {
     }
     await this.catchUp();
     return true;
-  }
-
-  async #create(): Promise<void> {
-    const { kafka, name } = this.#options;
-    const { brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
-    const replicationFactor = Math.max(1, Math.min(MOST_REPLICAS, brokers.length));
-    try {
-      await createTopic({ name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } }, kafka);
-    } catch (error) {
-      if (errorCodeOf(error) !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
-    }
   }
 
   /** A topic that deletes old records would lose schemas. */
@@ -299,6 +288,17 @@ export class SchemasTopic {
       const timer = this.#options.kafka.clock.after(REQUEST_MS, () => reject(late));
       answer.then(resolve, reject).finally(() => timer.cancel());
     });
+  }
+}
+
+/** Does nothing if the topic exists. */
+export async function createSchemasTopic(kafka: Kafka, name: string): Promise<void> {
+  const { brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
+  const replicationFactor = Math.max(1, Math.min(MOST_REPLICAS, brokers.length));
+  try {
+    await createTopic({ name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } }, kafka);
+  } catch (error) {
+    if (errorCodeOf(error) !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
   }
 }
 
