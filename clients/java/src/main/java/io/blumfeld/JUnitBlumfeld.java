@@ -1,11 +1,15 @@
 package io.blumfeld;
 
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -16,17 +20,22 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestWatcher;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
+import org.junit.platform.commons.support.ModifierSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
 
-/** A broker that starts and stops with the tests of a JUnit class, or with each test. */
+/** A broker that starts and stops with a test or a JUnit class. If several classes may use it, it stops at the end of the run. */
 final class JUnitBlumfeld extends Blumfeld
         implements BeforeAllCallback,
                 BeforeEachCallback,
                 AfterTestExecutionCallback,
                 AfterEachCallback,
-                AfterAllCallback {
+                AfterAllCallback,
+                TestWatcher {
     private static final Namespace NAMESPACE = Namespace.create(JUnitBlumfeld.class);
     /** These extensions start an application, whose consumers continue to run between tests. */
     private static final Set<String> APPLICATIONS =
@@ -36,20 +45,53 @@ final class JUnitBlumfeld extends Blumfeld
     private @Nullable BrokerProcess process;
     /** Whether a test may have changed the data since the last reset. */
     private boolean isUsed;
-    /** The running test classes: the outermost class first, then nested ones. */
-    private final Deque<TestClass> classes = new ArrayDeque<>();
-
-    private int runningClasses;
-    /** Whether classes that run in parallel use this broker, in a field of their base class. */
+    /** The running test classes, by their unique ids. */
+    private final Map<String, TestClass> classes = new HashMap<>();
+    /** Whether classes that run in parallel use this broker. */
     private boolean isShared;
 
     /** Test classes return to their data before each test. */
     private static final class TestClass {
+        /** The number of enclosing classes that use this broker. */
+        int depth;
         /** Null: the broker is reset. */
         @Nullable
         String snapshot;
 
         boolean hasStarted;
+    }
+
+    /** The brokers that wait for their next test class. JUnit before 5.13 closes only a {@code CloseableResource}. */
+    @SuppressWarnings("deprecation")
+    private static final class IdleBrokers implements ExtensionContext.Store.CloseableResource, AutoCloseable {
+        /** Spring caches as many contexts. */
+        private static final int MOST = 32;
+
+        private final Deque<JUnitBlumfeld> brokers = new ConcurrentLinkedDeque<>();
+
+        static IdleBrokers of(ExtensionContext context) {
+            return context.getRoot()
+                    .getStore(NAMESPACE)
+                    .getOrComputeIfAbsent(IdleBrokers.class, key -> new IdleBrokers(), IdleBrokers.class);
+        }
+
+        void add(JUnitBlumfeld broker) {
+            brokers.remove(broker);
+            brokers.addLast(broker);
+            stopBeyond(MOST);
+        }
+
+        private void stopBeyond(int most) {
+            while (brokers.size() > most) {
+                JUnitBlumfeld oldest = brokers.pollFirst();
+                if (oldest != null) oldest.closeIfIdle();
+            }
+        }
+
+        @Override
+        public void close() {
+            stopBeyond(0);
+        }
     }
 
     /** Its result type lets the JVM load the caller without JUnit. */
@@ -77,49 +119,57 @@ final class JUnitBlumfeld extends Blumfeld
         return process;
     }
 
+    /** Is called twice for a nested class that inherits the same field as its enclosing class. */
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
-        boolean isNested = isNested(context);
-        if (!isNested && runningClasses++ > 0) isShared = true;
+        if (classes.containsKey(context.getUniqueId())) return;
         acquire();
-        if (isNested) returnToData();
+        TestClass enclosing = classOf(context);
         TestClass next = new TestClass();
-        if (isNested) next.snapshot = classes.getLast().snapshot;
-        classes.addLast(next);
+        if (enclosing != null) {
+            next.depth = enclosing.depth + 1;
+            next.snapshot = enclosing.snapshot;
+        }
+        if (classes.size() > next.depth) isShared = true;
+        if (enclosing != null) returnToData(enclosing);
+        classes.put(context.getUniqueId(), next);
+    }
+
+    /** Returns the innermost running class around a test or a class. */
+    private @Nullable TestClass classOf(ExtensionContext context) {
+        TestClass found = classes.get(context.getUniqueId());
+        return found != null ? found : context.getParent().map(this::classOf).orElse(null);
     }
 
     @Override
     public synchronized void beforeEach(ExtensionContext context) {
         acquire();
         context.getStore(NAMESPACE).put(this, Instant.now());
-        Set<String> extensions = extensionsOf(context.getRequiredTestClass());
-        boolean isReset = options.resetBeforeEach == null
-                ? Collections.disjoint(extensions, APPLICATIONS)
-                : options.resetBeforeEach;
-        if (classes.isEmpty() || isShared || isParallel(context)) return;
+        Class<?> testClass = context.getRequiredTestClass();
+        boolean isReset = options.resetBeforeEach == null ? !hasApplication(testClass) : options.resetBeforeEach;
+        TestClass current = classOf(context);
+        if (current == null || isShared || isParallel(context)) return;
         if (options.clearBeforeEach) clear();
         if (options.clearBeforeEach || !isReset) return;
-        TestClass current = classes.getLast();
         if (current.hasStarted) {
-            returnToData();
-        } else if (!extensions.isEmpty() || hasBeforeAll(context.getRequiredTestClass())) {
-            current.snapshot = "before-each-" + classes.size();
+            returnToData(current);
+        } else if (!extensionsOf(testClass).isEmpty() || hasBeforeAll(testClass)) {
+            current.snapshot = "before-each-" + (current.depth + 1);
             snapshot(current.snapshot);
         }
         current.hasStarted = true;
         isUsed = true;
     }
 
-    private void returnToData() {
+    private void returnToData(TestClass testClass) {
         if (!isUsed || isShared) return;
-        String snapshot = classes.getLast().snapshot;
-        if (snapshot == null) reset();
-        else restore(snapshot);
+        if (testClass.snapshot == null) reset();
+        else restore(testClass.snapshot);
         isUsed = false;
     }
 
-    private static boolean isNested(ExtensionContext context) {
-        return context.getParent().flatMap(ExtensionContext::getTestClass).isPresent();
+    private static boolean hasApplication(Class<?> testClass) {
+        return !Collections.disjoint(extensionsOf(testClass), APPLICATIONS);
     }
 
     private static Set<String> extensionsOf(Class<?> testClass) {
@@ -158,23 +208,65 @@ final class JUnitBlumfeld extends Blumfeld
     @Override
     public void afterEach(ExtensionContext context) {
         reportFailure(context);
-        releaseOwn();
+        closeIfIdle();
     }
 
-    private synchronized void releaseOwn() {
-        if (classes.isEmpty()) release();
+    /** JUnit also creates an instance for a disabled test, and with it the broker in a field that is not static. */
+    @Override
+    public void testDisabled(ExtensionContext context, Optional<String> reason) {
+        closeIfIdle();
+    }
+
+    private synchronized void closeIfIdle() {
+        if (classes.isEmpty()) close();
     }
 
     @Override
-    public synchronized void afterAll(ExtensionContext context) {
-        classes.removeLast();
-        if (isNested(context) || --runningClasses > 0) return;
-        isShared = false;
-        release();
+    public void afterAll(ExtensionContext context) {
+        if (finish(context)) IdleBrokers.of(context).add(this);
     }
 
-    private void release() {
-        close();
+    /** Returns whether the broker now waits for another class. */
+    private synchronized boolean finish(ExtensionContext context) {
+        TestClass finished = classes.remove(context.getUniqueId());
+        if (finished == null || !classes.isEmpty()) return false;
+        isShared = false;
+        Class<?> testClass = context.getRequiredTestClass();
+        try {
+            if (mayServeOthers(testClass)) prepareForOthers(testClass, finished);
+            else close();
+        } catch (BlumfeldException e) {
+            // The tests have stopped a broker. The next class gets a new one.
+            close();
+        }
+        return process != null;
+    }
+
+    /** Other classes may inherit the same field, also from this class, whose application then stays in a cache with the address. */
+    private boolean mayServeOthers(Class<?> testClass) {
+        return AnnotationSupport.findAnnotatedFields(testClass, RegisterExtension.class, ModifierSupport::isStatic)
+                .stream()
+                .filter(field -> ReflectionSupport.tryToReadFieldValue(field, null)
+                                .toOptional()
+                                .orElse(null)
+                        == this)
+                .anyMatch(field -> field.getDeclaringClass() != testClass || hasApplication(testClass));
+    }
+
+    /** A cached application creates its topics only once, and clients that need {@code clear} do not survive a reset. */
+    private void prepareForOthers(Class<?> testClass, TestClass finished) {
+        boolean isCached = hasApplication(testClass)
+                && Stream.of(testClass.getAnnotations())
+                        .noneMatch(one -> one.annotationType().getSimpleName().equals("DirtiesContext"));
+        if (options.clearBeforeEach) clear();
+        else if (isCached) returnToData(finished);
+        else reset();
+        isUsed = false;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (process != null) process.stop();
         process = null;
     }
 }

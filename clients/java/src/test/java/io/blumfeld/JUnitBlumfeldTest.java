@@ -14,12 +14,16 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
@@ -32,10 +36,16 @@ import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.junit.platform.testkit.engine.EventStatistics;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** Runs the test classes below as those of a user. Surefire does not run them itself, because they are nested and static. */
 class JUnitBlumfeldTest {
+    /** The addresses of the brokers that tests have used. */
+    private static final Set<String> ADDRESSES = ConcurrentHashMap.newKeySet();
+
     private static EventStatistics expected(EventStatistics statistics, int succeeded, int failed) {
         return statistics.succeeded(succeeded).failed(failed);
     }
@@ -55,6 +65,7 @@ class JUnitBlumfeldTest {
 
     /** Writes an order, after which there are {@code number} orders. */
     private static void writesOrder(Blumfeld kafka, int number) {
+        ADDRESSES.add(kafka.bootstrapServers());
         kafka.produce("orders", null, "one");
         assertEquals(number, orders(kafka).size());
     }
@@ -193,21 +204,22 @@ class JUnitBlumfeldTest {
         }
     }
 
+    private static Map<String, String> inParallel(String mode) {
+        String prefix = "junit.jupiter.execution.parallel.";
+        return Map.of(
+                prefix + "enabled",
+                "true",
+                prefix + mode,
+                "concurrent",
+                prefix + "config.strategy",
+                "fixed",
+                prefix + "config.fixed.parallelism",
+                "2");
+    }
+
     @Test
     void parallelTestsKeepTheirData() {
-        run(
-                Map.of(
-                        "junit.jupiter.execution.parallel.enabled",
-                        "true",
-                        "junit.jupiter.execution.parallel.mode.default",
-                        "concurrent",
-                        "junit.jupiter.execution.parallel.config.strategy",
-                        "fixed",
-                        "junit.jupiter.execution.parallel.config.fixed.parallelism",
-                        "2"),
-                2,
-                0,
-                selectClass(Parallel.class));
+        run(inParallel("mode.default"), 2, 0, selectClass(Parallel.class));
     }
 
     @SpringJUnitConfig(Object.class)
@@ -240,9 +252,143 @@ class JUnitBlumfeldTest {
 
     static class Other extends Base {}
 
+    /** Runs the classes, and checks that they have used this number of brokers, and that none of them still runs. */
+    private static void runsBrokers(int brokers, Map<String, String> parameters, int succeeded, Class<?>... classes) {
+        Set<ProcessHandle> before = ProcessHandle.current().children().collect(Collectors.toSet());
+        ADDRESSES.clear();
+        run(
+                parameters,
+                succeeded,
+                0,
+                Stream.of(classes).map(one -> selectClass(one)).toArray(DiscoverySelector[]::new));
+        assertEquals(brokers, ADDRESSES.size(), ADDRESSES.toString());
+        assertTrue(ProcessHandle.current().children().allMatch(before::contains), "a broker still runs");
+    }
+
     @Test
-    void classesCanShareTheFieldOfTheirBaseClass() {
-        run(Map.of(), 2, 0, selectClass(One.class), selectClass(Other.class));
+    void classesShareTheBrokerOfTheirBaseClass() {
+        runsBrokers(1, Map.of(), 2, One.class, Other.class);
+    }
+
+    @SpringJUnitConfig(Object.class)
+    static class SpringBase {
+        @RegisterExtension
+        static Blumfeld kafka = Blumfeld.broker().build();
+
+        @DynamicPropertySource
+        static void properties(DynamicPropertyRegistry registry) {
+            String servers = kafka.bootstrapServers();
+            registry.add("servers", () -> servers);
+            kafka.createTopic("of-the-context", 1);
+        }
+
+        @Value("${servers}")
+        String servers;
+
+        @Test
+        void findsTheBrokerAndTheTopicOfTheContext() {
+            ADDRESSES.add(servers);
+            assertEquals(kafka.bootstrapServers(), servers);
+            assertEquals(List.of(), kafka.messages("of-the-context"));
+        }
+    }
+
+    static class SpringOne extends SpringBase {}
+
+    static class SpringOther extends SpringBase {}
+
+    @Test
+    void aCachedContextKeepsItsBroker() {
+        runsBrokers(1, Map.of(), 3, SpringBase.class, SpringOne.class, SpringOther.class);
+    }
+
+    abstract static class OtherBase {
+        @RegisterExtension
+        static Blumfeld kafka = Blumfeld.broker().topic("orders").build();
+
+        @RepeatedTest(2)
+        void writesTheOnlyOrder() {
+            writesOrder(kafka, 1);
+        }
+    }
+
+    static class WithNested {
+        @Nested
+        class Inherits extends OtherBase {
+            @Nested
+            class InheritsAgain extends OtherBase {}
+        }
+
+        @Nested
+        class InheritsToo extends OtherBase {}
+
+        @Nested
+        @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+        class OfTheClass {
+            @RegisterExtension
+            Blumfeld kafka = Blumfeld.broker().topic("orders").build();
+
+            @Nested
+            class Innermost {
+                @RepeatedTest(2)
+                void writesTheOnlyOrder() {
+                    writesOrder(kafka, 1);
+                }
+            }
+        }
+    }
+
+    @Test
+    void nestedClassesCanHaveTheField() {
+        runsBrokers(2, Map.of(), 8, WithNested.class);
+    }
+
+    static class WithInstanceField {
+        @RegisterExtension
+        Blumfeld kafka = Blumfeld.broker().topic("orders").build();
+
+        @Test
+        @Disabled
+        void isDisabled() {}
+
+        @Nested
+        @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+        class Inner {
+            @RepeatedTest(2)
+            void writesTheOnlyOrder() {
+                writesOrder(kafka, 1);
+            }
+        }
+    }
+
+    @Test
+    void brokersInInstanceFieldsStop() {
+        runsBrokers(1, Map.of(), 2, WithInstanceField.class);
+    }
+
+    abstract static class ParallelBase {
+        @RegisterExtension
+        static Blumfeld kafka = Blumfeld.broker().build();
+
+        @RepeatedTest(2)
+        void keepsItsData(RepetitionInfo repetition) throws Exception {
+            ADDRESSES.add(kafka.bootstrapServers());
+            String topic = getClass().getSimpleName();
+            Parallel.TOGETHER.await(20, TimeUnit.SECONDS);
+            if (repetition.getCurrentRepetition() == 1) kafka.createTopic(topic, 1);
+            kafka.produce(topic, null, "one");
+            assertEquals(
+                    repetition.getCurrentRepetition(), kafka.messages(topic).size());
+        }
+    }
+
+    static class ParallelOne extends ParallelBase {}
+
+    static class ParallelOther extends ParallelBase {}
+
+    @Test
+    void parallelClassesKeepTheirData() {
+        runsBrokers(1, inParallel("mode.classes.default"), 4, ParallelOne.class, ParallelOther.class);
     }
 
     static class Failing {
