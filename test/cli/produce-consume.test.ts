@@ -63,7 +63,7 @@ describe('blumfeld produce and consume', function () {
     expect((await run(['consume', 'lines', '--from', '-2'])).stdout.toString()).to.equal('of\narguments\n');
   });
 
-  for (const like of ['kafka:0.11', 'kafka:1.1', 'kafka:2.1', 'kafka:2.4', 'kafka:2.8']) {
+  for (const like of ['kafka:0.11', 'kafka:1.1', 'kafka:2.1', 'kafka:2.4', 'kafka:2.8', 'kafka:2.8-kraft']) {
     it(`work with a cluster like ${like}`, async () => {
       await using older = await Broker.start({ port: 0, like });
       const written = await runClient(older.bootstrapServers, ['produce', 'new', 'old']);
