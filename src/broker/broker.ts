@@ -253,6 +253,14 @@ export class Broker {
     await (await this.laboratory).reset();
   }
 
+  /**
+   * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on. Topics, members,
+   * producers, schemas and the changelogs of Kafka Streams stay.
+   */
+  async clear(): Promise<void> {
+    await (await this.laboratory).clear();
+  }
+
   /** Messages of a topic as consumers get them: committed and decompressed, the newest last. */
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
     return (await this.laboratory).messages(topic, options);

@@ -178,6 +178,14 @@ export class Cluster {
     return this.#running.reset();
   }
 
+  /**
+   * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on. Topics, members,
+   * producers, schemas and the changelogs of Kafka Streams stay.
+   */
+  clear(): Promise<void> {
+    return this.#running.clear();
+  }
+
   /** Saves all data of the running cluster under a name, next to its directory. */
   async snapshot(name: string): Promise<void> {
     await (await this.#running.snapshotStore).snapshot(name);

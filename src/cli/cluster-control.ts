@@ -173,6 +173,11 @@ export class ClusterControl implements Restorable {
     await (await this.#forks)?.stopAll();
   }
 
+  async clear(): Promise<void> {
+    await (await this.snapshotStore).clear();
+    await (await this.#forks)?.stopAll();
+  }
+
   async close(): Promise<void> {
     if (this.#forks !== undefined) {
       await (await this.#forks).close();

@@ -1,5 +1,6 @@
 /** A node in another process: sends the steps of resets and snapshots to its control interface. */
 import { basename } from 'node:path';
+import type { PartitionEnd } from '../lab/clearing/clearing.ts';
 import type { Former, Places, SnapshotNode } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
@@ -28,6 +29,8 @@ export function nodeElsewhere(actor: Actor): SnapshotNode {
     truncate: async (place, validateOnly) =>
       (await ask<{ readonly endOffset: number }>('truncate', { ...place, validateOnly })).endOffset,
     raiseLeaderEpoch: ({ topic, partition }) => ask('raise-leader-epoch', { topic, partition }),
+    ends: async (brokerIds) => (await ask<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,
+    clear: (ends) => ask('clear', { ends }),
     undo: () => ask('undo'),
     metadataOffset: async () => (await ask<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
     settle: (metadataOffset) => ask('settle', { metadataOffset }),

@@ -120,6 +120,11 @@ export class Laboratory {
     await (await this.snapshotStore).reset();
   }
 
+  /** Deletes the records, and moves the groups to the end. */
+  async clear(): Promise<void> {
+    await (await this.snapshotStore).clear();
+  }
+
   stopNode(): Promise<never> {
     const instead = 'restart it with a pause, or end its process';
     throw new Refusal('conflict', `a single broker stops together with its control interface; ${instead}`);

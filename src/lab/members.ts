@@ -43,14 +43,17 @@ async function existingGroup(running: RunningBroker, groupId: string): Promise<G
  * and empty. The groups keep their committed offsets.
  */
 export async function removeMembers(running: RunningBroker): Promise<void> {
-  const { clock, groups, transactions } = running.services;
-  const isLoading = (): boolean =>
-    [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
-  while (isLoading()) await new Promise<void>((resolve) => clock.endOfTurn(resolve));
-  if (!groups.topic.exists) return;
+  await coordinatorsLoaded(running);
+  if (!running.services.groups.topic.exists) return;
   const kafka = kafkaOf(running);
   for (const group of await describedGroups(await listedGroups(kafka), kafka, kafka.any))
     await remove(group, group.members, kafka.any);
+}
+
+export async function coordinatorsLoaded({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
+  const isLoading = (): boolean =>
+    [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
+  while (isLoading()) await new Promise<void>((resolve) => clock.endOfTurn(resolve));
 }
 
 async function remove({ groupId, type }: Group, members: readonly Member[], ask: Ask): Promise<void> {

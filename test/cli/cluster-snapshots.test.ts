@@ -73,6 +73,12 @@ describe('a cluster of processes', function () {
     expect(await subjects()).to.deep.equal(['orders-value']);
     await send('after the reset');
     await member.until(got('after the reset'));
+    await send('cleared');
+    await control.ask('POST', 'clear');
+    expect(await subjects()).to.deep.equal(['orders-value']);
+    await send('after the clearing');
+    await member.until(got('after the clearing'));
+    expect(new Set((await readAll(kafka, ['orders'], 6)).map(byValue))).to.deep.equal(new Set(['after the clearing']));
     await member.stop();
     await control.ask('POST', 'brokers/2/stop', { kill: true });
     expect(await control.refused('GET', 'broker?broker=2')).to.match(/^503 broker 2 is not running/);

@@ -200,6 +200,14 @@ export class RunningCluster implements Restorable {
     await (await this.#forks)?.stopAll();
   }
 
+  async clear(): Promise<void> {
+    // Faults could keep the followers from replicating the deletion.
+    this.parts.faults.clear();
+    await this.within((await this.#open()).clear());
+    this.parts.time.reset();
+    await (await this.#forks)?.stopAll();
+  }
+
   async stopNode(nodeId: number, { kill = false }: Pick<Restart, 'kill'>): Promise<void> {
     const node = this.#nodeWith(nodeId);
     await (kill ? node.kill() : node.stop());

@@ -41,6 +41,7 @@ const FormerState = Type.Unsafe<Former>(
 );
 /** The body contains all schemas of the registry. */
 const MAX_FORMER_BYTES = 256 * 1024 * 1024;
+const Ends = Type.Object({ ends: Type.Array(Type.Object({ ...PARTITION, topicId: Type.String(), offset: Type.Integer() })) });
 const Metadata = Type.Object({ metadataOffset: Type.Integer() });
 
 export const NODE_OPERATIONS: readonly Operation[] = [
@@ -88,6 +89,14 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   step('raise-leader-epoch', 'Elect the leader of a partition again', Type.Object(PARTITION), (node, place) =>
     node.raiseLeaderEpoch(place),
   ),
+  step(
+    'ends',
+    'Get the ends of the partitions that will be cleared',
+    Type.Object({ brokerIds: Type.Array(Type.Integer()) }),
+    async (node, { brokerIds }) => ({ ends: [...(await node.ends(brokerIds))] }),
+    Ends,
+  ),
+  step('clear', 'Delete the records below the ends, and move the groups there', Ends, (node, { ends }) => node.clear(ends)),
   step('undo', 'Remove faults and recorded requests, and reset the clock', Nothing, (node) => node.undo()),
   step('settle', 'Wait until the broker has applied the metadata', Metadata, (node, { metadataOffset }) =>
     node.settle(metadataOffset),

@@ -1,4 +1,4 @@
-/** Resets a broker or cluster, and manages its snapshots and forks. */
+/** Resets or clears a broker or cluster, and manages its snapshots and forks. */
 import { Type } from 'typebox';
 import { operation, operationOfRestorable } from '../operation.ts';
 
@@ -17,6 +17,20 @@ export const SNAPSHOT_OPERATIONS = [
     answer: Done,
     run: async (whole) => {
       await whole.reset();
+      return {};
+    },
+  }),
+  operationOfRestorable({
+    method: 'POST',
+    path: 'clear',
+    summary: 'Delete all records between two tests, and keep everything else',
+    description:
+      'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
+      'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
+    changes: true,
+    answer: Done,
+    run: async (whole) => {
+      await whole.clear();
       return {};
     },
   }),

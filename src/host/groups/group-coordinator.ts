@@ -15,6 +15,7 @@ import type {
   GroupEffect,
   GroupInput,
   GroupReply,
+  PartitionOffset,
   ResolveExpressions,
 } from '../../machine/group/input.ts';
 import type { TopicsChange } from '../../machine/machine.ts';
@@ -211,6 +212,12 @@ export class GroupCoordinator {
   /** Starts a rebalance although neither members nor topics have changed. */
   async rebalance(groupId: string): Promise<ErrorCode> {
     return (await this.#submit('rebalance', this.topic.partitionOf(groupId), { kind: 'rebalance', groupId })).error;
+  }
+
+  /** Commits the offsets that are above the committed ones, even while the group has members. */
+  async advanceOffsets(groupId: string, offsets: readonly PartitionOffset[]): Promise<ErrorCode> {
+    return (await this.#submit('advanceOffsets', this.topic.partitionOf(groupId), { kind: 'advanceOffsets', groupId, offsets }))
+      .error;
   }
 
   /** Keeps the members of all groups while the clock advances by this time, except those whose clients are gone. */

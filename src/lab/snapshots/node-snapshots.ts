@@ -12,6 +12,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { BrokerAccess } from '../broker-access.ts';
+import type { PartitionEnd } from '../clearing/clearing.ts';
 import { removeMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
 import { type FormerProducer, formerProducers, resumeProducers, type Until } from './former-producers.ts';
@@ -75,6 +76,10 @@ export interface SnapshotNode {
   truncate(place: Truncation, validateOnly: boolean): Promise<number>;
   /** Elects the same leader again. Only the controller can do this. */
   raiseLeaderEpoch(place: Omit<Truncation, 'offset'>): Promise<void>;
+  /** The ends of the partitions that this broker leads, except those that `clear` keeps. `brokerIds`: the running brokers. */
+  ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]>;
+  /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
+  clear(ends: readonly PartitionEnd[]): Promise<void>;
   /** Removes faults and recorded requests, and resets the clock. */
   undo(): Promise<void>;
   /** The end of the metadata that this node has applied. */
@@ -274,6 +279,14 @@ export class NodeSnapshots implements SnapshotNode {
       const version = recordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
     });
+  }
+
+  async ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
+    return (await import('../clearing/clearing.ts')).endsOf(this.#broker, brokerIds);
+  }
+
+  async clear(ends: readonly PartitionEnd[]): Promise<void> {
+    await (await import('../clearing/clearing.ts')).clearUpTo(this.#broker, ends);
   }
 
   metadataOffset(): Promise<number> {

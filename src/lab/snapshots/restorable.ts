@@ -27,6 +27,7 @@ export interface Restart {
 
 export interface Restorable {
   reset(): Promise<void>;
+  clear(): Promise<void>;
   /** Stops a node of a cluster until `restart`, which then does not wait for its pause. */
   stopNode(nodeId: number, how: Pick<Restart, 'kill'>): Promise<void>;
   /** Stops a broker, and starts it again on the same port. Resolves when it serves clients. */

@@ -61,6 +61,17 @@ export class Snapshots implements SnapshotStore {
     });
   }
 
+  /** Holds no requests. Records that arrive after the ends were read stay. */
+  clear(): Promise<void> {
+    return this.#exclusively(async () => {
+      const { brokers } = await this.#nodes();
+      const brokerIds = brokers.map(({ id }) => id);
+      await each(brokers, (broker) => broker.undo());
+      const ends = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
+      await each(brokers, (broker) => broker.clear(ends.flat()));
+    });
+  }
+
   snapshot(name: string): Promise<void> {
     return this.snapshotTo(foldersOf(this.#dataDirs, name));
   }

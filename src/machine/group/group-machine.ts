@@ -29,7 +29,7 @@ import {
 } from './durable-state.ts';
 import type { Group } from './group.ts';
 import { assignmentNotStored, assignmentStored, heartbeat, leave, sync } from './membership.ts';
-import { commit, deleteOffsets, fetch } from './offsets.ts';
+import { advanceOffsets, commit, deleteOffsets, fetch } from './offsets.ts';
 import { type EpochProtocol, type GroupProtocols, protocolOf } from './protocol.ts';
 import { onJoinAlarm, onSessionAlarm, onSyncAlarm, prepareRebalance } from './rebalance.ts';
 import { type EpochType, type GroupRecord, type LaterType, epochTypeOf, removesGroup } from './record.ts';
@@ -241,6 +241,8 @@ function decide(turn: Turn, requestId: number, input: Exclude<GroupInput, { kind
       return assigned(turn, requestId, input);
     case 'commit':
       return commit(turn, requestId, input);
+    case 'advanceOffsets':
+      return advanceOffsets(turn, requestId, input);
     case 'commitInTransaction':
       return commitInTransaction(turn, requestId, input.request, input.apiVersion);
     case 'fetch':

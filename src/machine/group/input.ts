@@ -61,10 +61,19 @@ export type GroupInput =
   | { readonly kind: 'expire'; readonly groupId?: string | undefined }
   /** Starts a rebalance although neither members nor topics have changed. Tests use it. */
   | { readonly kind: 'rebalance'; readonly groupId: string }
+  /** Commits the offsets that are above the committed ones, even while the group has members. Tests use it. */
+  | { readonly kind: 'advanceOffsets'; readonly groupId: string; readonly offsets: readonly PartitionOffset[] }
   /** Keeps all members until the clock has advanced by this time, except those whose clients are gone. Tests use it. */
   | { readonly kind: 'keepMembers'; readonly byMs: number; readonly goneMembers: ReadonlySet<string> }
   | { readonly kind: 'share'; readonly input: ShareInput }
   | { readonly kind: 'streams'; readonly input: StreamsInput };
+
+export interface PartitionOffset {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly offset: number;
+}
 
 /** `refused`: an error for the whole request, which each API returns in its own form. */
 export type GroupReply =
@@ -87,6 +96,7 @@ export type GroupReply =
   | { readonly kind: 'topicsChanged' }
   | { readonly kind: 'expire' }
   | { readonly kind: 'rebalance' }
+  | { readonly kind: 'advanceOffsets' }
   | { readonly kind: 'keepMembers' }
   | ShareReply
   | StreamsReply

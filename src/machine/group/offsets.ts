@@ -13,6 +13,7 @@ const NO_RETENTION_TIME = -1n;
 const NO_OFFSET = -1n;
 
 type CommitInput = Extract<GroupInput, { kind: 'commit' }>;
+type AdvanceInput = Extract<GroupInput, { kind: 'advanceOffsets' }>;
 
 export function commit(turn: Turn, requestId: number, input: CommitInput): void {
   const { request, client } = input;
@@ -70,6 +71,16 @@ export function commitTopics(
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),
   }));
+}
+
+export function advanceOffsets(turn: Turn, requestId: number, { groupId, offsets }: AdvanceInput): void {
+  for (const { topic, topicId, partition, offset } of turn.find(groupId) === undefined ? [] : offsets) {
+    if ((turn.durable.offsets.get(groupId, topic, partition)?.committedOffset ?? NO_OFFSET) >= offset) continue;
+    const committed = { committedOffset: BigInt(offset), leaderEpoch: -1, metadata: '', topicId };
+    const times = { commitTimestampMs: turn.now.timeMs, expireTimestampMs: null };
+    turn.records.push(offsetRecord(groupId, topic, partition, { ...committed, ...times }));
+  }
+  reply(turn, requestId, { kind: 'advanceOffsets' });
 }
 
 export function fetch(

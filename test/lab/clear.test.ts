@@ -1,0 +1,195 @@
+/** `clear()` between tests, with clients that stay connected. */
+import { expect } from 'chai';
+import type { Kafka, Producer } from 'kafkajs';
+import { Broker } from '../../src/broker/broker.ts';
+import { Cluster } from '../../src/broker/cluster.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { controlOf } from '../support/control.ts';
+import { byValue, client, join } from '../support/kafkajs.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
+
+const COMPACTED = { partitions: 1, configs: { 'cleanup.policy': 'compact' } };
+const TOPICS = { orders: 1, prices: COMPACTED, 'billing-counts-changelog': COMPACTED };
+
+describe('clear', () => {
+  let broker: Broker;
+  let kafka: Kafka;
+  let producer: Producer;
+  let plain: PlainClient;
+  beforeEach(async () => {
+    broker = await Broker.start({ port: 0, topics: TOPICS, control: { port: 0 }, schemaRegistry: 0 });
+    kafka = client(broker.bootstrapServers);
+    producer = kafka.producer({ idempotent: true });
+    await producer.connect();
+    plain = new PlainClient(address(broker.bootstrapServers));
+  });
+  afterEach(async () => {
+    plain.close();
+    await producer.disconnect();
+    await broker.stop();
+  });
+
+  const send = (topic: string, ...values: string[]) =>
+    producer.send({ topic, messages: values.map((value) => ({ key: value, value })) });
+  const stored = async (topic: string) => (await broker.messages(topic)).map(({ offset, value }) => `${offset} ${value}`);
+  const committed = async (group: string) =>
+    (await broker.waitFor({ group, lag: Infinity })).offsets.map(({ committedOffset }) => committedOffset);
+
+  async function commit(clientId: string, groupId: string, committedOffset: number): Promise<void> {
+    await plain.call('findCoordinator', { key: groupId, keyType: 0 }, 1, clientId);
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+    const request = { groupId, memberId: '', generationIdOrMemberEpoch: -1, topics };
+    const answer = await plain.call('offsetCommit', request, 7, clientId);
+    expect(answer.topics[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.NONE);
+  }
+
+  it('deletes the records, also of compacted topics, and lets offsets go on after a restart', async () => {
+    for (const topic of ['orders', 'prices']) await send(topic, 'one', 'two');
+    await controlOf(() => broker).ask('POST', 'clear');
+    await broker.restart();
+    for (const topic of ['orders', 'prices']) {
+      expect(await stored(topic)).to.deep.equal([]);
+      await send(topic, 'three');
+      expect(await stored(topic)).to.deep.equal(['2 three']);
+      expect(await broker.waitFor({ topic, messages: 1 })).to.have.length(1);
+    }
+  });
+
+  it('keeps topics, schemas and changelogs', async () => {
+    await send('made', 'one');
+    await send('billing-counts-changelog', 'one');
+    const headers = { 'content-type': 'application/json' };
+    const body = JSON.stringify({ schema: '"string"' });
+    await fetch(`${broker.schemaRegistryUrl}/subjects/orders-value/versions`, { method: 'POST', headers, body });
+    const schemas = await stored('_schemas');
+    await broker.clear();
+    expect(await stored('made')).to.deep.equal([]);
+    expect(await stored('billing-counts-changelog')).to.deep.equal(['0 one']);
+    expect(await stored('_schemas')).to.deep.equal(schemas).and.not.be.empty;
+  });
+
+  it('removes faults with the records that they have held, and resets the clock', async () => {
+    await broker.time.advance('1m');
+    const fault = broker.faults.on('Produce').hold().once();
+    const sent = send('orders', 'held');
+    await broker.waitFor({ fault });
+    await broker.clear();
+    await sent;
+    expect(broker.faults.list()).to.deep.equal([]);
+    expect(await stored('orders')).to.deep.equal([]);
+    expect(broker.time.now()).to.be.at.most(Date.now() + 1000);
+  });
+
+  it('leaves a transaction open, so that its producer can end it', async () => {
+    const transactional = kafka.producer({ transactionalId: 'payments', idempotent: true });
+    await transactional.connect();
+    const transaction = await transactional.transaction();
+    await transaction.send({ topic: 'orders', messages: [{ value: 'before' }] });
+    await broker.clear();
+    await transaction.send({ topic: 'orders', messages: [{ value: 'after' }] });
+    await transaction.commit();
+    await broker.waitFor({ topic: 'orders', messages: 1 });
+    expect(await stored('orders')).to.deep.equal(['1 after']);
+    await transactional.disconnect();
+  });
+
+  it('moves a group with a member and without commits, and keeps the member', async () => {
+    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
+    const before = await broker.waitFor({ group: 'billing' });
+    await send('orders', 'one', 'two');
+    await broker.clear();
+    expect((await broker.waitFor({ group: 'billing', lag: 0 })).members).to.deep.equal(before.members);
+    expect(await committed('billing')).to.deep.equal([2]);
+    await member.stop();
+  });
+
+  it('keeps a group at the end after a late commit, but lets new clients commit any offset', async () => {
+    await send('orders', 'one', 'two', 'three');
+    await commit('consumer', 'billing', 1);
+    await broker.clear();
+    expect(await committed('billing')).to.deep.equal([3]);
+    await commit('consumer', 'billing', 2);
+    expect(await committed('billing')).to.deep.equal([3]);
+    await commit('admin', 'billing', 2);
+    expect(await committed('billing')).to.deep.equal([2]);
+  });
+
+  it('changes no commit after a reset', async () => {
+    await send('orders', 'one', 'two');
+    await commit('consumer', 'billing', 1);
+    await broker.clear();
+    await broker.reset();
+    await send('orders', 'one');
+    await commit('consumer', 'billing', 1);
+    expect(await committed('billing')).to.deep.equal([1]);
+  });
+
+  it('tells a consumer that was behind the end at the time of the clearing, once', async () => {
+    const latest = async (): Promise<number> => {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+      const answer = await plain.call('listOffsets', { replicaId: -1, topics }, 2, 'consumer');
+      return Number(answer.topics[0]?.partitions[0]?.offset);
+    };
+    await send('orders', 'one', 'two');
+    expect(await latest()).to.equal(2);
+    await broker.clear();
+    await send('orders', 'three');
+    expect(await latest()).to.equal(3);
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 1000 }] }];
+    const fetched = await plain.call('fetch', { maxWaitMs: 0, minBytes: 0, topics }, 11, 'consumer');
+    expect(fetched.responses[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+    expect([await latest(), await latest()]).to.deep.equal([2, 3]);
+  });
+
+  it('moves a share group with a member', async () => {
+    const heartbeat = { groupId: 'workers', memberId: 'anna', memberEpoch: 0, subscribedTopicNames: ['orders'] };
+    await plain.call('findCoordinator', { key: 'workers', keyType: 0 }, 1, 'worker');
+    await broker.waitFor(async () => {
+      const { assignment } = await plain.call('shareGroupHeartbeat', heartbeat, 1, 'worker');
+      return assignment?.topicPartitions.length;
+    });
+    await send('orders', 'one', 'two');
+    await broker.clear();
+    await send('orders', 'three');
+    const { offsets } = await broker.waitFor({ group: 'workers', lag: 1, members: 1 });
+    expect(offsets.map(({ committedOffset, lag }) => [committedOffset, lag])).to.deep.equal([[2, 1]]);
+  });
+});
+
+describe('clear of a cluster', function () {
+  this.timeout(60_000);
+  const topics = { orders: { partitions: 3, replicas: 3 } };
+
+  it('deletes the records of all replicas, and a paused consumer with latest reads only those of the next test', async () => {
+    await using cluster = await Cluster.start({ brokers: 3, topics });
+    const kafka = client(...cluster.bootstrapServers.split(','));
+    const producer = kafka.producer();
+    await producer.connect();
+    const send = (value: string) =>
+      producer.send({ topic: 'orders', messages: [0, 1, 2].map((partition) => ({ value, partition })) });
+    const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
+    const countOf = (value: string): number => member.received.filter((one) => byValue(one) === value).length;
+    await cluster.clear();
+    await send('first');
+    await member.until(() => countOf('first') === 3);
+    member.consumer.pause([{ topic: 'orders' }]);
+    await send('unread');
+    await cluster.clear();
+    const starts = cluster.brokers.flatMap(({ services }) =>
+      [0, 1, 2].map((index) => services.partitions.find('orders', index)?.log.logStartOffset),
+    );
+    expect(new Set(starts)).to.deep.equal(new Set([2]));
+    await cluster.waitFor({ group: 'billing', lag: 0 });
+    await send('next');
+    member.consumer.resume([{ topic: 'orders' }]);
+    await member.until(() => countOf('next') >= 3);
+    expect(['first', 'unread', 'next'].map(countOf)).to.deep.equal([3, 0, 3]);
+    await Promise.all([member.stop(), producer.disconnect()]);
+  });
+
+  it('refuses while a partition has no leader', async () => {
+    await using cluster = await Cluster.start({ brokers: 2, topics: { orders: { partitions: 2, replicas: 1 } } });
+    await cluster.brokers[0]?.stop();
+    expect(await cluster.clear().catch(String)).to.match(/orders-\d has no running leader, and cannot be cleared/);
+  });
+});
