@@ -144,6 +144,14 @@ def test_time_advances(blumfeld: Blumfeld) -> None:
     assert blumfeld.time.now() - start < timedelta(hours=1)
 
 
+def test_clears_records(blumfeld: Blumfeld) -> None:
+    blumfeld.create_topic("orders")
+    blumfeld.produce("orders", "one")
+    blumfeld.clear()
+    blumfeld.produce("orders", "two")
+    assert [(one.offset, one.value) for one in blumfeld.messages("orders")] == [(1, "two")]
+
+
 def test_restores_snapshots_and_forks(blumfeld: Blumfeld) -> None:
     blumfeld.create_topic("orders")
     blumfeld.produce("orders", "one")

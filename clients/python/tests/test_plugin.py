@@ -46,6 +46,33 @@ def test_each_test_gets_an_empty_broker(pytester: pytest.Pytester) -> None:
     run(pytester, "--strict-markers", tests=tests).assert_outcomes(passed=4)
 
 
+def test_clears_in_place_of_a_reset(pytester: pytest.Pytester) -> None:
+    pytester.makeini("[pytest]\nblumfeld_before_each = clear\nblumfeld_topics = orders:1\n")
+    tests = """
+        import pytest
+
+        @pytest.mark.blumfeld(topics={"others": 1})
+        @pytest.mark.parametrize("offset", [0, 1, 2])
+        def test_offsets_go_on(blumfeld, offset):
+            for topic in ("orders", "others"):
+                blumfeld.produce(topic, "one")
+                assert [one.offset for one in blumfeld.messages(topic)] == [offset]
+
+        @pytest.mark.blumfeld(topics={"orders": 3})
+        def test_other_options(blumfeld):
+            assert len(blumfeld.partitions("orders")) == 3
+
+        def test_options_of_all(blumfeld):
+            assert len(blumfeld.partitions("orders")) == 1
+    """
+    run(pytester, tests=tests).assert_outcomes(passed=5)
+
+
+def test_refuses_an_unknown_way_to_empty_the_broker(pytester: pytest.Pytester) -> None:
+    pytester.makeini("[pytest]\nblumfeld_before_each = wipe\n")
+    run(pytester, tests="").stderr.fnmatch_lines(["*blumfeld_before_each is 'wipe'; set it to reset or clear"])
+
+
 def test_starts_no_broker_without_need(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("BLUMFELD_EXECUTABLE", "/no/such/blumfeld")
     tests = """

@@ -73,6 +73,7 @@ class AsyncBlumfeld:
         self.truncate = in_thread(kafka.truncate)
         self.restart = in_thread(kafka.restart)
         self.reset = in_thread(kafka.reset)
+        self.clear = in_thread(kafka.clear)
         self.snapshot = in_thread(kafka.snapshot)
         self.restore = in_thread(kafka.restore)
         self.snapshots = in_thread(kafka.snapshots)

@@ -380,6 +380,14 @@ class Blumfeld:
         """Deletes everything between two tests, except for `topics`, which are empty then. Clients stay connected."""
         self._control.call("POST", "reset")
 
+    def clear(self) -> None:
+        """
+        Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on.
+
+        Topics, members, producers, schemas and the changelogs of Kafka Streams stay.
+        """
+        self._control.call("POST", "clear")
+
     def snapshot(self, name: str) -> None:
         """Saves all data of the running broker under a name."""
         self._control.call("PUT", f"snapshots/{segment(name)}")

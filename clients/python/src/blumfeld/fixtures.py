@@ -17,13 +17,17 @@ AnyBlumfeld = TypeVar("AnyBlumfeld", bound=Blumfeld)
 class Brokers:
     """Starts a broker for each set of options, when a test needs it for the first time."""
 
-    def __init__(self, topics: Iterable[str], settings: Iterable[str]) -> None:
+    def __init__(self, topics: Iterable[str], settings: Iterable[str], *, clears: bool = False) -> None:
+        """`clears`: whether `clear` empties a broker between two tests, in place of `reset`."""
+        self._clears = clears
         self._topics = topics_of(topics)
         pairs = [text.partition("=") for text in settings]
         self._settings = {name.strip(): value.strip() for name, _, value in pairs}
         self._running: dict[str, Blumfeld] = {}
         #: Brokers that may contain data.
         self._used: set[Blumfeld] = set()
+        #: The topics that were created for each broker, with their options.
+        self._created: dict[Blumfeld, dict[str, Topic]] = {}
 
     def start(self) -> None:
         """Starts the broker of tests without options, and does not wait for it."""
@@ -53,13 +57,28 @@ class Brokers:
                 for broker in kafka.brokers:
                     if not broker.is_running:
                         broker.restart()
-            kafka.reset()
+            if self._clears:
+                kafka.clear()
+            else:
+                kafka.reset()
+                self._created.pop(kafka, None)
         self._used.add(kafka)
+        self._create(kafka, self._topics | topics if self._clears else topics)
+        return kafka
+
+    def _create(self, kafka: Blumfeld, topics: Mapping[str, Topic]) -> None:
+        """A topic that already has these options stays, so that its clients are not disturbed."""
+        if not topics:
+            return
+        created = self._created.setdefault(kafka, dict(self._topics))
+        existing = {one["name"] for one in kafka._control.get("topics")["topics"]}
         for name, topic in topics.items():
-            if name in self._topics:
+            if name in existing:
+                if created.get(name) == topic:
+                    continue
                 kafka.delete_topic(name)
             kafka.create_topic(name, **topic)
-        return kafka
+            created[name] = topic
 
     def _with(self, kind: type[AnyBlumfeld], options: Mapping[str, Any]) -> AnyBlumfeld:
         key = f"{kind.__name__} {sorted(options.items())}"

@@ -44,10 +44,13 @@ SECONDS_LEFT: pytest.StashKey[float] = pytest.StashKey()
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("blumfeld_topics", "topics of the fixture blumfeld, as NAME or NAME:PARTITIONS", "linelist")
     parser.addini("blumfeld_settings", "Kafka's settings of the fixture blumfeld, as NAME=VALUE", "linelist")
+    parser.addini("blumfeld_before_each", "how the fixtures empty the broker: reset or clear", default="reset")
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", MARKER)
+    if (how := config.getini("blumfeld_before_each")) not in ("reset", "clear"):
+        raise pytest.UsageError(f"blumfeld_before_each is {how!r}; set it to reset or clear")
     if topics := config.getini("blumfeld_topics"):
         from .options import topics_of
 
@@ -61,7 +64,11 @@ def brokers_of(config: pytest.Config) -> Brokers:
     if BROKERS not in config.stash:
         from .fixtures import Brokers
 
-        config.stash[BROKERS] = Brokers(config.getini("blumfeld_topics"), config.getini("blumfeld_settings"))
+        config.stash[BROKERS] = Brokers(
+            config.getini("blumfeld_topics"),
+            config.getini("blumfeld_settings"),
+            clears=config.getini("blumfeld_before_each") == "clear",
+        )
     return config.stash[BROKERS]
 
 
