@@ -6,9 +6,10 @@ import java.lang.annotation.Inherited;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Starts a broker for the application context of a Spring test, instead of {@code @EmbeddedKafka}.
+ * Starts a broker for a Spring test, instead of {@code @EmbeddedKafka}, whose attributes it accepts.
  *
  * <pre>{@code
  * @EmbeddedBlumfeld(topics = "orders")
@@ -20,9 +21,15 @@ import java.lang.annotation.Target;
  *
  * <p>Sets {@code spring.kafka.bootstrap-servers}, {@code blumfeld.schema-registry-url}, and for tests that were written for
  * {@code @EmbeddedKafka} also {@code spring.embedded.kafka.brokers}. The broker runs as long as the context, which Spring may
- * cache for several test classes.
+ * cache for several test classes. With spring-kafka-test, the context also has an {@code EmbeddedKafkaBroker}.
+ *
+ * <p>In a JUnit class without an application context, the broker runs as long as the class. The addresses are then system
+ * properties, and methods and constructors may have a parameter of the type {@link Blumfeld} or {@code EmbeddedKafkaBroker}.
+ *
+ * <p>All texts may contain placeholders, such as {@code ${app.topic}}.
  */
 @Documented
+@ExtendWith(EmbeddedBlumfeldExtension.class)
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
@@ -30,7 +37,7 @@ public @interface EmbeddedBlumfeld {
     /** Topics to create: {@code "orders"}, or {@code "orders:3"} with three partitions. */
     String[] topics() default {};
 
-    /** The number of partitions of {@link #topics} without a number, and of topics that clients create. */
+    /** The number of partitions of {@link #topics} without a number, and of topics that clients create. {@code @EmbeddedKafka} has 2. */
     int partitions() default 1;
 
     /** Broker settings, such as {@code "log.retention.ms=1000"}. */
@@ -53,4 +60,37 @@ public @interface EmbeddedBlumfeld {
 
     /** Whether {@link Blumfeld#clear} runs before each test, in place of any reset. Listeners then keep their partitions. */
     boolean clearBeforeEach() default false;
+
+    /** The same as {@link #brokers}. */
+    int value() default 1;
+
+    /** The same as {@link #brokers}. */
+    int count() default 1;
+
+    /** The port of each broker, or 0 for free ports. A cluster needs ports without gaps, and the next one for its controller. */
+    int[] ports() default {0};
+
+    /** Broker settings in the syntax of a properties file. {@link #settings} override them. {@code listeners} sets the port. */
+    String[] brokerProperties() default {};
+
+    /** A file with broker settings, such as {@code "classpath:broker.properties"}. {@link #brokerProperties} override them. */
+    String brokerPropertiesLocation() default "";
+
+    /** How many seconds {@code EmbeddedKafkaBroker} waits for the creation of a topic. */
+    int adminTimeout() default 10;
+
+    /** Has no effect: the brokers stop together, after the tests. */
+    boolean controlledShutdown() default false;
+
+    /** Has no effect: there is no ZooKeeper. */
+    boolean kraft() default true;
+
+    /** Has no effect: there is no ZooKeeper. */
+    int zookeeperPort() default 0;
+
+    /** Has no effect: there is no ZooKeeper. */
+    int zkConnectionTimeout() default 18_000;
+
+    /** Has no effect: there is no ZooKeeper. */
+    int zkSessionTimeout() default 18_000;
 }

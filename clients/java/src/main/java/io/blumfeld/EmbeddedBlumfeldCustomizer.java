@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -16,6 +17,8 @@ import org.springframework.test.context.MergedContextConfiguration;
 
 /** Starts the broker of an {@link EmbeddedBlumfeld} with the application context. Spring caches equal contexts. */
 final class EmbeddedBlumfeldCustomizer implements ContextCustomizer {
+    private static final String KAFKA_BEAN = "embeddedKafka";
+
     private final EmbeddedBlumfeld options;
 
     private EmbeddedBlumfeldCustomizer(EmbeddedBlumfeld options) {
@@ -42,19 +45,33 @@ final class EmbeddedBlumfeldCustomizer implements ContextCustomizer {
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        BlumfeldBuilder builder = options.brokers() == 1 ? Blumfeld.broker() : Blumfeld.cluster(options.brokers());
-        builder.setting("num.partitions", options.partitions()).topics(options.topics());
-        for (String setting : options.settings()) builder.flags("--override", setting);
-        for (String schema : options.schemas()) builder.flags("--schema", schema);
-        Blumfeld kafka = builder.start();
+        EmbeddedBlumfeldBroker broker =
+                new EmbeddedBlumfeldBroker(options, context.getEnvironment()::resolvePlaceholders);
+        Blumfeld kafka = broker.kafka;
         Map<String, Supplier<String>> addresses = new LinkedHashMap<>();
-        addresses.put("spring.embedded.kafka.brokers", kafka::bootstrapServers);
-        addresses.put(options.bootstrapServersProperty(), kafka::bootstrapServers);
+        addresses.put(EmbeddedBlumfeldBroker.EMBEDDED_PROPERTY, kafka::bootstrapServers);
+        addresses.put(broker.bootstrapServersProperty, kafka::bootstrapServers);
         addresses.put("blumfeld.schema-registry-url", kafka::schemaRegistryUrl);
         context.getEnvironment().getPropertySources().addFirst(new AddressProperties(addresses));
         DefaultListableBeanFactory beans = (DefaultListableBeanFactory) context.getBeanFactory();
         beans.registerSingleton("blumfeld", kafka);
-        beans.registerDisposableBean("blumfeld", kafka::close);
+        beans.registerDisposableBean("blumfeld", broker::stop);
+        beans.registerSingleton(EmbeddedBlumfeldBroker.class.getName(), broker);
+        if (EmbeddedBlumfeldBroker.HAS_SPRING_KAFKA)
+            context.addBeanFactoryPostProcessor(factory -> addEmbeddedKafka(factory, broker));
+    }
+
+    /** Runs when Spring knows all beans, and has created none. A test may have its own {@code EmbeddedKafkaBroker}. */
+    private static void addEmbeddedKafka(ConfigurableListableBeanFactory beans, EmbeddedBlumfeldBroker broker) {
+        boolean hasOwn = beans.containsLocalBean(KAFKA_BEAN)
+                || beans.getBeanNamesForType(EmbeddedBlumfeldKafkaBroker.TYPE, true, false).length > 0;
+        if (hasOwn) return;
+        beans.registerSingleton(KAFKA_BEAN, new EmbeddedBlumfeldKafkaBroker(broker));
+        broker.systemProperties.addAll(
+                List.of(EmbeddedBlumfeldBroker.EMBEDDED_PROPERTY, broker.bootstrapServersProperty));
+        // As a system property, it would override the files of other contexts that start at the same time.
+        broker.systemProperties.remove(EmbeddedBlumfeldBroker.BOOT_PROPERTY);
+        broker.setSystemProperties();
     }
 
     /** Waits for the broker only when the application reads an address, so that both start at the same time. */

@@ -6,19 +6,33 @@ import org.springframework.test.context.TestExecutionListener;
 
 /** Resets or clears the broker of an {@link EmbeddedBlumfeld} before each test if the user wants it, and reports on failed tests. */
 final class EmbeddedBlumfeldListener implements TestExecutionListener {
-    private static final String SNAPSHOT = "before-each";
     private static final String START = "blumfeld.start";
+
+    private static boolean hasBroker(TestContext test) {
+        return EmbeddedBlumfeldCustomizer.optionsOf(test.getTestClass()) != null;
+    }
+
+    /** Spring may have cached the context since an earlier class, at whose end the system properties were restored. */
+    @Override
+    public void prepareTestInstance(TestContext test) {
+        if (hasBroker(test)) brokerOf(test).setSystemProperties();
+    }
 
     @Override
     public void beforeTestMethod(TestContext test) {
-        EmbeddedBlumfeld options = EmbeddedBlumfeldCustomizer.optionsOf(test.getTestClass());
-        if (options == null) return;
-        Blumfeld kafka = test.getApplicationContext().getBean(Blumfeld.class);
+        if (!hasBroker(test)) return;
+        EmbeddedBlumfeldBroker broker = brokerOf(test);
         test.setAttribute(START, Instant.now());
-        if (options.clearBeforeEach()) kafka.clear();
-        if (options.clearBeforeEach() || !options.resetBeforeEach()) return;
-        if (kafka.snapshots().stream().anyMatch(one -> one.name().equals(SNAPSHOT))) kafka.restore(SNAPSHOT);
-        else kafka.snapshot(SNAPSHOT);
+        broker.beforeEach();
+    }
+
+    @Override
+    public void afterTestClass(TestContext test) {
+        if (hasBroker(test) && test.hasApplicationContext()) brokerOf(test).restoreSystemProperties();
+    }
+
+    private static EmbeddedBlumfeldBroker brokerOf(TestContext test) {
+        return test.getApplicationContext().getBean(EmbeddedBlumfeldBroker.class);
     }
 
     /** Runs before the {@code @AfterEach} methods, which may stop the consumers that the report explains. */
@@ -37,9 +51,6 @@ final class EmbeddedBlumfeldListener implements TestExecutionListener {
         if (!FailureReport.isWanted(test.getTestException())) return;
         Instant start = (Instant) test.removeAttribute(START);
         if (start == null) return;
-        FailureReport.print(
-                test.getApplicationContext().getBean(Blumfeld.class),
-                test.getTestMethod().getName(),
-                start);
+        FailureReport.print(brokerOf(test).kafka, test.getTestMethod().getName(), start);
     }
 }

@@ -58,11 +58,10 @@ final class Executable {
         Properties about = new Properties();
         try (InputStream in = resource(folder + "blumfeld.properties")) {
             if (in == null)
-                throw new BlumfeldException(
-                        "the executable for " + platform() + " is not on the class path; run "
-                                + "`node clients/install.mjs java` in Blumfeld's checkout and, with Gradle, add the dependency "
-                                + "io.blumfeld:blumfeld-executable with the classifier " + platform()
-                                + ", or set BLUMFELD_EXECUTABLE to the path of a blumfeld command");
+                throw new BlumfeldException("the executable for " + platform() + " is not on the class path; run "
+                        + "`node clients/install.mjs java` in Blumfeld's checkout and, with Gradle, add the dependency "
+                        + "io.blumfeld:blumfeld-executable with the classifier " + platform()
+                        + ", or set BLUMFELD_EXECUTABLE to the path of a blumfeld command");
             about.load(in);
         }
         String hash = about.getProperty("sha256");
