@@ -20,9 +20,12 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BlumfeldTest {
     @RegisterExtension
@@ -153,6 +156,28 @@ class BlumfeldTest {
         assertTrue(assertThrows(BlumfeldException.class, () -> kafka.messages("others"))
                 .getMessage()
                 .contains("there is no topic others"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    void clearsTheRecordsOfAConsumerThatIsBehind(String protocol) {
+        Map<String, Object> settings = kafka.clientSettings();
+        settings.putAll(Map.of("group.id", "billing", "group.protocol", protocol, "auto.offset.reset", "latest"));
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of("orders"));
+            while (consumer.assignment().isEmpty()) consumer.poll(Duration.ofMillis(20));
+            consumer.assignment().forEach(consumer::position);
+            consumer.pause(consumer.assignment());
+            produce(0, "unread", "unread");
+            kafka.clear();
+            consumer.commitSync();
+            kafka.waitFor(Condition.group("billing").lag(0));
+            produce(0, "next");
+            // Drops the records that the consumer has already fetched.
+            consumer.assignment().forEach(one -> consumer.seek(one, 0));
+            consumer.resume(consumer.assignment());
+            assertEquals(List.of("next"), Clients.poll(consumer, 1));
+        }
     }
 
     @Test
