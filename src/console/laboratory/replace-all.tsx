@@ -1,4 +1,4 @@
-/** Resets the broker or restores a snapshot, after showing everything that this deletes. */
+/** Resets or clears the broker, or restores a snapshot, after showing everything that this deletes. */
 import type { JSX } from 'preact';
 import type { GroupList, GroupSummary } from '../../control/operations/groups.ts';
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
@@ -18,19 +18,36 @@ export interface Snapshot {
   readonly sizeBytes: number;
 }
 
+export type Replacement = Snapshot | 'reset' | 'clear';
+
 interface ReplaceAllProps {
-  /** The snapshot to restore. Undefined resets the broker. */
-  readonly snapshot: Snapshot | undefined;
+  readonly replacement: Replacement;
   onClose(): void;
 }
 
-export function ReplaceAll({ snapshot, onClose }: ReplaceAllProps): JSX.Element {
+function stepOf(replacement: Replacement, address: string) {
+  if (replacement === 'reset') {
+    const result =
+      'Afterwards, the broker has only the topics of its start command, without records. Users, ACLs, quotas and settings return to their state at startup. Forks stop.';
+    return { path: 'reset', label: 'Reset', done: 'Reset', name: address, result };
+  }
+  if (replacement === 'clear') {
+    const result =
+      'Afterwards, the topics have no records, and all groups are at their end. Schemas and the changelogs of Kafka Streams keep their records. Faults are removed, and forks stop.';
+    return { path: 'clear', label: 'Clear', done: 'Cleared', name: address, result };
+  }
+  const { name, createdMs, sizeBytes } = replacement;
+  const result = `Afterwards, the broker has the topics and groups of the snapshot from ${moment(createdMs).slice(0, 19)} (${bytes(sizeBytes)}).`;
+  return { path: at`snapshots/${name}/restore`, label: 'Restore', done: 'Restored', name, result };
+}
+
+export function ReplaceAll({ replacement, onClose }: ReplaceAllProps): JSX.Element {
   const watched = { topics: useWatched<TopicList>('topics'), groups: useWatched<GroupList>('groups') };
   const address = addressIn(useIdentity().value);
   const topics = watched.topics.value && userTopics(watched.topics.value);
   const groups = watched.groups.value?.groups;
   const error = watched.topics.error ?? watched.groups.error;
-  const title = snapshot === undefined ? `Reset ${address}` : `Restore ${line(snapshot.name)}`;
+  const step = stepOf(replacement, address);
   const isKnown = topics !== undefined && groups !== undefined && address !== '';
 
   const change = async (): Promise<void> => {
@@ -43,26 +60,21 @@ export function ReplaceAll({ snapshot, onClose }: ReplaceAllProps): JSX.Element 
       for (const { refresh } of Object.values(watched)) refresh();
       throw new Error(`Nothing was deleted, because ${unseen.map(line).join(', ')} did not exist before. Check the list again.`);
     }
-    await ask(snapshot === undefined ? 'reset' : at`snapshots/${snapshot.name}/restore`, { method: 'POST' });
-    notify(snapshot === undefined ? `Reset ${address}` : `Restored ${line(snapshot.name)}`);
+    await ask(step.path, { method: 'POST' });
+    notify(`${step.done} ${line(step.name)}`);
   };
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={`${step.label} ${line(step.name)}`} onClose={onClose}>
       {error !== undefined && <Problem error={error} />}
       <LosingChange
-        label={snapshot === undefined ? 'Reset' : 'Restore'}
+        label={step.label}
         records={isKnown ? topics.reduce((sum, { records }) => sum + records, 0) : undefined}
-        name={snapshot === undefined ? address : snapshot.name}
+        name={step.name}
         change={change}
         onClose={onClose}
       >
         {isKnown && <Losses topics={topics} groups={groups} />}
-        <p>
-          {snapshot === undefined
-            ? 'Afterwards, the broker has only the topics of its start command, without records. Users, ACLs, quotas and settings return to their state at startup. Forks stop.'
-            : `Afterwards, the broker has the topics and groups of the snapshot from ${moment(snapshot.createdMs).slice(0, 19)} (${bytes(snapshot.sizeBytes)}).`}{' '}
-          Snapshots are kept.
-        </p>
+        <p>{step.result} Snapshots are kept.</p>
       </LosingChange>
     </Dialog>
   );

@@ -6,14 +6,12 @@ import { bytes, moment } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { line } from '../plain.ts';
 import { useWatched } from '../watching.ts';
-import { ReplaceAll, type Snapshot } from './replace-all.tsx';
-
-const RESET = 'reset';
+import { ReplaceAll, type Replacement, type Snapshot } from './replace-all.tsx';
 
 export function Snapshots(): JSX.Element {
   const { value, refresh } = useWatched<{ readonly snapshots: readonly Snapshot[] }>('snapshots');
   const [name, setName] = useState('');
-  const [chosen, setChosen] = useState<Snapshot | typeof RESET | undefined>();
+  const [chosen, setChosen] = useState<Replacement | undefined>();
   const take = async (): Promise<void> => {
     await ask(at`snapshots/${name}`, { method: 'PUT' });
     notify(`Took the snapshot ${line(name)}`);
@@ -36,8 +34,12 @@ export function Snapshots(): JSX.Element {
             </li>
           ))}
           <li>
+            <span class="name">Same topics and groups, without records</span>
+            <button onClick={() => setChosen('clear')}>Clear</button>
+          </li>
+          <li>
             <span class="name">Empty broker</span>
-            <button onClick={() => setChosen(RESET)}>Reset</button>
+            <button onClick={() => setChosen('reset')}>Reset</button>
           </li>
         </ul>
         <ChangeForm label="Take a snapshot" change={take} isDisabled={name === ''}>
@@ -49,9 +51,7 @@ export function Snapshots(): JSX.Element {
           />
         </ChangeForm>
       </section>
-      {chosen !== undefined && (
-        <ReplaceAll snapshot={chosen === RESET ? undefined : chosen} onClose={() => setChosen(undefined)} />
-      )}
+      {chosen !== undefined && <ReplaceAll replacement={chosen} onClose={() => setChosen(undefined)} />}
     </>
   );
 }

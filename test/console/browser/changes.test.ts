@@ -248,6 +248,20 @@ for (const isAnyKafka of [false, true]) {
       await page.context().close();
     });
 
+    ownIt('clears the records, and keeps the topics', async () => {
+      await control.ask('POST', 'topics', { name: 'cleared' });
+      await write('cleared', 1000);
+      const { page, complaints } = await open('/laboratory');
+      const dialog = page.getByRole('dialog');
+      await page.getByRole('listitem').filter({ hasText: 'without records' }).getByRole('button').click();
+      await dialog.getByLabel(/^Type .* to confirm/).fill(broker.bootstrapServers);
+      await dialog.getByRole('button', { name: 'Clear' }).click();
+      await page.getByRole('status').filter({ hasText: 'Cleared' }).waitFor();
+      expect(await broker.messages('cleared')).to.deep.equal([]);
+      expect(complaints).to.deep.equal([]);
+      await page.context().close();
+    });
+
     ownIt('says what a reset deletes, and deletes nothing else', async () => {
       await control.ask('POST', 'topics', { name: 'old' });
       await write('old', 1000);
