@@ -36,15 +36,21 @@ public final class SpringKafka {
     return CompletableFuture.allOf(values.stream().map(value -> template.send("orders", key, value)).toArray(CompletableFuture[]::new)).join();
   }
 
+  /** A factory connects when it is first used, and keeps the producer that it gets back. */
+  private static KafkaTemplate<String, String> connected(DefaultKafkaProducerFactory<String, String> factory) {
+    factory.createProducer().close();
+    return new KafkaTemplate<>(factory);
+  }
+
   private static void produce(Application application) throws IOException {
-    KafkaTemplate<String, String> template = new KafkaTemplate<>(new DefaultKafkaProducerFactory<>(application.producerSettings()));
+    KafkaTemplate<String, String> template = connected(new DefaultKafkaProducerFactory<>(application.producerSettings()));
     Application.serve((key, values) -> send(template, key, values));
   }
 
   private static void produceInTransactions(Application application) throws IOException {
     DefaultKafkaProducerFactory<String, String> factory = new DefaultKafkaProducerFactory<>(application.producerSettings());
     factory.setTransactionIdPrefix("payments");
-    KafkaTemplate<String, String> template = new KafkaTemplate<>(factory);
+    KafkaTemplate<String, String> template = connected(factory);
     Application.serve((key, values) -> template.executeInTransaction(operations -> send(operations, key, values)));
   }
 
