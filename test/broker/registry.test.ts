@@ -24,22 +24,22 @@ describe('the schema registry of a broker', () => {
   });
   after(() => broker.stop());
 
-  it('is emptied by a reset', async () => {
+  it('loses its subjects in a reset, but assigns no id again', async () => {
     expect(await register(broker, 'orders-value')).to.equal(1);
     expect(await register(broker, 'others-value', '"string"')).to.equal(2);
     await broker.reset();
     expect(await ask(broker, '/subjects')).to.deep.equal([]);
-    expect(await register(broker, 'orders-value', '"long"')).to.equal(1);
+    expect(await register(broker, 'orders-value', '"long"')).to.equal(3);
   });
 
   it('returns to a snapshot, even if it has the same number of records since', async () => {
     await broker.reset();
     await register(broker, 'one');
     await broker.snapshot('one');
-    await register(broker, 'two', '"string"');
+    const id = await register(broker, 'two', '"boolean"');
     await broker.restore('one');
     expect(await ask(broker, '/subjects')).to.deep.equal(['one']);
-    expect(await register(broker, 'three', '"long"')).to.equal(2);
+    expect(await register(broker, 'three', '"double"')).to.equal(id + 1);
     await broker.restore('one');
     expect(await ask(broker, '/subjects')).to.deep.equal(['one']);
   });

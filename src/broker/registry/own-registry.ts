@@ -76,7 +76,13 @@ export async function openOwnRegistry(
         callerOf(async (request) => (await load()).handleOwn(request)),
       );
     };
-    return { url, close, client, registerSchemas: async () => register?.(await client()) };
+    const registerSchemas = async (): Promise<void> => {
+      if (register === undefined) return;
+      // This is the last step of a reset, so the registry must not wait for its end.
+      (await import('../../lab/snapshots/replacing.ts')).endReplacing((await around.running)());
+      await register(await client());
+    };
+    return { url, close, client, registerSchemas };
   } catch (error) {
     if (!isOptional || register !== undefined) throw error;
     around.log.warn(`there is no schema registry: ${messageOf(error)}`);
