@@ -8,10 +8,12 @@ import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { explained, type Explanation } from '../inspect/explain/cause.ts';
 import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
-import { MembershipLog } from './explain/membership-log.ts';
+import { type MembershipEvent, MembershipLog } from './explain/membership-log.ts';
 import { watchMembers } from './explain/members.ts';
 import { answerTo, checkQuestion, type Insight, type Question } from '../inspect/explain/question.ts';
 import { causesOfEvictions, causesOfRebalances } from './explain/rebalances.ts';
+import { formerMembers, withEffectsOfReset } from './explain/reset.ts';
+import { lastResetOf } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
 
@@ -38,13 +40,15 @@ export async function explain(
       `broker ${coordinator} coordinates ${question.group ?? question.transactionalId}; send the request to it`,
     );
   const kafka = kafkaOf(running);
-  return answerTo(question, kafka, insightOf(running, kafka, pause, requests));
+  const revised: Insight['revised'] = (causes) => withEffectsOfReset(question, causes, running);
+  return answerTo(question, kafka, { ...insightOf(running, kafka, pause, requests), revised });
 }
 
 function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests: readonly RecordedRequest[]): Insight {
   const watched = membershipLogs.get(running) ?? new MembershipLog(running);
   membershipLogs.set(running, watched);
   const { clock } = running.services;
+  const reset = lastResetOf(running);
   return {
     async watch(group, leastMs) {
       const before = throttled(group, running);
@@ -62,14 +66,38 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
       ...(await missingTopics(running, kafka)),
       ...unreachableAddress(running),
     ],
-    readers: (topic) => lateReaders(topic, requests, kafka),
-    rebalances: (groupId) => causesOfRebalances(watched.of(groupId), clock.now()),
+    readers: (topic) => {
+      const former = formerMembers(running);
+      return lateReaders(
+        topic,
+        requests.filter(({ clientId }) => !former.has(clientId)),
+        kafka,
+      );
+    },
+    rebalances: (groupId) =>
+      causesOfRebalances(sinceRecovery(watched.of(groupId), reset?.timeMs, formerMembers(running, groupId)), clock.now()),
     evictions: (groupId, when) => {
-      const evicted = running.services.groups.evicted.filter((one) => one.groupId === groupId);
+      const evicted = running.services.groups.evicted.filter(
+        (one) => one.groupId === groupId && reset?.evicted.has(one) !== true,
+      );
       return causesOfEvictions(evicted, when, clock.now());
     },
     note: `Membership changes have been recorded since ${new Date(watched.sinceMs).toISOString()}.`,
   };
+}
+
+/** Omits the events before a reset, and those of its former members until they have joined again. */
+function sinceRecovery(
+  all: readonly MembershipEvent[],
+  resetMs: number | undefined,
+  former: ReadonlySet<string>,
+): readonly MembershipEvent[] {
+  const away = new Set(former);
+  return all.filter(({ kind, timeMs, clientId }) => {
+    if (timeMs < (resetMs ?? 0)) return false;
+    if (kind === 'joined') away.delete(clientId);
+    return !away.has(clientId);
+  });
 }
 
 /** For a topic, returns this broker, because every broker can explain topics. */

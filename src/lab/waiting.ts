@@ -5,6 +5,7 @@ import { ChangeSignal } from '../inspect/change-signal.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { RunningBroker } from './broker-access.ts';
 import { type Condition, type Met, DEFAULT_TIMEOUT_MS, type WaitOptions, type Watched } from './waiting/condition.ts';
+import { explainReset, resetsTogether } from './explain/reset.ts';
 import { faultCondition } from './waiting/faults.ts';
 import { groupCondition } from './waiting/groups.ts';
 import { messagesCondition } from './waiting/messages.ts';
@@ -37,7 +38,11 @@ export async function waitFor<C extends Condition>(
       const isLast = isLate;
       const check = await watched.check(isLast);
       if ('met' in check) return check.met as Met<C>;
-      if (isLast) throw new Refusal('timeout', `waited ${timeoutMs} ms for ${watched.wanted}; ${check.instead}`);
+      if (isLast)
+        throw new Refusal(
+          'timeout',
+          `waited ${timeoutMs} ms for ${watched.wanted}; ${check.instead}${await afterReset(brokers)}`,
+        );
       await changes.changed();
     }
   } finally {
@@ -45,6 +50,12 @@ export async function waitFor<C extends Condition>(
     signal?.removeEventListener('abort', end);
     watched.end();
   }
+}
+
+async function afterReset(brokers: readonly RunningBroker[]): Promise<string> {
+  const found = await Promise.allSettled(brokers.map((running) => explainReset(running)));
+  const { text } = resetsTogether(found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
+  return text === '' ? '' : `. ${text}`;
 }
 
 function watchedOf(brokers: readonly RunningBroker[], machine: Clock, condition: Condition): Watched {

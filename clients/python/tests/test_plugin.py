@@ -193,6 +193,32 @@ def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
     assert result.stdout.str().count("- Blumfeld -") == 2
 
 
+def test_failed_tests_name_the_clients_that_outlived_the_reset(pytester: pytest.Pytester) -> None:
+    tests = """
+        from confluent_kafka import Consumer
+
+        def test_first(blumfeld):
+            blumfeld.create_topic("payments")
+            global consumer
+            consumer = Consumer({**blumfeld.client_settings(), "group.id": "billing", "client.id": "app"})
+            consumer.subscribe(["payments"])
+            blumfeld.wait_for(lambda: consumer.poll(0.1) or consumer.assignment())
+
+        def test_second(blumfeld):
+            consumer.poll(1.5)
+            assert False
+
+        def test_last():
+            consumer.close()
+    """
+    result = run(pytester, tests=tests)
+    result.assert_outcomes(passed=2, failed=1)
+    result.stdout.fnmatch_lines(
+        ["The reset deleted the topic payments. app (*, group billing) was connected before the reset*clear()*"]
+    )
+    result.stdout.no_fnmatch_line("The last errors that clients received:")
+
+
 def test_parallel_workers_have_their_own_brokers(pytester: pytest.Pytester) -> None:
     pytest.importorskip("xdist")
     tests = """

@@ -1,6 +1,7 @@
 /** Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open. */
 import { Type } from 'typebox';
 import { isKnownElsewhere, together } from '../../lab/explain.ts';
+import { explainReset, resetsTogether } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { Failure } from '../failure.ts';
 import { operation } from '../operation.ts';
@@ -60,5 +61,21 @@ export const EXPLAIN_OPERATIONS = [
       return explainWithKafka(parameters, kafka);
     },
     merge: (answers) => together(answers.filter((answer) => answer.text !== '')),
+  }),
+  operation({
+    method: 'GET',
+    path: 'explain/reset',
+    summary: 'What the latest reset or restore did to the clients that stayed connected',
+    description: 'Starts the recording of requests.',
+    changes: false,
+    answer: Type.Object({
+      text: Type.String({ description: 'The causes and the clients in one paragraph. Empty if no client outlived a reset' }),
+      causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
+      recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
+        description: 'The recorded requests that failed because of the reset',
+      }),
+    }),
+    run: async (laboratory) => explainReset(laboratory.running, (await laboratory.requests()).list()),
+    merge: resetsTogether,
   }),
 ];

@@ -24,6 +24,8 @@ export interface Insight extends Watch {
   readers(topic: string): Promise<readonly Cause[]>;
   /** Finds members that missed a deadline. */
   evictions(groupId: string, when: 'recent' | 'earlier'): readonly Cause[];
+  /** Corrects the causes that were found, before the most likely ones are selected. */
+  revised?(causes: readonly Cause[]): Promise<readonly Cause[]>;
   /** The last sentence in the explanation of a group. */
   readonly note: string;
 }
@@ -41,10 +43,14 @@ export async function answerTo(
   kafka: Kafka,
   insight: Insight,
 ): Promise<Explanation> {
+  const revised = async (causes: readonly Cause[]): Promise<readonly Cause[]> => (await insight.revised?.(causes)) ?? causes;
   if (transactionalId !== undefined) return explained(await causesOfTransaction(transactionalId, kafka));
   if (topic !== undefined) {
     const causes = await causesOfTopic(topic, kafka);
-    return explained(causes.length > 0 ? causes : await insight.readers(topic), `This broker sees no problem with ${topic}.`);
+    return explained(
+      await revised(causes.length > 0 ? causes : await insight.readers(topic)),
+      `This broker sees no problem with ${topic}.`,
+    );
   }
   const group = await findGroup(groupId, kafka);
   const hasMembers = group !== undefined && group.members.length > 0;
@@ -59,7 +65,7 @@ export async function answerTo(
       ];
   const all = [...insight.rebalances(groupId), ...causes];
   return explained(
-    all.length === 0 && group !== undefined ? await causesOfRest(group, kafka) : all,
+    await revised(all.length === 0 && group !== undefined ? await causesOfRest(group, kafka) : all),
     `This broker sees no problem that keeps the members of ${groupId} from reading.`,
     insight.note,
   );

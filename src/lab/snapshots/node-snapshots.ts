@@ -27,6 +27,7 @@ import {
   replaceTopics,
   startLeaderEpochsAbove,
 } from './restore.ts';
+import { rememberReset } from './last-reset.ts';
 import { checkOnline, copyLogs, type PlacedLog, recordsOf } from './snapshot.ts';
 import {
   type CopiedPartition,
@@ -109,6 +110,7 @@ async function startOfBatch({ log }: Partition, offset: number): Promise<number>
 
 export class NodeSnapshots implements SnapshotNode {
   readonly #broker: BrokerAccess;
+  #endRemembering: (() => void) | undefined;
   readonly undo: () => Promise<void>;
   #letGo: () => void = () => undefined;
   #isReplaced = false;
@@ -140,6 +142,7 @@ export class NodeSnapshots implements SnapshotNode {
       endReplacing?.();
     };
     await ready;
+    if (isReplaced) this.#endRemembering = await rememberReset(this.#broker.running());
   }
 
   async former(): Promise<Former> {
@@ -160,6 +163,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async release(): Promise<void> {
+    this.#endRemembering?.();
+    this.#endRemembering = undefined;
     this.#letGo();
     for (const directory of this.#services.logDirectories) await directory.refuseReceived();
   }

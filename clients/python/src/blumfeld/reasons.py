@@ -1,4 +1,4 @@
-"""What a broker knows about a failed test: the errors that clients received, and the likely cause."""
+"""What a broker knows about a failed test: the errors that clients received, the likely cause, and what a reset did."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from .broker import Blumfeld
 from .errors import BlumfeldError
+from .requests import Request
 from .results import Cause
 
 MOST_ERRORS = 5
@@ -18,26 +19,32 @@ USUAL = {"NONE", "MEMBER_ID_REQUIRED"}
 def reasons(kafka: Blumfeld, seconds: float) -> str:
     """Returns an empty text if there is nothing to report. Begins no explanation after this time."""
     try:
-        parts = [_errors(kafka), _first_cause(kafka, time.monotonic() + seconds)]
+        # Read first, so that the broker's answer covers all of them.
+        requests = kafka.requests()
+        reset = kafka._control.get("explain/reset")
+        recoveries = {(one["nodeId"], one["id"]) for one in reset["recoveries"]}
+        errors = _errors([one for one in requests if (one.node_id, one.id) not in recoveries])
+        cause = _first_cause(kafka, time.monotonic() + seconds, reset["text"])
+        parts = [errors, cause, reset["text"]]
     except BlumfeldError as error:
         return str(error)
     return "\n\n".join(part for part in parts if part)
 
 
-def _errors(kafka: Blumfeld) -> str:
-    failed = [one for one in kafka.requests() if one.error is not None and one.error not in USUAL]
+def _errors(requests: list[Request]) -> str:
+    failed = [one for one in requests if one.error is not None and one.error not in USUAL]
     if not failed:
         return ""
     lines = [f"  {one.client_id}: {' '.join([one.api, *one.topics])}: {one.error}" for one in failed[-MOST_ERRORS:]]
     return "\n".join(["The last errors that clients received:", *lines])
 
 
-def _first_cause(kafka: Blumfeld, end: float) -> str:
+def _first_cause(kafka: Blumfeld, end: float, of_reset: str) -> str:
     for subject, question in _questions(kafka):
         if time.monotonic() > end:
             break
         for cause in kafka.explain(**question).causes:
-            return f"{subject}: {_sentences(cause)}"
+            return "" if cause.cause in of_reset else f"{subject}: {_sentences(cause)}"
     return ""
 
 

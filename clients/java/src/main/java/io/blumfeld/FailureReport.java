@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Prints why a test may have failed: the last errors that clients received, and the most likely cause that the broker finds. */
+/** Prints why a test may have failed: the last errors that clients received, the most likely cause, and what a reset did. */
 final class FailureReport {
     private static final int MOST = 5;
     /** Clients always get these errors, and handle them. */
@@ -40,10 +40,15 @@ final class FailureReport {
     private void print(String test, Instant start) {
         List<String> lines = new ArrayList<>();
         try {
-            for (Request one : errors(start)) lines.add("  " + lineOf(one));
+            // Read first, so that the broker's answer covers all of them.
+            List<Request> requests = kafka.requests();
+            Map<String, Object> reset = kafka.control().get("explain/reset");
+            String ofReset = new Explanation(reset).text();
+            for (Request one : errors(requests, start, reset)) lines.add("  " + lineOf(one));
             if (!lines.isEmpty()) lines.add(0, "The last errors that clients received:");
-            String cause = firstCause();
+            String cause = firstCause(ofReset);
             if (cause != null) lines.add(cause);
+            if (!ofReset.isEmpty()) lines.add(ofReset);
             List<String> log = kafka.server().logSince(start);
             if (!log.isEmpty()) lines.add("The broker's log:");
             for (String one : last(log)) lines.add("  " + one);
@@ -55,10 +60,13 @@ final class FailureReport {
         System.err.println(String.join(System.lineSeparator(), lines));
     }
 
-    private List<Request> errors(Instant start) {
-        List<Request> errors = new ArrayList<>(kafka.requests());
+    private static List<Request> errors(List<Request> requests, Instant start, Map<String, Object> reset) {
+        List<String> recoveries =
+                Answer.list(reset, "recoveries", one -> number(one, "nodeId") + " " + number(one, "id"));
+        List<Request> errors = new ArrayList<>(requests);
         errors.removeIf(one -> one.error() == null
                 || NORMAL.contains(one.error())
+                || recoveries.contains(one.nodeId() + " " + one.id())
                 || one.time().isBefore(start));
         return last(errors);
     }
@@ -73,7 +81,7 @@ final class FailureReport {
     }
 
     /** Groups without members come last, because most tests stop their consumers before the end. */
-    private @Nullable String firstCause() {
+    private @Nullable String firstCause(String ofReset) {
         List<String[]> questions = new ArrayList<>();
         List<String[]> stopped = new ArrayList<>();
         for (Map<String, Object> one : listOf("groups")) {
@@ -87,8 +95,9 @@ final class FailureReport {
         questions.addAll(stopped);
         for (String[] one : questions) {
             List<Cause> causes = explain(one[0], one[1]);
-            if (!causes.isEmpty())
-                return lineOf((one[0].equals("group") ? "Group " : "Topic ") + one[1], causes.get(0));
+            if (causes.isEmpty()) continue;
+            if (ofReset.contains(causes.get(0).cause())) return null;
+            return lineOf((one[0].equals("group") ? "Group " : "Topic ") + one[1], causes.get(0));
         }
         return null;
     }

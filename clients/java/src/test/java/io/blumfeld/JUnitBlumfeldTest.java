@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,9 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -433,6 +437,39 @@ class JUnitBlumfeldTest {
         assertEquals("", printedBy(Warned.class, "passes", 1, 0));
         String printed = printedBy(Warned.class, "fails", 0, 1);
         assertTrue(printed.contains("The broker's log:"), printed);
+    }
+
+    static class Outliving {
+        @RegisterExtension
+        static Blumfeld kafka =
+                Blumfeld.broker().setting("auto.create.topics.enable", false).build();
+
+        @Test
+        void fails() {
+            kafka.createTopic("payments", 1);
+            var settings = new HashMap<>(kafka.clientSettings());
+            settings.putAll(Map.of("client.id", "till", "metadata.max.age.ms", "50"));
+            producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+            producer.partitionsFor("payments");
+            kafka.reset();
+            kafka.waitFor(
+                    () -> kafka.requests().stream().anyMatch(one -> "UNKNOWN_TOPIC_OR_PARTITION".equals(one.error())));
+            throw new AssertionError();
+        }
+
+        KafkaProducer<String, String> producer;
+
+        @AfterEach
+        void close() {
+            producer.close();
+        }
+    }
+
+    @Test
+    void failedTestsNameTheClientsThatOutlivedAReset() {
+        String printed = printedBy(Outliving.class, "fails", 0, 1);
+        assertTrue(printed.contains("The reset deleted the topic payments. till (apache-kafka-java "), printed);
+        assertFalse(printed.contains("The last errors that clients received:"), printed);
     }
 
     static class FailingBefore extends Failing {

@@ -1,0 +1,105 @@
+/** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
+import { describedGroups, type Group } from '../../admin/group-kinds.ts';
+import { listedGroups } from '../../admin/groups.ts';
+import type { Evicted } from '../../machine/group/input.ts';
+import type { ClientConnection, RunningBroker } from '../broker-access.ts';
+import { kafkaOf } from '../own-broker.ts';
+
+/** A client that was a member of a group when it was reset. */
+export interface FormerMember {
+  readonly groupId: string;
+  readonly clientId: string;
+  readonly software: string;
+  readonly connectionIds: readonly number[];
+  readonly subscribed: readonly string[];
+  /** The topics of its state stores, if it belongs to Kafka Streams. */
+  readonly changelogs: readonly string[];
+}
+
+export interface LastReset {
+  /** When the broker began to hold requests, by its clock. */
+  readonly timeMs: number;
+  readonly connectionIds: ReadonlySet<number>;
+  readonly members: readonly FormerMember[];
+  /** The topics that this reset or an earlier one deleted and did not create again, with their numbers of partitions. */
+  readonly deleted: ReadonlyMap<string, number>;
+  /** The evictions before the reset. */
+  readonly evicted: ReadonlySet<Evicted>;
+}
+
+const MOST_DELETED = 1000;
+
+const lastResets = new WeakMap<RunningBroker['services'], LastReset>();
+
+export const lastResetOf = ({ services }: RunningBroker): LastReset | undefined => lastResets.get(services);
+
+/** Returns an empty text if the client has not named its software. */
+export const softwareOf = ({ clientSoftwareName: name, clientSoftwareVersion: version }: ClientConnection): string =>
+  name === 'unknown' ? '' : `${name} ${version}`;
+
+/** Call this function before the topics are replaced, and the returned function afterwards. */
+export async function rememberReset(running: RunningBroker): Promise<() => void> {
+  const { services } = running;
+  const { clock } = services;
+  const startMs = clock.now();
+  const connections = [...running.connections()];
+  const connectionIds = new Set(connections.map(({ id }) => id));
+  const previous = lastResetOf(running);
+  const topics = Array.from(services.image.topicsByName.values(), ({ name, partitions }) => [name, partitions.size] as const);
+  const before = connections.length === 0 ? [] : [...(previous?.deleted ?? []), ...topics].slice(-MOST_DELETED);
+  const earlier = (previous?.members ?? []).filter((member) => member.connectionIds.some((id) => connectionIds.has(id)));
+  const groups = connections.length === 0 ? [] : await groupsOf(running);
+  const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
+  return () => {
+    for (const connection of connections) connection.missingTopic = undefined;
+    lastResets.set(services, {
+      // A reset may set the clock back.
+      timeMs: Math.min(startMs, clock.now()),
+      connectionIds,
+      members: [...new Map([...earlier, ...current].map((one) => [`${one.groupId} ${one.clientId}`, one])).values()],
+      deleted: new Map(before.filter(([name]) => !services.image.topicsByName.has(name))),
+      evicted: new Set(services.groups.evicted),
+    });
+  };
+}
+
+async function groupsOf(running: RunningBroker): Promise<readonly Group[]> {
+  if (!running.services.groups.topic.exists) return [];
+  const kafka = kafkaOf(running);
+  try {
+    return await describedGroups(await listedGroups(kafka), kafka, kafka.any);
+  } catch {
+    // The reset must also work while a coordinator is loading or has failed.
+    return [];
+  }
+}
+
+/** Omits topics that are known to be empty, because their stores are empty, too. */
+function changelogsOf({ groupId }: Group, { services: { image, partitions } }: RunningBroker): readonly string[] {
+  const isEmpty = (name: string, index: number): boolean => partitions.find(name, index)?.log.logEndOffset === 0;
+  return Array.from(image.topicsByName.values())
+    .filter(({ name }) => name.startsWith(`${groupId}-`) && name.endsWith('-changelog'))
+    .filter((topic) => ![...topic.partitions.keys()].every((index) => isEmpty(topic.name, index)))
+    .map(({ name }) => name);
+}
+
+function membersOf(
+  { groupId, members }: Group,
+  changelogs: readonly string[],
+  connections: readonly ClientConnection[],
+  earlier: readonly FormerMember[],
+): readonly FormerMember[] {
+  return members.flatMap(({ memberId, clientId, subscribed }) => {
+    const named = connections.filter((one) => one.clientId === clientId);
+    // Many clients have the default client id of their library. Each thread of Kafka Streams has its own.
+    const beating = clientId.includes('StreamThread') ? [] : named.filter(({ memberIds }) => memberIds?.has(memberId) === true);
+    const own = beating.length > 0 ? beating : named;
+    const [first] = own;
+    if (first === undefined) return [];
+    const known = earlier.find((one) => one.groupId === groupId && one.clientId === clientId);
+    const client = { clientId, software: softwareOf(first), connectionIds: own.map(({ id }) => id) };
+    // A group that is rebalancing does not show the topics of its members.
+    const topics = subscribed.length > 0 ? subscribed : (known?.subscribed ?? []);
+    return [{ groupId, ...client, subscribed: topics, changelogs: [...new Set([...(known?.changelogs ?? []), ...changelogs])] }];
+  });
+}
