@@ -20,6 +20,8 @@ export interface Cell {
 export interface Result {
   /** Undefined if all tests have passed. */
   readonly failure?: string;
+  /** What the libraries for Java and Python print about the reset when the test has failed. */
+  readonly report?: string;
   /** The longest time from the end of a reset to the last record of its test. */
   readonly slowestMs: number;
 }
@@ -90,7 +92,7 @@ async function untilRunning(broker: Broker, program: Program, role: Role): Promi
 
 function empty(broker: Broker, way: Way, below: Below): Promise<void> {
   if (way === 'restore') return broker.restore(SNAPSHOTS[below(SNAPSHOTS.length)] ?? '');
-  return way === 'reset' ? broker.reset() : (broker as unknown as { clear(): Promise<void> }).clear();
+  return broker[way]();
 }
 
 async function lastErrors(broker: Broker): Promise<string> {
@@ -101,10 +103,15 @@ async function lastErrors(broker: Broker): Promise<string> {
     .join(', ')}`;
 }
 
+async function reportOf({ controlUrl }: Broker): Promise<string> {
+  const response = await fetch(new URL('/api/explain/reset', controlUrl));
+  return ((await response.json()) as { text: string }).text;
+}
+
 /** Runs the tests of a cell until one fails. */
 export async function runCell({ role, way }: Cell, command: readonly string[], tests: number): Promise<Result> {
   const below = numbersFrom(SEED);
-  const broker = await Broker.start({ port: 0, topics: { orders: 2, results: 2 }, schemaRegistry: 0, requests: true });
+  const broker = await Broker.start({ port: 0, topics: { orders: 2, results: 2 }, schemaRegistry: 0, control: 0, requests: true });
   const stored = way === 'restore' ? batchesOf('snapshot', [0, 1], below) : [];
   const earlier: Batch[] = [];
   let program: Program | undefined;
@@ -139,7 +146,7 @@ export async function runCell({ role, way }: Cell, command: readonly string[], t
     return { slowestMs };
   } catch (error) {
     const lines = [`${step}: ${error instanceof Error ? error.message : String(error)}`, await lastErrors(broker)];
-    return { failure: [...lines, ...(program?.log() ?? [])].join('\n'), slowestMs };
+    return { failure: [...lines, ...(program?.log() ?? [])].join('\n'), report: await reportOf(broker), slowestMs };
   } finally {
     await program?.kill();
     await broker.stop();

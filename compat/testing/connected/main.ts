@@ -4,6 +4,7 @@ import { Checks } from '../../checks.ts';
 import { type Cell, type Result, runCell, WAYS } from './cell.ts';
 import { type Client, type Role, ROLES } from './client.ts';
 import { CLIENTS } from './clients.ts';
+import { faultOf, limitOf } from './limits.ts';
 
 const TESTS = countIn('TESTS', 50);
 /** Cells wait most of the time. */
@@ -46,15 +47,21 @@ async function runWaitingCells(): Promise<void> {
   for (let cell = waiting.shift(); cell !== undefined; cell = waiting.shift()) {
     const result = await runCell(cell, commands.get(cell.client) ?? [], TESTS);
     results.set(cell, result);
-    const slowest = `slowest test: ${(result.slowestMs / 1000).toFixed(1)} s`;
-    checks.check(`${cell.client.name},${cell.role},${cell.way} (${slowest})`, result.failure);
+    const remark = result.failure === undefined ? `slowest test: ${(result.slowestMs / 1000).toFixed(1)} s` : verdictOf(cell);
+    checks.check(`${cell.client.name},${cell.role},${cell.way} (${remark})`, faultOf(cell, result));
   }
 }
+
+const verdictOf = (cell: Cell): string => (limitOf(cell) === undefined ? 'FAILS' : 'cannot pass');
 
 function shown(client: Client, role: Role): string {
   if (!client.roles.includes(role)) return 'no such role';
   const failed = cells.filter((cell) => cell.client === client && cell.role === role && results.get(cell)?.failure !== undefined);
-  return failed.length === 0 ? 'passes' : `FAILS with ${failed.map(({ way }) => way).join(', ')}`;
+  const verdicts = [...new Set(failed.map(verdictOf))].map((verdict) => {
+    const ways = failed.filter((cell) => verdictOf(cell) === verdict).map(({ way }) => way);
+    return `${verdict} with ${ways.join(', ')}`;
+  });
+  return verdicts.join('; ') || 'passes';
 }
 
 console.log(`SEED=${SEED}, ${cells.length} cells with ${TESTS} tests each`);
