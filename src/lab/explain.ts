@@ -6,6 +6,7 @@ import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { explained, type Explanation } from '../inspect/explain/cause.ts';
+import { clearedOffsetsOf } from './clearing/lagging-consumers.ts';
 import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
 import { type MembershipEvent, MembershipLog } from './explain/membership-log.ts';
@@ -74,6 +75,7 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
         kafka,
       );
     },
+    cleared: (topic) => clearedOffsetsOf(running, topic),
     rebalances: (groupId) =>
       causesOfRebalances(sinceRecovery(watched.of(groupId), reset?.timeMs, formerMembers(running, groupId)), clock.now()),
     evictions: (groupId, when) => {

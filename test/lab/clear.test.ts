@@ -55,6 +55,12 @@ describe('clear', () => {
     }
   });
 
+  it('explains an empty topic without blaming its retention', async () => {
+    await send('orders', 'one');
+    await broker.clear();
+    expect((await broker.explain({ topic: 'orders' })).text).to.match(/^orders is empty\. No record was written to it since/);
+  });
+
   it('keeps topics, schemas and changelogs', async () => {
     await send('made', 'one');
     await send('billing-counts-changelog', 'one');

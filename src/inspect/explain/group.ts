@@ -9,7 +9,7 @@ import { shellCommand } from '../../config/shell-command.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
 import { type Action, type Cause, countOf, some } from './cause.ts';
 import { undecodable } from './schemas.ts';
-import { emptyTopic, missingTopic } from './topic.ts';
+import { type Cleared, emptyTopic, missingTopic } from './topic.ts';
 import { openTransactions } from './transaction.ts';
 
 export interface Position {
@@ -92,10 +92,10 @@ export async function causesInGroup(
 }
 
 /** Explains why a group that has no problem gets no records. */
-export async function causesOfRest(group: Group, kafka: Kafka): Promise<readonly Cause[]> {
+export async function causesOfRest(group: Group, kafka: Kafka, cleared?: Cleared): Promise<readonly Cause[]> {
   const [progress, topics] = await Promise.all([progressOf(group, kafka), topicsOf(kafka)]);
   const read = new Set(progress.map(({ topic }) => topic));
-  const empty = topics.filter(({ name }) => read.has(name)).map((topic) => emptyTopic(topic, topics, kafka));
+  const empty = topics.filter(({ name }) => read.has(name)).map((topic) => emptyTopic(topic, topics, kafka, cleared));
   return [...(await Promise.all(empty)).flatMap((cause) => cause ?? []), ...readAll(group, progress)];
 }
 

@@ -5,7 +5,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
 import { causesInGroup, causesOfAbsence, causesOfRest, type Watch } from './group.ts';
-import { causesOfTopic } from './topic.ts';
+import { causesOfTopic, type Cleared } from './topic.ts';
 import { causesOfTransaction } from './transaction.ts';
 
 /** The subject to explain. Exactly one property must be set. */
@@ -26,6 +26,7 @@ export interface Insight extends Watch {
   evictions(groupId: string, when: 'recent' | 'earlier'): readonly Cause[];
   /** Corrects the causes that were found, before the most likely ones are selected. */
   revised?(causes: readonly Cause[]): Promise<readonly Cause[]>;
+  readonly cleared?: Cleared;
   /** The last sentence in the explanation of a group. */
   readonly note: string;
 }
@@ -46,7 +47,7 @@ export async function answerTo(
   const revised = async (causes: readonly Cause[]): Promise<readonly Cause[]> => (await insight.revised?.(causes)) ?? causes;
   if (transactionalId !== undefined) return explained(await causesOfTransaction(transactionalId, kafka));
   if (topic !== undefined) {
-    const causes = await causesOfTopic(topic, kafka);
+    const causes = await causesOfTopic(topic, kafka, insight.cleared);
     return explained(
       await revised(causes.length > 0 ? causes : await insight.readers(topic)),
       `This broker sees no problem with ${topic}.`,
@@ -65,7 +66,7 @@ export async function answerTo(
       ];
   const all = [...insight.rebalances(groupId), ...causes];
   return explained(
-    await revised(all.length === 0 && group !== undefined ? await causesOfRest(group, kafka) : all),
+    await revised(all.length === 0 && group !== undefined ? await causesOfRest(group, kafka, insight.cleared) : all),
     `This broker sees no problem that keeps the members of ${groupId} from reading.`,
     insight.note,
   );

@@ -12,6 +12,9 @@ import { openTransactions } from './transaction.ts';
 
 type Named = Pick<Topic, 'name' | 'isInternal'>;
 
+/** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
+export type Cleared = (topic: string) => number;
+
 /** Returns the names of the other topics that users have created. The most similar name comes first. */
 function othersThan(topic: string, topics: readonly Named[]): readonly string[] {
   const names = topics.filter(({ isInternal, name }) => !isInternal && !name.startsWith('__') && name !== topic);
@@ -36,7 +39,7 @@ export function missingTopic(topic: string, topics: readonly Named[]): Cause {
   };
 }
 
-export async function causesOfTopic(name: string, kafka: Kafka): Promise<readonly Cause[]> {
+export async function causesOfTopic(name: string, kafka: Kafka, cleared?: Cleared): Promise<readonly Cause[]> {
   const topics = await topicsOf(kafka);
   const topic = topics.find((one) => one.name === name);
   if (topic === undefined) return [missingTopic(name, topics)];
@@ -51,7 +54,7 @@ export async function causesOfTopic(name: string, kafka: Kafka): Promise<readonl
   }
   causes.push(...(await openTransactions(await heldPartitions(partitionsOf(topic), kafka), kafka)));
   causes.push(...(await tooFewInSync(topic, kafka)));
-  const empty = causes.length === 0 ? await emptyTopic(topic, topics, kafka) : undefined;
+  const empty = causes.length === 0 ? await emptyTopic(topic, topics, kafka, cleared) : undefined;
   return empty === undefined ? causes : [empty];
 }
 
@@ -76,7 +79,12 @@ async function tooFewInSync({ name, partitions }: Topic, kafka: Kafka): Promise<
 }
 
 /** Explains why the topic is empty. Returns undefined if the topic has records, or if no leader responds. */
-export async function emptyTopic(topic: Topic, topics: readonly Topic[], kafka: Kafka): Promise<Cause | undefined> {
+export async function emptyTopic(
+  topic: Topic,
+  topics: readonly Topic[],
+  kafka: Kafka,
+  cleared?: Cleared,
+): Promise<Cause | undefined> {
   const partitions = partitionsOf(topic);
   const [starts, ends] = await Promise.all([
     offsetsAt(kafka, partitions, EARLIEST_TIMESTAMP),
@@ -84,7 +92,7 @@ export async function emptyTopic(topic: Topic, topics: readonly Topic[], kafka: 
   ]);
   if (ends.size === 0 || partitions.some((one) => starts.get(placeOf(one)) !== ends.get(placeOf(one)))) return undefined;
   const written = [...ends.values()].reduce((sum, end) => sum + end, 0);
-  if (written > 0) {
+  if (written > (cleared?.(topic.name) ?? 0)) {
     return {
       cause: `All records of ${topic.name} are deleted`,
       evidence: `Each partition now starts at its end offset, after ${countOf(written, 'offset')} in total`,
@@ -92,9 +100,10 @@ export async function emptyTopic(topic: Topic, topics: readonly Topic[], kafka: 
     };
   }
   const similar = nearestName(topic.name, othersThan(topic.name, topics));
+  const fact = written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared';
   return {
     cause: `${topic.name} is empty`,
-    evidence: `No record was ever written to it${similar === undefined ? '' : `; there is also a topic ${similar}`}`,
+    evidence: `${fact}${similar === undefined ? '' : `; there is also a topic ${similar}`}`,
     remedy: 'Check that the producer writes to this topic and this broker',
   };
 }

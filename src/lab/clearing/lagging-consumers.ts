@@ -33,6 +33,12 @@ export function guideLaggingConsumers(running: RunningBroker, ends: Ends): void 
   consumers.cleared(ends);
 }
 
+/** The sum of the offsets at which the partitions of a topic were last cleared. */
+export function clearedOffsetsOf({ services }: RunningBroker, topic: string): number {
+  const partitions = Array.from(services.image.topicsByName.get(topic)?.partitions.keys() ?? []);
+  return partitions.reduce((sum, partition) => sum + (installed.get(services)?.clearedOffset(topic, partition) ?? 0), 0);
+}
+
 class LaggingConsumers {
   readonly #running: RunningBroker;
   /** By `placeOf`. */
@@ -65,7 +71,7 @@ class LaggingConsumers {
   }
 
   /** Returns 0 for a partition that was not cleared, and for a new topic with the name of a cleared one. */
-  #clearedOffset(topic: string, partition: number): number {
+  clearedOffset(topic: string, partition: number): number {
     const end = this.#ends.get(placeOf({ topic, partition }));
     return end !== undefined && end.topicId === this.#running.services.image.topicsByName.get(topic)?.id ? end.offset : 0;
   }
@@ -83,7 +89,7 @@ class LaggingConsumers {
       const others = (this.#outOfRange.get(place) ?? []).filter(
         ({ connection }) => connection !== client.connection && !connection.closed,
       );
-      if (fetchOffset < this.#clearedOffset(topic, partition)) others.push(client);
+      if (fetchOffset < this.clearedOffset(topic, partition)) others.push(client);
       if (others.length > 0) this.#outOfRange.set(place, others);
       else this.#outOfRange.delete(place);
     };
@@ -125,7 +131,7 @@ class LaggingConsumers {
     const topics = request.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((commit) => {
-        const cleared = this.#clearedOffset(this.#nameOf(topic.name, topic.topicId), commit.partitionIndex);
+        const cleared = this.clearedOffset(this.#nameOf(topic.name, topic.topicId), commit.partitionIndex);
         if (commit.committedOffset < 0 || commit.committedOffset >= cleared) return commit;
         isRaised = true;
         return { ...commit, committedOffset: BigInt(cleared), committedLeaderEpoch: NO_EPOCH };
