@@ -1,4 +1,4 @@
-/** Producers that were made once, through resets and restores. Each request is sent once: no error has to be recovered from. */
+/** Producers that were made once, through resets and restores. They recover from no error that a client could not retry. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
@@ -10,6 +10,7 @@ import { address, PlainClient } from '../support/plain-client.ts';
 type Whole = Broker | Cluster;
 type Kind = 'idempotent' | 'version 1' | 'version 2';
 
+const PATIENCE_MS = 30_000;
 const RETRIED: readonly number[] = [
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -42,12 +43,13 @@ class Producer {
     errorOf: (response: ApiTypes[N]['response']) => number | undefined,
   ): Promise<ApiTypes[N]['response']> {
     const servers = this.#whole.bootstrapServers.split(',');
+    const deadlineMs = Date.now() + PATIENCE_MS;
     for (let attempt = 0; ; attempt++) {
       const plain = new PlainClient(address(servers[attempt % servers.length] ?? ''));
       const response = await plain.call(name, request, version, 'producer').finally(() => plain.close());
       const error = errorOf(response) ?? -1;
       if (error === ErrorCode.NONE) return response;
-      if (!RETRIED.includes(error)) throw new Error(`${name} failed with error ${error}`);
+      if (!RETRIED.includes(error) || Date.now() > deadlineMs) throw new Error(`${name} failed with error ${error}`);
     }
   }
 
@@ -143,9 +145,11 @@ for (const [name, start] of Object.entries(STARTS))
     after(() => whole.stop());
 
     const expectValues = async (...values: readonly string[]): Promise<void> => {
-      const read = async () => (await whole.messages('orders')).map(({ value }) => value);
       // The markers are written after the response to EndTxn.
-      while (!(await read()).includes(values.at(-1) ?? '')) await new Promise((resolve) => setImmediate(resolve));
+      const read = async () => (await whole.messages('orders')).map(({ value }) => value);
+      const deadlineMs = Date.now() + PATIENCE_MS;
+      while (!(await read()).includes(values.at(-1) ?? '') && Date.now() < deadlineMs)
+        await new Promise((resolve) => setImmediate(resolve));
       expect(await read()).to.deep.equal(values);
     };
 
