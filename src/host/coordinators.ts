@@ -21,8 +21,18 @@ export interface CoordinatorsOptions extends GroupCoordinatorOptions, Omit<Trans
   verifiesTransactions(): boolean;
 }
 
-/** Requests of the control interface, `explain` and the schema registry to other brokers. */
-export type ElsewhereApi = 'describeProducers' | 'describeTransactions' | 'fetch' | 'listTransactions' | 'produce';
+/** Requests of the control interface, `explain`, resets and the schema registry to other brokers. */
+export type ElsewhereApi =
+  | 'consumerGroupDescribe'
+  | 'describeGroups'
+  | 'describeProducers'
+  | 'describeTransactions'
+  | 'fetch'
+  | 'listTransactions'
+  | 'offsetFetch'
+  | 'shareGroupDescribe'
+  | 'streamsGroupDescribe'
+  | 'produce';
 
 export interface Elsewhere {
   writeMarker(brokerId: number, topic: string, index: number, end: TransactionEnd): Promise<ErrorCode>;

@@ -85,11 +85,16 @@ export function kafkaOfAny(find: () => OwnBroker, through = (broker: OwnBroker) 
 }
 
 const ELSEWHERE = new Set<ApiName>([
+  'consumerGroupDescribe',
+  'describeGroups',
   'describeProducers',
   'describeTransactions',
   'fetch',
   'listTransactions',
+  'offsetFetch',
   'produce',
+  'shareGroupDescribe',
+  'streamsGroupDescribe',
 ] satisfies ElsewhereApi[]);
 
 const isForOthers = <N extends ApiName>(name: N): name is N & ElsewhereApi => ELSEWHERE.has(name);

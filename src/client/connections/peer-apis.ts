@@ -12,8 +12,13 @@ import {
 } from '../../wire/generated/assign-replicas-to-dirs.ts';
 import { readBrokerHeartbeatResponse, writeBrokerHeartbeatRequest } from '../../wire/generated/broker-heartbeat.ts';
 import { readBrokerRegistrationResponse, writeBrokerRegistrationRequest } from '../../wire/generated/broker-registration.ts';
+import {
+  readConsumerGroupDescribeResponse,
+  writeConsumerGroupDescribeRequest,
+} from '../../wire/generated/consumer-group-describe.ts';
 import { readCreateTopicsResponse, writeCreateTopicsRequest } from '../../wire/generated/create-topics.ts';
 import { readDescribeClusterResponse, writeDescribeClusterRequest } from '../../wire/generated/describe-cluster.ts';
+import { readDescribeGroupsResponse, writeDescribeGroupsRequest } from '../../wire/generated/describe-groups.ts';
 import { readDescribeProducersResponse, writeDescribeProducersRequest } from '../../wire/generated/describe-producers.ts';
 import {
   readDescribeTransactionsResponse,
@@ -35,12 +40,18 @@ import {
   readInitializeShareGroupStateResponse,
   writeInitializeShareGroupStateRequest,
 } from '../../wire/generated/initialize-share-group-state.ts';
+import { readOffsetFetchResponse, writeOffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import { readProduceResponse, writeProduceRequest } from '../../wire/generated/produce.ts';
 import { readReadShareGroupStateResponse, writeReadShareGroupStateRequest } from '../../wire/generated/read-share-group-state.ts';
 import {
   readReadShareGroupStateSummaryResponse,
   writeReadShareGroupStateSummaryRequest,
 } from '../../wire/generated/read-share-group-state-summary.ts';
+import { readShareGroupDescribeResponse, writeShareGroupDescribeRequest } from '../../wire/generated/share-group-describe.ts';
+import {
+  readStreamsGroupDescribeResponse,
+  writeStreamsGroupDescribeRequest,
+} from '../../wire/generated/streams-group-describe.ts';
 import {
   readWriteShareGroupStateResponse,
   writeWriteShareGroupStateRequest,
@@ -56,9 +67,11 @@ const CODECS = {
   assignReplicasToDirs: [writeAssignReplicasToDirsRequest, readAssignReplicasToDirsResponse],
   brokerHeartbeat: [writeBrokerHeartbeatRequest, readBrokerHeartbeatResponse],
   brokerRegistration: [writeBrokerRegistrationRequest, readBrokerRegistrationResponse],
+  consumerGroupDescribe: [writeConsumerGroupDescribeRequest, readConsumerGroupDescribeResponse],
   createTopics: [writeCreateTopicsRequest, readCreateTopicsResponse],
   deleteShareGroupState: [writeDeleteShareGroupStateRequest, readDeleteShareGroupStateResponse],
   describeCluster: [writeDescribeClusterRequest, readDescribeClusterResponse],
+  describeGroups: [writeDescribeGroupsRequest, readDescribeGroupsResponse],
   describeProducers: [writeDescribeProducersRequest, readDescribeProducersResponse],
   describeTransactions: [writeDescribeTransactionsRequest, readDescribeTransactionsResponse],
   envelope: [writeEnvelopeRequest, readEnvelopeResponse],
@@ -67,11 +80,14 @@ const CODECS = {
   initializeShareGroupState: [writeInitializeShareGroupStateRequest, readInitializeShareGroupStateResponse],
   listOffsets: [writeListOffsetsRequest, readListOffsetsResponse],
   listTransactions: [writeListTransactionsRequest, readListTransactionsResponse],
+  offsetFetch: [writeOffsetFetchRequest, readOffsetFetchResponse],
   produce: [writeProduceRequest, readProduceResponse],
   readShareGroupState: [writeReadShareGroupStateRequest, readReadShareGroupStateResponse],
   readShareGroupStateSummary: [writeReadShareGroupStateSummaryRequest, readReadShareGroupStateSummaryResponse],
   saslAuthenticate: [writeSaslAuthenticateRequest, readSaslAuthenticateResponse],
   saslHandshake: [writeSaslHandshakeRequest, readSaslHandshakeResponse],
+  shareGroupDescribe: [writeShareGroupDescribeRequest, readShareGroupDescribeResponse],
+  streamsGroupDescribe: [writeStreamsGroupDescribeRequest, readStreamsGroupDescribeResponse],
   writeShareGroupState: [writeWriteShareGroupStateRequest, readWriteShareGroupStateResponse],
   writeTxnMarkers: [writeWriteTxnMarkersRequest, readWriteTxnMarkersResponse],
 } as const satisfies { readonly [N in ApiName]?: readonly [Api<N>['writeRequest'], Api<N>['readResponse']] };

@@ -37,7 +37,7 @@ const Part = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
 const Places = Type.Record(Type.String(), Type.String());
 const PARTITION = { topic: Type.String(), partition: Type.Integer() };
 const FormerState = Type.Unsafe<Former>(
-  Type.Object({ producers: Type.Array(Type.Unknown()), schemas: Type.Array(Type.Unknown()) }),
+  Type.Object({ groups: Type.Array(Type.Unknown()), producers: Type.Array(Type.Unknown()), schemas: Type.Array(Type.Unknown()) }),
 );
 /** The body contains all schemas of the registry. */
 const MAX_FORMER_BYTES = 256 * 1024 * 1024;
@@ -48,9 +48,15 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
     node.hold(isReplaced),
   ),
-  step('former', 'Get the producers and schemas that clients may keep using', Nothing, (node) => node.former(), FormerState),
+  step(
+    'former',
+    'Get the groups, producers and schemas that clients may keep using',
+    Nothing,
+    (node) => node.former(),
+    FormerState,
+  ),
   {
-    ...step('resume', 'Let clients continue with these producers and schemas', FormerState, (node, former) =>
+    ...step('resume', 'Let clients continue with these groups, producers and schemas', FormerState, (node, former) =>
       node.resume(former),
     ),
     maxBodyBytes: MAX_FORMER_BYTES,

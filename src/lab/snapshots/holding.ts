@@ -6,8 +6,6 @@ import type { RunningBroker } from '../broker-access.ts';
 import { requestOf } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import { gate } from '../gate.ts';
-import { rejectOutdatedFetches } from './outdated-consumers.ts';
-import { removeStaleMembers } from './stale-members.ts';
 
 export interface Hold {
   /** Resolves when all accepted records are on disk. Producers then have the response to their last write. */
@@ -16,16 +14,13 @@ export interface Hold {
   readonly release: () => void;
 }
 
-/** Earlier requests continue. `isReplaced`: the topics will be replaced by others, and clients have to notice this. */
+/** Earlier requests continue. `isReplaced`: the topics will be replaced by others. */
 export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold {
-  // Registered first, so that it also applies to held Fetch requests.
-  const noticed = isReplaced ? rejectOutdatedFetches(running) : undefined;
-  const { layer, held, open } = gate(isOfFollower);
+  const { layer, open } = gate(isOfFollower);
   const remove = running.intercept(layer);
   const endings = [open, remove];
-  if (noticed !== undefined) endings.push(whenDeleted(running, held, noticed));
   const ready = Promise.all(Array.from(running.services.partitions.all(), written)).then(() => {
-    if (isReplaced) endings.push(() => removeStaleMembers(running), rememberIds(running));
+    if (isReplaced) endings.push(rememberIds(running));
   });
   return {
     ready,
@@ -45,32 +40,6 @@ const written = (partition: Partition): Promise<void> =>
     if (partition.failure === ErrorCode.NONE) partition.onWritten(partition.log.logEndOffset, () => resolve());
     else resolve();
   });
-
-/** What each broker does before topics are deleted. Preparations cannot be removed, so a broker gets only one. */
-const deletions = new WeakMap<RunningBroker['services'], () => void>();
-
-/** Returns a function that ends the watch. */
-function whenDeleted(
-  { services, connections }: RunningBroker,
-  held: ReadonlySet<number>,
-  reject: ReturnType<typeof rejectOutdatedFetches>,
-): () => void {
-  if (!deletions.has(services))
-    services.controller.beforeChange((changes) => {
-      if (changes.some(({ kind }) => kind === 'topicDeleted')) deletions.get(services)?.();
-      return Promise.resolve();
-    });
-  const end = (outdated: Parameters<typeof reject>[0]): void => {
-    deletions.set(services, () => undefined);
-    reject(outdated);
-  };
-  // Fetch requests that wait in the broker are completed by the deletion itself, so their connections are skipped.
-  deletions.set(services, () => end(Array.from(connections()).filter(({ id, isFetching }) => !isFetching || held.has(id))));
-  const own = deletions.get(services);
-  return () => {
-    if (deletions.get(services) === own) end([]);
-  };
-}
 
 /** The number of former topic ids that a broker remembers. Clients refresh their metadata after five minutes at the latest. */
 const REMEMBERED_IDS = 1000;

@@ -2,6 +2,7 @@
  * The steps of one node when a broker or a cluster is reset, saved or restored. In a cluster of processes, the process that
  * started the nodes requests each step over HTTP.
  */
+import type { Group } from '../../admin/group-kinds.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
@@ -17,6 +18,8 @@ import { removeMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
 import { type FormerProducer, formerProducers, resumeProducers, type Until } from './former-producers.ts';
 import { startReplacing } from './replacing.ts';
+import { ownGroups } from './cluster-groups.ts';
+import { prepareRecovery } from './recovery.ts';
 import { holdRequests } from './holding.ts';
 import {
   hasAllReplicas,
@@ -45,6 +48,7 @@ export type Places = Record<string, string>;
 
 /** What clients keep using after their topics were replaced. It is plain JSON. */
 export interface Former {
+  readonly groups: readonly Group[];
   readonly producers: readonly FormerProducer[];
   readonly schemas: readonly NewRecord[];
 }
@@ -54,7 +58,7 @@ export interface SnapshotNode {
   readonly id: number;
   /** Holds requests until `release`. Resolves when accepted records are on disk. `isReplaced`: topics will be replaced. */
   hold(isReplaced: boolean): Promise<void>;
-  /** The producers that this broker coordinates, and the schemas if it leads their topic. */
+  /** The groups and producers that this broker coordinates, and the schemas if it leads their topic. */
   former(): Promise<Former>;
   /** Lets clients continue with the producer ids and schema ids that they had on any broker before the topics were replaced. */
   resume(former: Former): Promise<void>;
@@ -114,6 +118,7 @@ export class NodeSnapshots implements SnapshotNode {
   readonly undo: () => Promise<void>;
   #letGo: () => void = () => undefined;
   #isReplaced = false;
+  #formerGroups: readonly Group[] = [];
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
@@ -133,11 +138,15 @@ export class NodeSnapshots implements SnapshotNode {
     this.#isReplaced = isReplaced;
     // Most records are then on disk before clients have to wait.
     if (!isReplaced) await Promise.all(Array.from(this.#services.partitions.all(), flushed));
+    const recover = isReplaced ? prepareRecovery(this.#broker.running(), this.#broker.machineClock) : undefined;
     const { ready, release } = holdRequests(this.#broker.running(), isReplaced);
     const endReplacing = isReplaced ? startReplacing(this.#broker.running()) : undefined;
     const timer = this.#broker.machineClock.after(LONGEST_HOLD_MS, () => this.#letGo());
     this.#letGo = () => {
+      this.#letGo = () => undefined;
       timer.cancel();
+      recover?.(this.#formerGroups);
+      this.#formerGroups = [];
       release();
       endReplacing?.();
     };
@@ -147,15 +156,17 @@ export class NodeSnapshots implements SnapshotNode {
 
   async former(): Promise<Former> {
     const { partitions, image } = this.#services;
+    const groups = await ownGroups(this.#broker.running());
     const producers = await formerProducers(this.#services, this.#until);
     const leadsSchemas =
       partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true && image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
-    if (!leadsSchemas) return { producers, schemas: [] };
+    if (!leadsSchemas) return { groups, producers, schemas: [] };
     const { formerSchemas } = await import('./former-schemas.ts');
-    return { producers, schemas: await formerSchemas(this.#broker.running()) };
+    return { groups, producers, schemas: await formerSchemas(this.#broker.running()) };
   }
 
-  async resume({ producers, schemas }: Former): Promise<void> {
+  async resume({ groups, producers, schemas }: Former): Promise<void> {
+    this.#formerGroups = groups;
     await resumeProducers(this.#services, producers, this.#until);
     if (schemas.length === 0) return;
     const { keepSchemas } = await import('./former-schemas.ts');

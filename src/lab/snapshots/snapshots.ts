@@ -158,7 +158,11 @@ export class Snapshots implements SnapshotStore {
 async function replace(nodes: Nodes, change: () => Promise<void>): Promise<void> {
   await each(nodes.brokers, (broker) => broker.hold(true));
   const all = await Promise.all(nodes.brokers.map((broker) => broker.former()));
-  const former = { producers: all.flatMap(({ producers }) => producers), schemas: all.flatMap(({ schemas }) => schemas) };
+  const former = {
+    groups: all.flatMap(({ groups }) => groups),
+    producers: all.flatMap(({ producers }) => producers),
+    schemas: all.flatMap(({ schemas }) => schemas),
+  };
   await change();
   await settled(nodes);
   await each(nodes.brokers, (broker) => broker.resume(former));

@@ -1,0 +1,126 @@
+/**
+ * Answers the members of groups that a reset or a restore has removed. They learn that their member id is unknown, give up their
+ * partitions, and join again. Their commits belong to the former topics, and are confirmed but not stored, as if they had arrived
+ * just before the reset.
+ */
+import type { Answer, Dispatch, Layer } from '../../api/dispatching.ts';
+import { refusalOf } from '../../api/refusals/table.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { JoinGroupRequest } from '../../wire/generated/join-group.ts';
+import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
+import { type RequestHead, responseFrame } from '../../wire/header.ts';
+import { requestOf, responseOf, withRequest } from '../decoding.ts';
+import { type Membership, survivorAt, type Survivors } from './survivors.ts';
+
+/** A member that has outlived one reset will outlive the next, and finds out with its next heartbeat. */
+const HEARTBEAT_INTERVAL_MS = 100;
+const JOINING = 0;
+/** Clients that send older versions of JoinGroup give up all partitions before they join. */
+const COOPERATIVE_FROM_VERSION = 4;
+
+interface OfMember {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly memberEpoch: number;
+  readonly members?: readonly { readonly memberId: string }[];
+}
+
+export function formerMembers(survivors: Survivors): Layer {
+  const { groups } = survivors.running.services;
+  const memberships = Array.from(survivors.byClient.values()).flatMap((survivor) => survivor.memberships);
+  const formerIds = new Set(memberships.flatMap(({ memberIds }) => memberIds));
+  /** Connections and groups on which a former member has not got a new assignment yet. */
+  const unassigned = new Set<string>();
+  /** The latest member id by connection and group. */
+  const joined = new Map<string, string>();
+
+  /**
+   * kafkajs joins once for each broker that reports the deleted topics, each time with a new member id. The group would wait for
+   * the earlier ids until their sessions time out.
+   */
+  async function leaveEarlier(place: string, { groupId, memberId }: OfMember): Promise<void> {
+    const earlier = joined.get(place) ?? memberId;
+    joined.set(place, memberId);
+    if (earlier === memberId) return;
+    await groups.leaveGroup({ groupId, memberId: '', members: [{ memberId: earlier, groupInstanceId: null, reason: null }] });
+  }
+
+  /** In groups with member epochs, a member keeps its id when it joins again. */
+  async function heartbeat(head: RequestHead, request: OfMember, membership: Membership, pass: () => ReturnType<Dispatch>) {
+    if (request.memberEpoch === JOINING && formerIds.delete(request.memberId))
+      membership.isBack ||= membership.type === 'share' && !membership.memberIds.some((id) => formerIds.has(id));
+    if (formerIds.has(request.memberId)) {
+      // A missing group is a fatal error for the Java client.
+      const errorCode = request.memberEpoch > JOINING ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE;
+      const { memberId, memberEpoch } = request;
+      return answerWith(head, {
+        ...refusalOf(head.served.name, request as never, errorCode, head.apiVersion),
+        memberId,
+        memberEpoch,
+      });
+    }
+    const answer = await pass();
+    if (answer === undefined) return answer;
+    const response = await responseOf(head, answer);
+    return answerWith(head, {
+      ...response,
+      heartbeatIntervalMs: Math.min(Number(response['heartbeatIntervalMs']), HEARTBEAT_INTERVAL_MS),
+    });
+  }
+
+  return (next) => (head, connection, isLate) => {
+    const pass = (): ReturnType<Dispatch> => next(head, connection, isLate);
+    if (!OF_MEMBERS.has(head.served.name)) return pass();
+    const request = requestOf(head) as unknown as OfMember;
+    const membership = survivorAt(survivors, head.clientId, connection)?.memberships.find(
+      (one) => one.groupId === request.groupId,
+    );
+    if (membership === undefined) return pass();
+    const place = `${connection.id} ${request.groupId}`;
+    const isFormer = formerIds.has(request.memberId);
+    if (isFormer && membership.type === 'classic') unassigned.add(place);
+    const leaving = leavingIn(head, request);
+    membership.memberIds = membership.memberIds.filter((id) => !leaving.includes(id));
+    switch (head.served.name) {
+      case 'heartbeat':
+      case 'leaveGroup':
+        return pass();
+      case 'syncGroup':
+        if (!isFormer) unassigned.delete(place);
+        return pass();
+      case 'joinGroup':
+        // kafka-go would wait five seconds after an error.
+        if (isFormer && head.apiVersion < COOPERATIVE_FROM_VERSION)
+          return next(withRequest(head, { ...(request as unknown as JoinGroupRequest), memberId: '' }), connection, isLate);
+        return isFormer || request.memberId === '' ? pass() : leaveEarlier(place, request).then(pass);
+      case 'offsetCommit':
+        // aiokafka forgets its member id, and then commits its positions as a consumer without a group does.
+        if (!isFormer && !unassigned.has(place)) return pass();
+        return answerWith(
+          head,
+          refusalOf('offsetCommit', request as unknown as OffsetCommitRequest, ErrorCode.NONE, head.apiVersion),
+        );
+      default:
+        return heartbeat(head, request, membership, pass);
+    }
+  };
+}
+
+function leavingIn({ served }: RequestHead, { memberId, memberEpoch, members = [] }: OfMember): readonly string[] {
+  if (served.name === 'leaveGroup') return [memberId, ...members.map((member) => member.memberId)];
+  return memberEpoch < JOINING ? [memberId] : [];
+}
+
+const OF_MEMBERS: ReadonlySet<string> = new Set([
+  'joinGroup',
+  'syncGroup',
+  'heartbeat',
+  'leaveGroup',
+  'offsetCommit',
+  'consumerGroupHeartbeat',
+  'shareGroupHeartbeat',
+  'streamsGroupHeartbeat',
+]);
+
+export const answerWith = ({ served, apiVersion, correlationId }: RequestHead, response: object): Answer =>
+  responseFrame(served.api, apiVersion, correlationId, response as never);

@@ -1,0 +1,292 @@
+/**
+ * Makes the consumers that outlive a reset or a restore read each new record once.
+ *
+ * - A member of a group gets no records until it has joined again. It would read them again afterwards.
+ * - A position behind the end that the partition had at the reset is out of range, even if the log has grown since then.
+ * - A consumer that looks up the end to get a position gets the end that the partition had at the reset.
+ */
+import type { Group } from '../../admin/group-kinds.ts';
+import type { Answer, Dispatch, Layer, MutableConnection } from '../../api/dispatching.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { FetchRequest } from '../../wire/generated/fetch.ts';
+import type { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
+import type { RequestHead } from '../../wire/header.ts';
+import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { requestOf, responseOf } from '../decoding.ts';
+import { isOfBroker } from '../faults/fetches.ts';
+import { currentGroup, offsetsOf } from './cluster-groups.ts';
+import { answerWith } from './former-members.ts';
+import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+
+/** Clients that send topic ids also check their positions by leader epochs. */
+const TOPIC_IDS_FROM_VERSION = 13;
+const NO_EPOCH = -1;
+/** How long an empty response is delayed, so that the consumer does not spin. */
+const PAUSE_MS = 25;
+/** A member that has not joined within the default session timeout has stopped. */
+const FIRST_MEMBER_MS = 45_000;
+/** Members with the same client id find out within a heartbeat interval of each other. */
+const OTHER_MEMBERS_MS = 10_000;
+const NO_RECORDS = Buffer.alloc(0);
+
+interface Place {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+interface Position extends Place {
+  readonly offset: number;
+}
+
+/** What a connection has done since the reset. The sets contain names of partitions. */
+interface Progress {
+  /** Partitions in which the position belongs to the new log. */
+  readonly fetched: Set<string>;
+  readonly lookedUp: Set<string>;
+  readonly outOfRange: Set<string>;
+  /** The member ids at the time when the connection got the end of a partition as of the reset. */
+  readonly toldEnd: Map<string, string>;
+  hasSession: boolean;
+  isToldOfDeletion: boolean;
+}
+
+/** A request of a survivor. */
+interface Call {
+  readonly head: RequestHead;
+  readonly connection: MutableConnection;
+  readonly survivor: Survivor;
+  readonly progress: Progress;
+  readonly pass: () => ReturnType<Dispatch>;
+}
+
+const nameOf = ({ topic, partition }: Place): string => `${topic}-${partition}`;
+
+export function formerPositions(survivors: Survivors): Layer {
+  const positions = new FormerPositions(survivors);
+  return (next) => (head, connection, isLate) => positions.answer(head, connection, () => next(head, connection, isLate));
+}
+
+class FormerPositions {
+  readonly #survivors: Survivors;
+  /** The ends of the partitions at the reset. Partitions that were created later began at 0. */
+  readonly #ends = new Map<string, number>();
+  readonly #progress = new WeakMap<MutableConnection, Progress>();
+  /** For each client and partition, the number of connections on which members have begun to read. */
+  readonly #readers = new Map<Survivor, Map<string, number>>();
+
+  constructor(survivors: Survivors) {
+    this.#survivors = survivors;
+    for (const { topic, index, failure, log } of survivors.running.services.partitions.all())
+      if (failure === ErrorCode.NONE && log.logEndOffset > 0)
+        this.#ends.set(nameOf({ topic, partition: index }), log.logEndOffset);
+  }
+
+  answer(head: RequestHead, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
+    const { name } = head.served;
+    const survivor = survivorAt(this.#survivors, head.clientId, connection);
+    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets')) return pass();
+    if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return pass();
+    const request = requestOf(head);
+    if (isOfBroker(head, request)) return pass();
+    const call = { head, connection, survivor, progress: this.#progressOf(connection), pass };
+    return name === 'fetch'
+      ? this.#fetch(call, request as unknown as FetchRequest)
+      : this.#lookUp(call, request as unknown as ListOffsetsRequest);
+  }
+
+  #progressOf(connection: MutableConnection): Progress {
+    const progress = this.#progress.get(connection) ?? {
+      fetched: new Set(),
+      lookedUp: new Set(),
+      outOfRange: new Set(),
+      toldEnd: new Map(),
+      hasSession: false,
+      isToldOfDeletion: false,
+    };
+    this.#progress.set(connection, progress);
+    return progress;
+  }
+
+  #endOf(place: Place): number {
+    return this.#ends.get(nameOf(place)) ?? 0;
+  }
+
+  /** Returns undefined for a topic that does not exist. */
+  #topicOf({ apiVersion }: RequestHead, { topic, topicId }: FetchRequest['topics'][number]): string | undefined {
+    const { topicsById, topicsByName } = this.#survivors.running.services.image;
+    return (apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic))?.name;
+  }
+
+  #fetch(call: Call, request: FetchRequest): ReturnType<Dispatch> {
+    const { head, survivor, connection, progress } = call;
+    // A request in a session does not show all positions.
+    if (request.sessionEpoch > 0 && !progress.hasSession && survivor.connections.has(connection.id))
+      return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    const unchecked = request.topics.flatMap((wanted) => {
+      const topic = this.#topicOf(head, wanted);
+      if (topic === undefined) return [];
+      return wanted.partitions
+        .map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }))
+        .filter((position) => !progress.fetched.has(nameOf(position)));
+    });
+    progress.hasSession = unchecked.length === 0;
+    return unchecked.length === 0 ? call.pass() : this.#firstFetch(call, request, unchecked);
+  }
+
+  async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<Answer> {
+    const { survivor, connection, progress } = call;
+    const memberships = survivor.memberships.filter((one) => positions.some(({ topic }) => reads(one, topic)));
+    const isBack = (await Promise.all(memberships.map((one) => this.#isBack(survivor, one)))).every(Boolean);
+    const former = survivor.connections.get(connection.id);
+    if (!isBack && (former !== undefined || isReconnected(call))) return this.#withoutRecords(call, request);
+    const outdated = await this.#outdated(call, memberships, positions);
+    // The request may have waited for a coordinator until the next reset.
+    if (this.#survivors.isOver) return this.#empty(call, request, () => ErrorCode.NONE);
+    if (outdated.size > 0) {
+      for (const name of outdated) progress.outOfRange.add(name);
+      return this.#empty(call, request, (place) =>
+        outdated.has(nameOf(place)) ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE,
+      );
+    }
+    const readers = this.#readers.get(survivor) ?? new Map<string, number>();
+    this.#readers.set(survivor, readers);
+    for (const name of positions.map(nameOf)) {
+      progress.fetched.add(name);
+      if (isBack) readers.set(name, (readers.get(name) ?? 0) + 1);
+    }
+    progress.hasSession = true;
+    if (former !== undefined) former.hasFetched = true;
+    return call.pass();
+  }
+
+  async #isBack(survivor: Survivor, membership: Membership): Promise<boolean> {
+    if (membership.isBack) return true;
+    const { running, clock } = this.#survivors;
+    const group = await currentGroup(running, membership.groupId);
+    const { length } = membersOf(survivor, group);
+    // aiokafka fetches from its former positions until it has its new assignment.
+    if (length > 0 && isRebalancing(group)) return false;
+    membership.awaitedSinceMs ??= clock.monotonic();
+    const isOverdue = clock.monotonic() - membership.awaitedSinceMs > (length === 0 ? FIRST_MEMBER_MS : OTHER_MEMBERS_MS);
+    membership.isBack = length >= membership.memberIds.length || isOverdue;
+    return membership.isBack;
+  }
+
+  /** kafkajs joins its group immediately when it hears that a topic was deleted. */
+  async #withoutRecords(call: Call, request: FetchRequest): Promise<Answer> {
+    const { survivor, connection, progress } = call;
+    const hasEpochs = request.topics.every(({ partitions }) => partitions.every((one) => one.currentLeaderEpoch !== NO_EPOCH));
+    if (!progress.isToldOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
+      progress.isToldOfDeletion = true;
+      return this.#empty(call, request, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+    await new Promise<void>((resolve) => void this.#survivors.clock.after(Math.min(PAUSE_MS, request.maxWaitMs), resolve));
+    return this.#empty(call, request, () => ErrorCode.NONE);
+  }
+
+  /** Ends the fetch session, so that the next request shows all positions again. */
+  #empty({ head }: Call, request: FetchRequest, errorOf: (place: Place) => ErrorCode): Answer {
+    if (request.sessionEpoch > 0)
+      return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+    const missing = head.apiVersion >= TOPIC_IDS_FROM_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const responses = request.topics.map((wanted) => {
+      const topic = this.#topicOf(head, wanted);
+      const partitions = wanted.partitions.map(({ partition, fetchOffset }) => {
+        const errorCode = topic === undefined ? missing : errorOf({ topic, partition });
+        const highWatermark = errorCode === ErrorCode.NONE ? fetchOffset : -1;
+        return { partitionIndex: partition, errorCode, highWatermark, lastStableOffset: highWatermark, records: NO_RECORDS };
+      });
+      return { topic: wanted.topic, topicId: wanted.topicId, partitions };
+    });
+    return answerWith(head, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
+  }
+
+  /** Returns the partitions in which the consumer still has its position in the former log. */
+  async #outdated(call: Call, memberships: readonly Membership[], positions: readonly Position[]): Promise<ReadonlySet<string>> {
+    const { head, survivor, connection, progress } = call;
+    const { running } = this.#survivors;
+    const former = survivor.connections.get(connection.id);
+    if (former === undefined || (!former.wasFetching && memberships.length === 0)) return new Set();
+    const isOutside = ({ topic, partition, offset }: Position): boolean =>
+      offset > (running.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
+    const behindEnd = positions.filter(
+      (one) =>
+        one.offset > this.#endOf(one) &&
+        !progress.lookedUp.has(nameOf(one)) &&
+        (head.apiVersion < TOPIC_IDS_FROM_VERSION || isOutside(one)),
+    );
+    if (behindEnd.length === 0) return new Set();
+    const committed = (await Promise.all(memberships.map(({ groupId }) => offsetsOf(running, groupId)))).flat();
+    const isCommitted = (position: Position): boolean =>
+      committed.some((one) => nameOf(one) === nameOf(position) && one.committedOffset === position.offset);
+    return new Set(behindEnd.filter((position) => !isCommitted(position)).map(nameOf));
+  }
+
+  async #lookUp(call: Call, request: ListOffsetsRequest): Promise<Answer> {
+    const { head, progress } = call;
+    const asOfReset = new Set<string>();
+    for (const { name: topic, partitions } of request.topics)
+      for (const { partitionIndex: partition, timestamp } of partitions) {
+        const place = { topic, partition };
+        progress.lookedUp.add(nameOf(place));
+        if (Number(timestamp) === LATEST_TIMESTAMP && (await this.#needsPosition(call, place))) asOfReset.add(nameOf(place));
+      }
+    const answer = await call.pass();
+    if (answer === undefined || asOfReset.size === 0) return answer;
+    const response = (await responseOf(head, answer)) as unknown as ListOffsetsResponse;
+    const topics = response.topics.map(({ name: topic, partitions }) => ({
+      name: topic,
+      partitions: partitions.map((found) => {
+        const place = { topic, partition: found.partitionIndex };
+        if (!asOfReset.has(nameOf(place))) return found;
+        if (found.errorCode !== ErrorCode.NONE) {
+          progress.toldEnd.delete(nameOf(place));
+          return found;
+        }
+        const start = this.#survivors.running.services.partitions.find(topic, place.partition)?.log.logStartOffset ?? 0;
+        return { ...found, offset: Math.min(Number(found.offset), Math.max(start, this.#endOf(place))) };
+      }),
+    }));
+    return answerWith(head, { ...response, topics });
+  }
+
+  /**
+   * True from the moment when a consumer has lost its position, or has got the partition again, until it fetches. Other requests
+   * for the end, such as those for the lag, get the current end.
+   */
+  async #needsPosition({ survivor, progress }: Call, place: Place): Promise<boolean> {
+    const name = nameOf(place);
+    if (progress.fetched.has(name)) return false;
+    const memberships = survivor.memberships.filter((one) => reads(one, place.topic));
+    const readers = this.#readers.get(survivor)?.get(name) ?? 0;
+    const awaited = readers < memberships.length ? memberships : [];
+    const groups = await Promise.all(awaited.map(({ groupId }) => currentGroup(this.#survivors.running, groupId)));
+    const owning = groups.filter((group) => owns(survivor, group, place));
+    if (owning.length <= readers && !progress.outOfRange.has(name)) return false;
+    // After another rebalance, the consumer needs a position again.
+    const memberIds = owning.flatMap((group) => group?.members.map(({ memberId }) => memberId)).join();
+    if (progress.toldEnd.get(name) === memberIds) return false;
+    if (!owning.some(isRebalancing)) progress.toldEnd.set(name, memberIds);
+    return true;
+  }
+}
+
+const reads = ({ type, topics }: Membership, topic: string): boolean =>
+  type !== 'share' && (topics.size === 0 || topics.has(topic));
+
+const membersOf = (survivor: Survivor, group: Group | undefined) =>
+  group?.members.filter((one) => isMemberOf(survivor, one)) ?? [];
+
+const isRebalancing = (group: Group | undefined): boolean => group?.type === 'classic' && group.state !== 'Stable';
+
+/** A classic group does not show its assignment while it rebalances. */
+const owns = (survivor: Survivor, group: Group | undefined, { topic, partition }: Place): boolean =>
+  membersOf(survivor, group).some(
+    ({ assignment }) =>
+      isRebalancing(group) || assignment.some((one) => one.topic === topic && one.partitions.includes(partition)),
+  );
+
+/** kafka-go replaces its connection after an error, and keeps its position. It does not send the name of its software. */
+const isReconnected = ({ survivor, connection }: Call): boolean =>
+  connection.clientSoftwareName === 'unknown' &&
+  Array.from(survivor.connections.values()).some((former) => former.wasFetching && former.connection.closed);

@@ -1,0 +1,62 @@
+/** Gives the clients that outlive a reset or a restore the responses from which they recover. */
+import type { Group } from '../../admin/group-kinds.ts';
+import type { Layer } from '../../api/dispatching.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { ClientConnection, RunningBroker } from '../broker-access.ts';
+import { formerMembers } from './former-members.ts';
+import { formerPositions } from './former-positions.ts';
+import { formerTopicIds } from './former-topic-ids.ts';
+import { keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+
+interface Recovery {
+  survivors: Survivors;
+  layers: readonly Layer[];
+}
+
+const recoveries = new WeakMap<RunningBroker['services'], Recovery>();
+
+/**
+ * Call this function before requests are held, so that the recovery also applies to held requests. Call the function that it
+ * returns when the new topics exist, with the groups that existed before.
+ */
+export function prepareRecovery(running: RunningBroker, clock: Clock): (groups: readonly Group[]) => void {
+  const recovery = recoveries.get(running.services) ?? startRecovery(running, clock);
+  recovery.survivors.isOver = true;
+  // The deletion of the topics completes these requests.
+  const fetching = new Set(Array.from(running.connections()).filter(isFetching));
+  return (groups) => {
+    const byClient = new Map<string, Survivor>();
+    for (const connection of running.connections()) {
+      const { clientId, id, requester } = connection;
+      if (connection.api === undefined) continue;
+      const before = survivorAt(recovery.survivors, clientId, connection);
+      const client = { clientId, host: requester.host };
+      const key = keyOf(clientId, client.host);
+      const survivor = byClient.get(key) ?? {
+        ...client,
+        memberships: membershipsOf(client, groups, before),
+        connections: new Map(),
+      };
+      byClient.set(key, survivor);
+      const former = before?.connections.get(id);
+      const wasFetching =
+        fetching.has(connection) || isFetching(connection) || (former?.wasFetching === true && !former.hasFetched);
+      survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
+    }
+    recovery.survivors = { running, clock, byClient, isOver: false };
+    recovery.layers = [formerMembers(recovery.survivors), formerPositions(recovery.survivors), formerTopicIds(running)];
+  };
+}
+
+const isFetching = (connection: ClientConnection): boolean => connection.isFetching || connection.api === 'fetch';
+
+/** A broker gets only one layer, however often it is reset. */
+function startRecovery(running: RunningBroker, clock: Clock): Recovery {
+  const recovery: Recovery = { survivors: { running, clock, byClient: new Map(), isOver: false }, layers: [] };
+  recoveries.set(running.services, recovery);
+  running.intercept((next) => (head, connection, isLate) => {
+    if (survivorAt(recovery.survivors, head.clientId, connection) === undefined) return next(head, connection, isLate);
+    return recovery.layers.reduce((inner, layer) => layer(inner), next)(head, connection, isLate);
+  });
+  return recovery;
+}

@@ -1,0 +1,184 @@
+/** Consumers that outlive a reset or a restore. The tests send the requests that real clients send. */
+import { expect } from 'chai';
+import { Broker } from '../../src/broker/broker.ts';
+import { assignmentBytes, subscriptionBytes } from '../../src/wire/consumer-protocol.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
+import { buildBatch } from '../../src/wire/record-batch-builder.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
+
+const groupId = 'billing';
+
+/** A consumer of orders-0, with one connection for its group and one for records. */
+function consumerOf(broker: Broker, clientId: string) {
+  const coordinator = new PlainClient(address(broker.bootstrapServers));
+  const leader = new PlainClient(address(broker.bootstrapServers));
+  const findCoordinator = async (): Promise<void> => {
+    await coordinator.call('findCoordinator', { key: groupId }, 2, clientId);
+    while ((await coordinator.call('offsetFetch', { groupId, topics: null }, 5, clientId)).errorCode !== ErrorCode.NONE);
+  };
+  return {
+    coordinator,
+    async join() {
+      await findCoordinator();
+      const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
+      const request = {
+        groupId,
+        memberId: '',
+        protocolType: 'consumer',
+        protocols,
+        sessionTimeoutMs: 60_000,
+        rebalanceTimeoutMs: 60_000,
+      };
+      const { memberId, generationId } = await coordinator.call('joinGroup', request, 2, clientId);
+      const assignment = assignmentBytes([{ topic: 'orders', partitions: [0] }], 0);
+      await coordinator.call(
+        'syncGroup',
+        { groupId, memberId, generationId, assignments: [{ memberId, assignment }] },
+        2,
+        clientId,
+      );
+      return { memberId, generationId };
+    },
+    async beat(memberEpoch: number) {
+      await findCoordinator();
+      const request = { groupId, memberId: 'one', memberEpoch, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'] };
+      return coordinator.call('consumerGroupHeartbeat', { ...request, topicPartitions: [] }, 1, clientId);
+    },
+    async commit(memberId: string, generationIdOrMemberEpoch: number, committedOffset: number) {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+      const response = await coordinator.call(
+        'offsetCommit',
+        { groupId, memberId, generationIdOrMemberEpoch, topics },
+        9,
+        clientId,
+      );
+      return response.topics[0]?.partitions[0]?.errorCode;
+    },
+    async committed() {
+      const topics = [{ name: 'orders', partitionIndexes: [0] }];
+      return Number(
+        (await coordinator.call('offsetFetch', { groupId, topics }, 5, clientId)).topics[0]?.partitions[0]?.committedOffset,
+      );
+    },
+    /** Returns the name of the error, or whether the response has records. */
+    async fetch(fetchOffset: number): Promise<number | 'records' | 'nothing'> {
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 100_000 }] }];
+      const { responses } = await leader.call('fetch', { maxWaitMs: 0, minBytes: 1, topics }, 11, clientId);
+      const { errorCode = -1, records } = responses[0]?.partitions[0] ?? {};
+      if (errorCode !== ErrorCode.NONE) return errorCode;
+      return records?.length ? 'records' : 'nothing';
+    },
+    async end() {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: LATEST_TIMESTAMP }] }];
+      return Number((await leader.call('listOffsets', { replicaId: -1, topics }, 5, clientId)).topics[0]?.partitions[0]?.offset);
+    },
+    async write(count: number) {
+      const records = Array.from({ length: count }, () => ({ key: null, value: Buffer.from('one'), timestamp: Date.now() }));
+      const partitionData = [{ index: 0, records: buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }) }];
+      await leader.call('produce', { acks: -1, timeoutMs: 10_000, topicData: [{ name: 'orders', partitionData }] }, 9, clientId);
+    },
+    close() {
+      coordinator.close();
+      leader.close();
+    },
+  };
+}
+
+describe('a consumer that outlives a reset', () => {
+  let broker: Broker;
+  let clients: ReturnType<typeof consumerOf>[];
+  let consumer: ReturnType<typeof consumerOf>;
+  const connect = (clientId: string): typeof consumer => {
+    const client = consumerOf(broker, clientId);
+    clients.push(client);
+    return client;
+  };
+  const write = (count: number): Promise<void> => connect('test').write(count);
+  beforeEach(async () => {
+    broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    clients = [];
+    consumer = connect('application');
+    await write(3);
+  });
+  afterEach(async () => {
+    for (const client of clients) client.close();
+    await broker.stop();
+  });
+
+  for (const resets of [1, 2])
+    it(`gets no records before it has joined again, after ${resets} resets`, async () => {
+      await consumer.join();
+      await consumer.fetch(0);
+      for (let i = 0; i < resets; i++) await broker.reset();
+      await write(5);
+      expect(await consumer.fetch(0)).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      expect([await consumer.fetch(0), await consumer.fetch(3), await consumer.fetch(9)]).to.deep.equal([
+        'nothing',
+        'nothing',
+        'nothing',
+      ]);
+      await consumer.join();
+      expect(await consumer.fetch(0)).to.equal('records');
+    });
+
+  it('does not delay or change the responses to a new client with the same client id', async () => {
+    await consumer.join();
+    await consumer.fetch(3);
+    await broker.reset();
+    await write(5);
+    const other = connect('application');
+    expect([await other.end(), await other.fetch(3)]).to.deep.equal([5, 'records']);
+  });
+
+  it('has its commits of former positions confirmed, but not stored', async () => {
+    const { memberId, generationId } = await consumer.join();
+    await broker.reset();
+    expect(await consumer.commit(memberId, generationId, 3)).to.equal(ErrorCode.NONE);
+    expect(await consumer.commit('', -1, 3)).to.equal(ErrorCode.NONE);
+    const again = await consumer.join();
+    expect(await consumer.committed()).to.equal(-1);
+    await consumer.commit(again.memberId, again.generationId, 1);
+    expect(await consumer.committed()).to.equal(1);
+  });
+
+  it('is told that its member id is unknown, and then to send heartbeats more often', async () => {
+    const { memberEpoch } = await consumer.beat(0);
+    await broker.reset();
+    expect(await consumer.commit('one', memberEpoch, 3)).to.equal(ErrorCode.NONE);
+    expect((await consumer.beat(memberEpoch)).errorCode).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
+    expect(await consumer.beat(0)).to.include({ errorCode: ErrorCode.NONE, heartbeatIntervalMs: 100 });
+    expect(await consumer.committed()).to.equal(-1);
+  });
+
+  it('gets the end as of the restore once, when it needs a position', async () => {
+    await broker.snapshot('seeded');
+    await consumer.join();
+    await consumer.fetch(3);
+    await broker.restore('seeded');
+    await write(5);
+    expect(await consumer.end()).to.equal(8);
+    await consumer.join();
+    expect([await consumer.end(), await consumer.end()]).to.deep.equal([3, 8]);
+    expect(await consumer.fetch(3)).to.equal('records');
+    expect(await connect('application').end()).to.equal(8);
+  });
+
+  it('loses a position that it has kept while it joined again', async () => {
+    await consumer.join();
+    await consumer.fetch(3);
+    await broker.reset();
+    await write(5);
+    await consumer.join();
+    expect(await consumer.fetch(3)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+  });
+
+  it('loses its position without a group, even if the new log contains that offset', async () => {
+    await consumer.fetch(3);
+    await broker.reset();
+    await write(5);
+    expect(await consumer.fetch(3)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+    expect(await consumer.end()).to.equal(0);
+    expect([await consumer.fetch(0), await consumer.fetch(3), await consumer.end()]).to.deep.equal(['records', 'records', 5]);
+  });
+});
