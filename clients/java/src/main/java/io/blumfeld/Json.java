@@ -147,10 +147,10 @@ final class Json {
     private String string() {
         int start = ++at;
         int end = text.indexOf('"', start);
-        int escape = text.indexOf('\\', start);
-        if (end >= 0 && (escape < 0 || escape > end)) {
+        String plain = end < 0 ? null : text.substring(start, end);
+        if (plain != null && plain.indexOf('\\') < 0) {
             at = end + 1;
-            return text.substring(start, end);
+            return plain;
         }
         StringBuilder found = new StringBuilder();
         while (at < text.length()) {

@@ -2,8 +2,11 @@ package io.blumfeld;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,6 +22,14 @@ class JsonTest {
                 false,
                 null);
         assertEquals(value, Json.read(Json.write(value)));
+    }
+
+    /** A search to the end of the text for each string would take minutes. */
+    @Test
+    void readsManyStringsQuickly() {
+        List<String> strings = Collections.nCopies(500_000, "Fetch");
+        String text = Json.write(strings);
+        assertEquals(strings, assertTimeoutPreemptively(Duration.ofSeconds(20), () -> Json.read(text)));
     }
 
     @Test
