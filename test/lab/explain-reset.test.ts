@@ -130,6 +130,35 @@ describe('explain after a reset', function () {
     expect(text).to.include('Because of the reset, they received UNKNOWN_TOPIC_OR_PARTITION');
   });
 
+  async function fetchAt(plain: PlainClient, fetchOffset: number): Promise<number | undefined> {
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1000 }] }];
+    const { responses } = await plain.call('fetch', { maxWaitMs: 0, minBytes: 0, topics }, 11, 'till');
+    return responses[0]?.partitions[0]?.errorCode;
+  }
+
+  for (const how of ['reset', 'clear'] as const)
+    it(`does not count an injected error as an effect of ${how}`, async () => {
+      const plain = await connected();
+      await send('orders');
+      await broker[how]();
+      broker.faults.on('Fetch').error('OFFSET_OUT_OF_RANGE').once();
+      expect(await fetchAt(plain, 0)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+      const { recoveries, text } = await ofReset();
+      expect(recoveries).to.eql([]);
+      expect(text).to.not.include('OFFSET_OUT_OF_RANGE');
+    });
+
+  it('names a consumer that was behind when the broker was cleared, but not for an offset after the end', async () => {
+    const plain = await connected();
+    await send('orders');
+    await broker.clear();
+    for (const offset of [0, 7]) expect(await fetchAt(plain, offset)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+    const [behind] = await broker.requests({ api: 'Fetch' });
+    const { recoveries, text } = await ofReset();
+    expect(recoveries).to.eql([{ nodeId: behind?.nodeId, id: behind?.id }]);
+    expect(text).to.match(/^Because of clear\(\), till \(shop 1.2\) received OFFSET_OUT_OF_RANGE/);
+  });
+
   it('does not mention the reset for clients that connected after it', async () => {
     await create('payments');
     await broker.reset();

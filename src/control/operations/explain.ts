@@ -65,14 +65,14 @@ export const EXPLAIN_OPERATIONS = [
   operation({
     method: 'GET',
     path: 'explain/reset',
-    summary: 'What the latest reset or restore did to the clients that stayed connected',
+    summary: 'What the latest reset, restore or clear did to the clients that stayed connected',
     description: 'Starts the recording of requests.',
     changes: false,
     answer: Type.Object({
-      text: Type.String({ description: 'The causes and the clients in one paragraph. Empty if no client outlived a reset' }),
+      text: Type.String({ description: 'The causes and the clients in one paragraph. Empty if no client was affected' }),
       causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
       recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
-        description: 'The recorded requests that failed because of the reset',
+        description: 'The recorded requests that failed because of the reset or the clear',
       }),
     }),
     run: async (laboratory) => explainReset(laboratory.running, (await laboratory.requests()).list()),

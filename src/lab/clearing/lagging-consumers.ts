@@ -13,6 +13,7 @@ import type { Request } from '../../wire/message-types.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { requestOf, withRequest } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
+import { noteErrorSource } from '../requests/error-sources.ts';
 
 /** By `placeOf`. */
 type Ends = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
@@ -98,6 +99,8 @@ class LaggingConsumers {
       note(one.topic ?? '', one.index, one.fetchOffset);
     for (const { topic, topicId, partitions } of topics)
       for (const { partition, fetchOffset } of partitions) note(this.#nameOf(topic, topicId), partition, Number(fetchOffset));
+    if (Array.from(this.#outOfRange.values()).some((all) => all.includes(client)))
+      noteErrorSource(client.connection, head, 'clear');
   }
 
   /** Returns whether the client was out of range. Some clients fetch on one connection, and ask for offsets on another. */

@@ -1,15 +1,16 @@
-/** Finds what the latest reset or restore did to the clients that stayed connected, so that they are not blamed for it. */
+/** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
 import { type Cause, explained, type Explanation, some } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { kafkaOf } from '../own-broker.ts';
+import { errorSourceOf } from '../requests/error-sources.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type FormerMember, type LastReset, lastResetOf, softwareOf } from '../snapshots/last-reset.ts';
 
 export interface ResetExplanation extends Explanation {
-  /** The recorded requests that failed while their clients recovered from the reset. */
+  /** The recorded requests that failed while their clients recovered from the reset or the clear. */
   readonly recoveries: readonly { readonly nodeId: number; readonly id: number }[];
 }
 
@@ -199,10 +200,26 @@ export function formerMembers(running: RunningBroker, groupId?: string): Readonl
   return new Set(members.filter((one) => one.groupId === (groupId ?? one.groupId)).map(({ clientId }) => clientId));
 }
 
-/** The text names all clients that outlived the reset. It is empty if there are none. */
+/** The text names all clients that outlived the reset, and those that a clear has overtaken. It is empty if there are none. */
 export async function explainReset(running: RunningBroker, requests: readonly RecordedRequest[] = []): Promise<ResetExplanation> {
+  const behind = requests.filter((one) => errorSourceOf(one) === 'clear' && one.error === 'OFFSET_OUT_OF_RANGE');
+  const others = requests.filter((one) => errorSourceOf(one) !== 'fault' && !behind.includes(one));
+  const { causes, sentences, recoveries } = await effectsOfReset(running, others);
+  const note = [...sentences, effectOfClear(behind)].filter((one) => one !== '').join(' ');
+  return { ...explained(causes, '', note), recoveries: [...recoveries, ...behind].map(({ nodeId, id }) => ({ nodeId, id })) };
+}
+
+function effectOfClear(behind: readonly RecordedRequest[]): string {
+  if (behind.length === 0) return '';
+  const names = behind.map(({ clientId, clientSoftware }) =>
+    nameOf({ clientId, software: clientSoftware === 'unknown' ? '' : clientSoftware }),
+  );
+  return `Because of clear(), ${some(distinct(names))} received OFFSET_OUT_OF_RANGE for records of an earlier test. Consumers recover from this, unless auto.offset.reset is none.`;
+}
+
+async function effectsOfReset(running: RunningBroker, requests: readonly RecordedRequest[]) {
   const aftermath = await aftermathOf(running);
-  if (aftermath === undefined) return { ...explained([]), recoveries: [] };
+  if (aftermath === undefined) return { causes: [], sentences: [], recoveries: [] };
   const { reset, connections, members, losses } = aftermath;
   const isOther = ({ clientId, api }: ClientConnection): boolean =>
     api !== undefined && !members.some((member) => member.clientId === clientId);
@@ -216,9 +233,7 @@ export async function explainReset(running: RunningBroker, requests: readonly Re
     away.length > 0 ? `Not yet in their groups again: ${some(distinct(away))}.` : '',
     clients.length > 0 && losses.length === 0 ? `If the test passes when it runs alone, use ${INSTEAD}.` : '',
   ];
-  const note = sentences.filter((one) => one !== '').join(' ');
-  const causes = losses.map(({ cause }) => cause);
-  return { ...explained(causes, '', note), recoveries: recoveries.map(({ nodeId, id }) => ({ nodeId, id })) };
+  return { causes: losses.map(({ cause }) => cause), sentences, recoveries };
 }
 
 /** Merges the explanations of several brokers. The coordinator of a group knows the most, and has the longest text. */

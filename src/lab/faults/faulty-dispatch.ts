@@ -5,6 +5,7 @@ import { ProduceQueue, ProduceQueues } from '../../api/shared/produce-queue.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
+import { noteErrorSource } from '../requests/error-sources.ts';
 import { answerWithError, pretend } from './error-answers.ts';
 import type { ActiveFault, FaultScope } from './fault.ts';
 import { fetchedBy, isOfBroker } from './fetches.ts';
@@ -95,7 +96,10 @@ export class FaultyDispatch {
     const { isAfter, effect } = fault;
     const { head } = call;
     const go = (): Answer | Promise<Answer> => call.go(head);
-    if (effect.kind === 'error') return answerWithError(call, fault, effect.code, this.#services);
+    if (effect.kind === 'error') {
+      noteErrorSource(connection, head, 'fault');
+      return answerWithError(call, fault, effect.code, this.#services);
+    }
     if (effect.kind === 'pretend') return pretend(call, this.#services);
     if (effect.kind === 'delay' || effect.kind === 'hold') {
       if (!isAfter) return this.#heldBack(fault, head, connection, go);

@@ -3,6 +3,7 @@ import type { Services } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import type { RunningBroker } from '../broker-access.ts';
+import { keepErrorSource } from './error-sources.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';
 
@@ -92,6 +93,7 @@ export class RequestRecorder {
     return whenAnswered(go(), (answer) => {
       const before = one.keptBytes;
       one.answered(answer, services.clock.monotonic() - startedMs);
+      keepErrorSource(connection, one);
       this.#kept.grow(one.keptBytes - before);
       for (const follower of this.#followers) deliver(follower, one);
     });
