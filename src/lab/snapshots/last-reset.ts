@@ -1,9 +1,7 @@
 /** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
-import { describedGroups, type Group } from '../../admin/group-kinds.ts';
-import { listedGroups } from '../../admin/groups.ts';
+import type { Group } from '../../admin/group-kinds.ts';
 import type { Evicted } from '../../machine/group/input.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
-import { kafkaOf } from '../own-broker.ts';
 
 /** A client that was a member of a group when it was reset. */
 export interface FormerMember {
@@ -17,7 +15,7 @@ export interface FormerMember {
 }
 
 export interface LastReset {
-  /** When the broker began to hold requests, by its clock. */
+  /** When the broker held the requests, by its clock. */
   readonly timeMs: number;
   readonly connectionIds: ReadonlySet<number>;
   readonly members: readonly FormerMember[];
@@ -38,7 +36,7 @@ export const softwareOf = ({ clientSoftwareName: name, clientSoftwareVersion: ve
   name === 'unknown' ? '' : `${name} ${version}`;
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */
-export async function rememberReset(running: RunningBroker): Promise<() => void> {
+export function rememberReset(running: RunningBroker, groups: readonly Group[]): () => void {
   const { services } = running;
   const { clock } = services;
   const startMs = clock.now();
@@ -48,7 +46,6 @@ export async function rememberReset(running: RunningBroker): Promise<() => void>
   const topics = Array.from(services.image.topicsByName.values(), ({ name, partitions }) => [name, partitions.size] as const);
   const before = connections.length === 0 ? [] : [...(previous?.deleted ?? []), ...topics].slice(-MOST_DELETED);
   const earlier = (previous?.members ?? []).filter((member) => member.connectionIds.some((id) => connectionIds.has(id)));
-  const groups = connections.length === 0 ? [] : await groupsOf(running);
   const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
   return () => {
     for (const connection of connections) connection.missingTopic = undefined;
@@ -61,17 +58,6 @@ export async function rememberReset(running: RunningBroker): Promise<() => void>
       evicted: new Set(services.groups.evicted),
     });
   };
-}
-
-async function groupsOf(running: RunningBroker): Promise<readonly Group[]> {
-  if (!running.services.groups.topic.exists) return [];
-  const kafka = kafkaOf(running);
-  try {
-    return await describedGroups(await listedGroups(kafka), kafka, kafka.any);
-  } catch {
-    // The reset must also work while a coordinator is loading or has failed.
-    return [];
-  }
 }
 
 /** Omits topics that are known to be empty, because their stores are empty, too. */

@@ -151,12 +151,12 @@ export class NodeSnapshots implements SnapshotNode {
       endReplacing?.();
     };
     await ready;
-    if (isReplaced) this.#endRemembering = await rememberReset(this.#broker.running());
   }
 
   async former(): Promise<Former> {
     const { partitions, image } = this.#services;
     const groups = await ownGroups(this.#broker.running());
+    this.#endRemembering = rememberReset(this.#broker.running(), groups);
     const producers = await formerProducers(this.#services, this.#until);
     const leadsSchemas =
       partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true && image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
