@@ -27,6 +27,16 @@ export interface Explanation {
   readonly causes: readonly Cause[];
 }
 
+/** The causes that can also be effects of a reset. The last two are followed by their partitions. */
+export const SYMPTOMS = {
+  missingTopic: (topic: string): string => `There is no topic ${topic}`,
+  emptyTopic: (topic: string): string => `${topic} is empty`,
+  noMembers: (groupId: string): string => `No consumer is in the group ${groupId}`,
+  rebalancing: (groupId: string): string => `The group ${groupId} is rebalancing, and its members wait for partitions`,
+  atEnd: 'The consumer began at the end of',
+  lostOffset: 'The group has committed an offset of',
+};
+
 const MOST_CAUSES = 3;
 const MOST_NAMED = 5;
 

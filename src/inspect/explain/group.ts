@@ -7,7 +7,7 @@ import { placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
 import { shellCommand } from '../../config/shell-command.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
-import { type Action, type Cause, countOf, some } from './cause.ts';
+import { type Action, type Cause, countOf, some, SYMPTOMS } from './cause.ts';
 import { undecodable } from './schemas.ts';
 import { type Cleared, emptyTopic, missingTopic } from './topic.ts';
 import { openTransactions } from './transaction.ts';
@@ -57,7 +57,7 @@ export async function causesInGroup(
   const isStable = state === 'Stable';
   if (!isStable) {
     causes.push(...evictions, {
-      cause: `The group ${groupId} is rebalancing, and its members wait for partitions`,
+      cause: SYMPTOMS.rebalancing(groupId),
       evidence: `Its state is ${state}, with ${countOf(members.length, 'member')}`,
       remedy: 'Wait: the rebalance ends when all members have joined, or after max.poll.interval.ms',
     });
@@ -111,7 +111,7 @@ function lostOffsets(group: Pick<Group, 'groupId' | 'type'>, progress: readonly 
   if (first === undefined) return [];
   return [
     {
-      cause: `The group has committed an offset of ${some(lost.map(placeOf))} that does not exist`,
+      cause: `${SYMPTOMS.lostOffset} ${some(lost.map(placeOf))} that does not exist`,
       evidence: `It committed ${first.committedOffset}, and the partition has offsets ${first.startOffset} to ${first.endOffset}`,
       remedy: `auto.offset.reset decides where the group continues. To start at the beginning: ${resetting(group, first.topic)}`,
       action: readingAgain(group, first.topic, progress),
@@ -207,7 +207,7 @@ const recordAt = (one: Progress): string =>
   `the record at offset ${next(one)} (blumfeld consume ${one.topic} --partition ${one.partition} --from ${next(one)} --max 1)`;
 
 export const AT_END = {
-  cause: (places: string): string => `The consumer began at the end of ${places}, and no records have arrived since`,
+  cause: (places: string): string => `${SYMPTOMS.atEnd} ${places}, and no records have arrived since`,
   remedy: (): string => 'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
 };
 
@@ -317,7 +317,7 @@ export async function causesOfAbsence(groupId: string, group: Group | undefined,
   return [
     ...(group === undefined ? [] : await undecodable(group, committed.filter(isBehind), next, kafka)),
     {
-      cause: `No consumer is in the group ${groupId}`,
+      cause: SYMPTOMS.noMembers(groupId),
       evidence: evidenceOfAbsence(group, committed.length),
       remedy: 'Start the consumer, or correct its group.id',
     },

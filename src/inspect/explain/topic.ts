@@ -7,7 +7,7 @@ import { heldPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../config/nearest-name.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { type Cause, countOf, some } from './cause.ts';
+import { type Cause, countOf, some, SYMPTOMS } from './cause.ts';
 import { openTransactions } from './transaction.ts';
 
 type Named = Pick<Topic, 'name' | 'isInternal'>;
@@ -26,7 +26,7 @@ function othersThan(topic: string, topics: readonly Named[]): readonly string[] 
 export function missingTopic(topic: string, topics: readonly Named[]): Cause {
   const others = othersThan(topic, topics);
   return {
-    cause: `There is no topic ${topic}`,
+    cause: SYMPTOMS.missingTopic(topic),
     evidence: others.length === 0 ? 'The broker has no topics' : `There are ${some(others)}`,
     remedy: 'Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
     action: {
@@ -102,7 +102,7 @@ export async function emptyTopic(
   const similar = nearestName(topic.name, othersThan(topic.name, topics));
   const fact = written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared';
   return {
-    cause: `${topic.name} is empty`,
+    cause: SYMPTOMS.emptyTopic(topic.name),
     evidence: `${fact}${similar === undefined ? '' : `; there is also a topic ${similar}`}`,
     remedy: 'Check that the producer writes to this topic and this broker',
   };

@@ -1,7 +1,7 @@
 /** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
-import { type Cause, explained, type Explanation, some } from '../../inspect/explain/cause.ts';
+import { type Cause, explained, type Explanation, some, SYMPTOMS } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { kafkaOf } from '../own-broker.ts';
@@ -43,10 +43,6 @@ interface Aftermath {
 }
 
 const INSTEAD = 'clear() instead of a reset, or create the client in each test';
-
-const NOT_REJOINED = /^No consumer is in the group |^The group .* is rebalancing/;
-const WRONG_POSITION = /^The consumer began at the end of |^The group has committed an offset of /;
-const NOTHING_WRITTEN = /^There is no topic |^\S+ is empty$/;
 
 /** The errors that tell a client that its topics, its membership or its producer id are gone. */
 const RECOVERY_ERRORS = new Set([
@@ -156,10 +152,11 @@ export async function withEffectsOfReset(
   const aftermath = await aftermathOf(running);
   if (aftermath === undefined) return causes;
   const { losses } = aftermath;
-  const isAboutTopic = ({ cause }: Cause): boolean => NOTHING_WRITTEN.test(cause);
   if (topic !== undefined) {
+    const isAboutTopic = ({ cause }: Cause): boolean =>
+      [SYMPTOMS.missingTopic(topic), SYMPTOMS.emptyTopic(topic)].includes(cause);
     // An application that has lost its input or its state writes nothing to its other topics.
-    const isEmpty = causes.some(({ cause }) => cause === `${topic} is empty`);
+    const isEmpty = causes.some(({ cause }) => cause === SYMPTOMS.emptyTopic(topic));
     const found = losses.filter(({ topics, client }) => topics.includes(topic) || (isEmpty && client.groupId !== undefined));
     return found.length === 0 ? causes : [...found.map(({ cause }) => cause), ...causes.filter((one) => !isAboutTopic(one))];
   }
@@ -170,24 +167,25 @@ export async function withEffectsOfReset(
   const members = aftermath.members.filter((one) => one.groupId === groupId);
   const replaced = causes.map(
     (one) =>
-      losses.find(({ topics }) => topics.some((name) => one.cause === `There is no topic ${name}`))?.cause ??
-      effectOn(members, one) ??
+      losses.find(({ topics }) => topics.some((name) => one.cause === SYMPTOMS.missingTopic(name)))?.cause ??
+      effectOn(groupId, members, one) ??
       one,
   );
   return [...new Set(replaced)];
 }
 
-function effectOn(members: readonly Member[], { cause, evidence }: Cause): Cause | undefined {
+function effectOn(groupId: string, members: readonly Member[], { cause, evidence }: Cause): Cause | undefined {
   const away = members.filter(({ hasJoined }) => !hasJoined);
-  if (away.length > 0 && NOT_REJOINED.test(cause))
+  if (away.length > 0 && [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)].includes(cause))
     return {
-      cause: `The reset removed the members of ${away[0]?.groupId}, and not all of them have joined again`,
+      cause: `The reset removed the members of ${groupId}, and not all of them have joined again`,
       evidence: `${wereConnected(away)}; a consumer notices it with its next heartbeat, and joins when it polls`,
       remedy: `Wait for the group before the test writes records. Or use ${INSTEAD}`,
     };
-  if (members.length === 0 || !WRONG_POSITION.test(cause)) return undefined;
+  const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((start) => cause.startsWith(start));
+  if (members.length === 0 || !isAboutPosition) return undefined;
   return {
-    cause: `The reset replaced the offsets of ${members[0]?.groupId}, and a consumer has lost its position`,
+    cause: `The reset replaced the offsets of ${groupId}, and a consumer has lost its position`,
     evidence: `${wereConnected(members)}. ${evidence}`,
     remedy: `Use ${INSTEAD}`,
   };
