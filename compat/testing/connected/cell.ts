@@ -32,6 +32,7 @@ const MOST_RECORDS = 9;
 /** Longer than the usual intervals of heartbeats and commits, after which a consumer may read records again. */
 const LONG_WATCH_MS = 5500;
 const SHORT_WATCH_MS = 100;
+const ANSWER_PATIENCE_MS = 120_000;
 const WRITERS: readonly Role[] = ['producer', 'transactional', 'schemas'];
 const SNAPSHOTS = ['before-the-application', 'with-the-application'];
 
@@ -45,7 +46,7 @@ const batchesOf = (name: string, partitions: readonly number[], below: Below): B
   })).filter(({ partition }) => partitions.includes(partition));
 
 async function withConnection(broker: Broker, work: (connection: PlainClient) => Promise<void>): Promise<void> {
-  const connection = new PlainClient(address(broker.bootstrapServers));
+  const connection = new PlainClient(address(broker.bootstrapServers), ANSWER_PATIENCE_MS);
   await work(connection).finally(() => connection.close());
 }
 
@@ -111,7 +112,13 @@ async function reportOf({ controlUrl }: Broker): Promise<string> {
 /** Runs the tests of a cell until one fails. */
 export async function runCell({ role, way }: Cell, command: readonly string[], tests: number): Promise<Result> {
   const below = numbersFrom(SEED);
-  const broker = await Broker.start({ port: 0, topics: { orders: 2, results: 2 }, schemaRegistry: 0, control: 0, requests: true });
+  const broker = await Broker.start({
+    port: 0,
+    topics: { orders: 2, results: 2 },
+    schemaRegistry: 0,
+    control: 0,
+    requests: true,
+  });
   const stored = way === 'restore' ? batchesOf('snapshot', [0, 1], below) : [];
   const earlier: Batch[] = [];
   let program: Program | undefined;
