@@ -7,8 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/hamba/avro/v2"
 	"github.com/twmb/franz-go/pkg/sr"
@@ -48,7 +50,8 @@ func serializer() func(string) []byte {
 	if Role != "schemas" {
 		return func(value string) []byte { return []byte(value) }
 	}
-	client := Must(sr.NewClient(sr.URLs(registry)))
+	// The default of five seconds is too short on a busy machine.
+	client := Must(sr.NewClient(sr.URLs(registry), sr.HTTPClient(&http.Client{Timeout: time.Minute})))
 	registered := Must(client.CreateSchema(context.Background(), "orders-value", sr.Schema{Schema: schema}))
 	parsed := avro.MustParse(schema)
 	var serde sr.Serde
