@@ -32,7 +32,13 @@ func consume() {
 	application.Consume(func() error {
 		fetches := client.PollFetches(ctx)
 		fetches.EachRecord(func(record *kgo.Record) { application.Received(record.Value) })
-		return fetches.Err()
+		for _, failed := range fetches.Errors() {
+			// This error tells the application that it has lost its membership. The client joins again by itself.
+			if _, isNotice := errors.AsType[*kgo.ErrGroupSession](failed.Err); !isNotice {
+				return failed.Err
+			}
+		}
+		return nil
 	})
 }
 
