@@ -131,6 +131,21 @@ describe('a consumer that outlives a reset', () => {
     expect([await other.end(), await other.fetch(3)]).to.deep.equal([5, 'records']);
   });
 
+  it('commits and reads offsets with the former topic id', async () => {
+    await consumer.join();
+    const { coordinator } = consumer;
+    const metadata = await coordinator.call('metadata', { topics: [{ name: 'orders' }] }, 12, 'application');
+    const topicId = metadata.topics[0]?.topicId ?? '';
+    await broker.reset();
+    const { memberId, generationId } = await consumer.join();
+    const topics = [{ topicId, partitions: [{ partitionIndex: 0, committedOffset: 2, committedMetadata: '' }] }];
+    const commit = { groupId, memberId, generationIdOrMemberEpoch: generationId, topics };
+    await coordinator.call('offsetCommit', commit, 10, 'application');
+    const request = { groups: [{ groupId, topics: [{ topicId, partitionIndexes: [0] }] }] };
+    const [found] = (await coordinator.call('offsetFetch', request, 10, 'application')).groups[0]?.topics ?? [];
+    expect([found?.topicId, Number(found?.partitions[0]?.committedOffset)]).to.deep.equal([topicId, 2]);
+  });
+
   it('has its commits of former positions confirmed, but not stored', async () => {
     const { memberId, generationId } = await consumer.join();
     await broker.reset();

@@ -6,6 +6,7 @@ import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { formerMembers } from './former-members.ts';
 import { formerPositions } from './former-positions.ts';
 import { formerTopicIds } from './former-topic-ids.ts';
+import { formerOffsetTopics } from './former-offset-topics.ts';
 import { keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
 
 interface Recovery {
@@ -44,7 +45,12 @@ export function prepareRecovery(running: RunningBroker, clock: Clock): (groups: 
       survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
     }
     recovery.survivors = { running, clock, byClient, isOver: false };
-    recovery.layers = [formerMembers(recovery.survivors), formerPositions(recovery.survivors), formerTopicIds(running)];
+    recovery.layers = [
+      formerMembers(recovery.survivors),
+      formerPositions(recovery.survivors),
+      formerTopicIds(running),
+      formerOffsetTopics(running),
+    ];
   };
 }
 
