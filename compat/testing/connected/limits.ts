@@ -20,6 +20,12 @@ const LIMITS: readonly Limit[] = [
     ways: ['reset', 'restore'],
     named: 'Kafka Streams with a state store',
   },
+  {
+    clients: ['franz-go'],
+    roles: ['classic-earliest', 'classic-latest', 'consumer-earliest', 'consumer-latest'],
+    ways: ['restore'],
+    named: 'franz-go may report `ErrDataLoss`',
+  },
 ];
 
 export const limitOf = ({ client, role, way }: Cell): Limit | undefined =>
