@@ -162,7 +162,7 @@ describe('a consumer that outlives a reset', () => {
     await broker.reset();
     expect(await consumer.commit('one', memberEpoch, 3)).to.equal(ErrorCode.NONE);
     expect((await consumer.beat(memberEpoch)).errorCode).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
-    expect(await consumer.beat(0)).to.include({ errorCode: ErrorCode.NONE, heartbeatIntervalMs: 100 });
+    expect(await consumer.beat(0)).to.include({ errorCode: ErrorCode.NONE, heartbeatIntervalMs: 500 });
     expect(await consumer.committed()).to.equal(-1);
   });
 
