@@ -19,6 +19,7 @@ function consumerOf(broker: Broker, clientId: string) {
   };
   return {
     coordinator,
+    leader,
     async join() {
       await findCoordinator();
       const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
@@ -62,9 +63,9 @@ function consumerOf(broker: Broker, clientId: string) {
       );
     },
     /** Returns the name of the error, or whether the response has records. */
-    async fetch(fetchOffset: number): Promise<number | 'records' | 'nothing'> {
+    async fetch(fetchOffset: number, maxWaitMs = 0): Promise<number | 'records' | 'nothing'> {
       const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 100_000 }] }];
-      const { responses } = await leader.call('fetch', { maxWaitMs: 0, minBytes: 1, topics }, 11, clientId);
+      const { responses } = await leader.call('fetch', { maxWaitMs, minBytes: 1, topics }, 11, clientId);
       const { errorCode = -1, records } = responses[0]?.partitions[0] ?? {};
       if (errorCode !== ErrorCode.NONE) return errorCode;
       return records?.length ? 'records' : 'nothing';
@@ -121,6 +122,35 @@ describe('a consumer that outlives a reset', () => {
       await consumer.join();
       expect(await consumer.fetch(0)).to.equal('records');
     });
+
+  for (const resets of [1, 2])
+    it(`gets no records on a new connection if it has closed the former one during the first of ${resets} resets`, async () => {
+      await consumer.join();
+      const closed = consumer.fetch(3, 60_000).then(() => consumer.leader.close());
+      // The reset then finds the Fetch request waiting.
+      await consumer.committed();
+      for (let i = 0; i < resets; i++) await Promise.all([broker.reset(), closed]);
+      await write(5);
+      const reconnected = connect('application');
+      expect(await reconnected.fetch(3)).to.equal('nothing');
+      await consumer.join();
+      expect(await reconnected.fetch(0)).to.equal('records');
+    });
+
+  it('cannot validate its position before it has joined again, if it is franz-go', async () => {
+    const validate = async (): Promise<number | undefined> => {
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch: 0 }] }];
+      const response = await consumer.leader.call('offsetForLeaderEpoch', { replicaId: -1, topics }, 4, 'application');
+      return response.topics[0]?.partitions[0]?.errorCode;
+    };
+    await consumer.leader.call('apiVersions', { clientSoftwareName: 'kgo', clientSoftwareVersion: '1' }, 3, 'application');
+    await broker.snapshot('seeded');
+    await consumer.join();
+    await broker.restore('seeded');
+    expect(await validate()).to.equal(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    await consumer.join();
+    expect(await validate()).to.equal(ErrorCode.NONE);
+  });
 
   it('does not delay or change the responses to a new client with the same client id', async () => {
     await consumer.join();

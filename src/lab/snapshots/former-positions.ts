@@ -2,20 +2,24 @@
  * Makes the consumers that outlive a reset or a restore read each new record once.
  *
  * - A member of a group gets no records until it has joined again. It would read them again afterwards.
+ * - franz-go cannot validate its position until it has joined again. It would report a loss of data to the application.
  * - A position behind the end that the partition had at the reset is out of range, even if the log has grown since then.
  * - A consumer that looks up the end to get a position gets the end that the partition had at the reset.
  */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Answer, Dispatch, Layer, MutableConnection } from '../../api/dispatching.ts';
+import { refusalOf } from '../../api/refusals/table.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchRequest } from '../../wire/generated/fetch.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
 import { requestOf, responseOf } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import { currentGroup, offsetsOf } from './cluster-groups.ts';
 import { answerWith } from './former-members.ts';
+import { FRANZ_GO } from './former-topic-ids.ts';
 import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors } from './survivors.ts';
 
 /** Clients that send topic ids also check their positions by leader epochs. */
@@ -84,11 +88,13 @@ class FormerPositions {
   answer(head: RequestHead, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
     const { name } = head.served;
     const survivor = survivorAt(this.#survivors, head.clientId, connection);
-    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets')) return pass();
+    const isValidation = name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO;
+    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) return pass();
     if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return pass();
     const request = requestOf(head);
     if (isOfBroker(head, request)) return pass();
     const call = { head, connection, survivor, progress: this.#progressOf(connection), pass };
+    if (isValidation) return this.#validate(call, request as unknown as OffsetForLeaderEpochRequest);
     return name === 'fetch'
       ? this.#fetch(call, request as unknown as FetchRequest)
       : this.#lookUp(call, request as unknown as ListOffsetsRequest);
@@ -136,8 +142,9 @@ class FormerPositions {
   async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<Answer> {
     const { survivor, connection, progress } = call;
     const memberships = survivor.memberships.filter((one) => positions.some(({ topic }) => reads(one, topic)));
-    const isBack = (await Promise.all(memberships.map((one) => this.#isBack(survivor, one)))).every(Boolean);
+    const isBack = await this.#areBack(survivor, memberships);
     const former = survivor.connections.get(connection.id);
+    if (!isBack && former !== undefined) former.wasFetching = true;
     if (!isBack && (former !== undefined || isReconnected(call))) return this.#withoutRecords(call, request);
     const outdated = await this.#outdated(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
@@ -157,6 +164,16 @@ class FormerPositions {
     progress.hasSession = true;
     if (former !== undefined) former.hasFetched = true;
     return call.pass();
+  }
+
+  async #validate({ head, survivor, pass }: Call, request: OffsetForLeaderEpochRequest): Promise<Answer> {
+    const memberships = survivor.memberships.filter((one) => request.topics.some(({ topic }) => reads(one, topic)));
+    if (await this.#areBack(survivor, memberships)) return pass();
+    return answerWith(head, refusalOf('offsetForLeaderEpoch', request, ErrorCode.NOT_LEADER_OR_FOLLOWER, head.apiVersion));
+  }
+
+  async #areBack(survivor: Survivor, memberships: readonly Membership[]): Promise<boolean> {
+    return (await Promise.all(memberships.map((one) => this.#isBack(survivor, one)))).every(Boolean);
   }
 
   async #isBack(survivor: Survivor, membership: Membership): Promise<boolean> {
@@ -286,7 +303,10 @@ const owns = (survivor: Survivor, group: Group | undefined, { topic, partition }
       isRebalancing(group) || assignment.some((one) => one.topic === topic && one.partitions.includes(partition)),
   );
 
-/** kafka-go replaces its connection after an error, and keeps its position. It does not send the name of its software. */
+/**
+ * kafka-go, which does not send the name of its software, replaces its connection after an error. franz-go does so when it
+ * cancels a Fetch request. Both keep their positions.
+ */
 const isReconnected = ({ survivor, connection }: Call): boolean =>
-  connection.clientSoftwareName === 'unknown' &&
+  ['unknown', FRANZ_GO].includes(connection.clientSoftwareName) &&
   Array.from(survivor.connections.values()).some((former) => former.wasFetching && former.connection.closed);

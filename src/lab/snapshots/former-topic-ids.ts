@@ -5,7 +5,7 @@ import type { RunningBroker } from '../broker-access.ts';
 import { requestOf, responseOf, withRequest } from '../decoding.ts';
 import { answerWith } from './former-members.ts';
 
-const FRANZ_GO = 'kgo';
+export const FRANZ_GO = 'kgo';
 const NO_SESSION = { sessionId: 0, sessionEpoch: -1 };
 
 export const formerTopicIds =

@@ -7,7 +7,7 @@ import { formerMembers } from './former-members.ts';
 import { formerPositions } from './former-positions.ts';
 import { formerTopicIds } from './former-topic-ids.ts';
 import { formerOffsetTopics } from './former-offset-topics.ts';
-import { keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+import { awaitingRecords, keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
 
 interface Recovery {
   survivors: Survivors;
@@ -43,6 +43,12 @@ export function prepareRecovery(running: RunningBroker, clock: Clock): (groups: 
       const wasFetching =
         fetching.has(connection) || isFetching(connection) || (former?.wasFetching === true && !former.hasFetched);
       survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
+    }
+    // kafka-go closes a connection after an error, and may not have opened the next one yet.
+    for (const connection of [...fetching, ...Array.from(recovery.survivors.byClient.values()).flatMap(awaitingRecords)]) {
+      if (!connection.closed) continue;
+      const survivor = byClient.get(keyOf(connection.clientId, connection.requester.host));
+      survivor?.connections.set(connection.id, { connection, wasFetching: true, hasFetched: false });
     }
     recovery.survivors = { running, clock, byClient, isOver: false };
     recovery.layers = [

@@ -33,7 +33,8 @@ export interface Survivor {
 /** A connection that was open during the reset. */
 export interface FormerConnection {
   readonly connection: ClientConnection;
-  readonly wasFetching: boolean;
+  /** Also true if its first Fetch request came after the reset, and had to wait for the members. */
+  wasFetching: boolean;
   /** True once a Fetch request has been served with a position in the new topics. */
   hasFetched: boolean;
 }
@@ -59,6 +60,13 @@ export const survivorAt = (
 export const isMemberOf = ({ clientId, host }: Pick<Survivor, 'clientId' | 'host'>, member: Member): boolean =>
   member.clientId === clientId && member.clientHost === `/${host}`;
 
+/** The connections, also closed ones, that have waited for the members of a client that is still connected. */
+export function awaitingRecords({ connections, memberships }: Survivor): readonly ClientConnection[] {
+  const all = [...connections.values()];
+  if (memberships.every(({ isBack }) => isBack) || all.every(({ connection }) => connection.closed)) return [];
+  return all.filter(({ wasFetching, hasFetched }) => wasFetching && !hasFetched).map(({ connection }) => connection);
+}
+
 /** Includes the groups that the client has not joined again since the previous reset. */
 export function membershipsOf(
   client: Pick<Survivor, 'clientId' | 'host'>,
@@ -66,9 +74,7 @@ export function membershipsOf(
   before: Survivor | undefined,
 ): readonly Membership[] {
   const found = new Map<string, Membership>();
-  const isWaiting = Array.from(before?.connections.values() ?? []).some(
-    (one) => one.wasFetching && !one.hasFetched && !one.connection.closed,
-  );
+  const isWaiting = before !== undefined && awaitingRecords(before).length > 0;
   for (const { groupId, type, memberIds, topics, isBack } of before?.memberships ?? [])
     if (isWaiting && !isBack) found.set(groupId, { groupId, type, memberIds, topics, isBack });
   for (const { groupId, type, protocolType, members } of groups) {
