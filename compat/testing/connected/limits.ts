@@ -11,6 +11,8 @@ interface Limit {
   readonly ways: readonly Way[];
   /** The words with which the page names these cells. */
   readonly named: string;
+  /** If the cells can fail only in one way. */
+  readonly symptom?: RegExp;
 }
 
 const LIMITS: readonly Limit[] = [
@@ -21,20 +23,24 @@ const LIMITS: readonly Limit[] = [
     named: 'Kafka Streams with a state store',
   },
   {
-    clients: ['franz-go'],
-    roles: ['classic-earliest', 'classic-latest', 'consumer-earliest', 'consumer-latest'],
-    ways: ['restore'],
-    named: 'franz-go may report `ErrDataLoss`',
+    // Its reader retries the former position, and passes on the error if the rebalance cancels one of these attempts.
+    clients: ['kafka-go'],
+    roles: ['classic-earliest', 'classic-latest'],
+    ways: ['reset', 'restore'],
+    named: 'kafka-go in a group may return `context canceled`',
+    symptom: /got an error: .*(?:context|operation was) canceled/,
   },
 ];
 
-export const limitOf = ({ client, role, way }: Cell): Limit | undefined =>
-  LIMITS.find(({ clients, roles, ways }) => clients.includes(client.name) && roles.includes(role) && ways.includes(way));
+export const limitOf = ({ client, role, way }: Cell, failure = ''): Limit | undefined =>
+  LIMITS.filter(({ symptom }) => symptom?.test(failure) ?? true).find(
+    ({ clients, roles, ways }) => clients.includes(client.name) && roles.includes(role) && ways.includes(way),
+  );
 
 /** A cell may fail only if the page names it, and the report of the failed test names the client and the remedy. */
 export function faultOf(cell: Cell, { failure, report = '' }: Result): string | undefined {
   if (failure === undefined) return undefined;
-  const limit = limitOf(cell);
+  const limit = limitOf(cell, failure);
   if (limit === undefined) return `the report: ${report}\n${failure}`;
   if (!readFileSync(PAGE, 'utf8').includes(limit.named)) return `${PAGE} does not name "${limit.named}"`;
   const isHelpful = /\b(?:application|billing)\S* \(/.test(report) && report.includes('clear()');

@@ -52,7 +52,7 @@ async function runWaitingCells(): Promise<void> {
   }
 }
 
-const verdictOf = (cell: Cell): string => (limitOf(cell) === undefined ? 'FAILS' : 'cannot pass');
+const verdictOf = (cell: Cell): string => (limitOf(cell, results.get(cell)?.failure) === undefined ? 'FAILS' : 'cannot pass');
 
 function shown(client: Client, role: Role): string {
   if (!client.roles.includes(role)) return 'no such role';
