@@ -4,6 +4,7 @@ import type { Partition } from '../partition/partition.ts';
 import { ListMemory, memoryOf } from '../inspect/messages/answer-memory.ts';
 import { type Followed, foundLater } from '../inspect/messages/following.ts';
 import { type Message, messageOf } from './messages/message.ts';
+import { ownFollowed } from './messages/own-followed.ts';
 import { readable } from './messages/own-partition.ts';
 import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from '../inspect/messages/records.ts';
 import { slices } from '../inspect/messages/pace.ts';
@@ -145,15 +146,6 @@ export async function* tailOf(services: Services, topic: string, options: TailOp
 
 /** The partitions that this broker leads. */
 export function followedHere(services: Services, topic: string, indexes: number | readonly number[] | undefined): Followed {
-  const partitions = ledPartitions(services, topic, indexes);
-  return {
-    clock: services.clock,
-    partitions: partitions.map(readable),
-    watch: (changes) => {
-      for (const partition of partitions) partition.park(changes);
-      return () => {
-        for (const partition of partitions) partition.unpark(changes);
-      };
-    },
-  };
+  const wanted = indexes === undefined ? undefined : [indexes].flat();
+  return ownFollowed(services, topic, ledPartitions(services, topic, wanted), wanted);
 }

@@ -33,6 +33,8 @@ export interface Followed {
   readonly partitions: readonly ReadablePartition[];
   /** Wakes `changes` after each new record, until the returned function is called. */
   watch(changes: ChangeSignal): () => void;
+  /** If the topic was replaced since the last call, watches its new partitions, and returns their first offsets. */
+  successors?(changes: ChangeSignal): Map<ReadablePartition, number> | undefined;
 }
 
 export interface FollowOptions {
@@ -48,9 +50,10 @@ export interface FollowOptions {
  * Yields new records. The first batch is empty, and shows that all records written from now on will follow. Records that
  * exceed the memory of a batch follow in the next one.
  */
-export async function* foundLater({ clock, partitions, watch }: Followed, options: FollowOptions): AsyncGenerator<FoundBatch> {
+export async function* foundLater(followed: Followed, options: FollowOptions): AsyncGenerator<FoundBatch> {
+  const { clock, partitions, watch } = followed;
   const { isolation = 'read_committed', signal, from, most = Number.POSITIVE_INFINITY } = options;
-  const nextOffsets = new Map(partitions.map((each) => [each, from ?? endOf(each, isolation)] as const));
+  let nextOffsets = new Map(partitions.map((each) => [each, from ?? endOf(each, isolation)] as const));
   const pace = slices(clock);
   const changes = new ChangeSignal(signal);
   const unwatch = watch(changes);
@@ -60,6 +63,7 @@ export async function* foundLater({ clock, partitions, watch }: Followed, option
     yield { found: [], skipped: 0, workMs: 0 };
     while (signal?.aborted !== true) {
       changes.reset();
+      nextOffsets = followed.successors?.(changes) ?? nextOffsets;
       const found: Found[] = [];
       let skipped = 0;
       let bytes = 0;
@@ -76,7 +80,7 @@ export async function* foundLater({ clock, partitions, watch }: Followed, option
         const first = to - (shares[index] ?? 0);
         skipped += first - offset;
         nextOffsets.set(partition, to);
-        for await (const one of recordsIn(partition, { from: first, to }, isolation, pace)) {
+        for await (const one of whileLed(partition, recordsIn(partition, { from: first, to }, isolation, pace))) {
           found.push(one);
           bytes += memoryOf(one.record);
           if (bytes < MAX_FOUND_BYTES) continue;
@@ -92,5 +96,14 @@ export async function* foundLater({ clock, partitions, watch }: Followed, option
     }
   } finally {
     unwatch();
+  }
+}
+
+/** A reset may delete the partition while it is being read. */
+async function* whileLed(partition: ReadablePartition, records: AsyncIterable<Found>): AsyncGenerator<Found> {
+  try {
+    yield* records;
+  } catch (error) {
+    if (partition.isLeader) throw error;
   }
 }

@@ -147,8 +147,8 @@ export class NodeSnapshots implements SnapshotNode {
       timer.cancel();
       recover?.(this.#formerGroups);
       this.#formerGroups = [];
-      release();
       endReplacing?.();
+      release();
     };
     await ready;
   }

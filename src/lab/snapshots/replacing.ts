@@ -1,16 +1,32 @@
-/** Lets the schema registry of a broker wait while topics are replaced. It has no connection whose requests could be held. */
+/** Lets the schema registry and `tail` wait while topics are replaced. They have no connection whose requests could be held. */
 import type { Dispatch } from '../../api/dispatching.ts';
+import type { Partition } from '../../partition/partition.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { OwnBroker } from '../own-broker.ts';
 
 const replacements = new WeakMap<OwnBroker['services'], { readonly ended: Promise<void>; readonly end: () => void }>();
+const latestEnds = new WeakMap<OwnBroker['services'], WeakMap<Partition, number>>();
 
-/** Returns a function that ends the wait. */
+/** Returns a function that ends the wait. Call it before clients write again. */
 export function startReplacing({ services }: OwnBroker): () => void {
   let end = (): void => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
   replacements.set(services, { ended, end });
-  return end;
+  return () => {
+    const ends = new WeakMap<Partition, number>();
+    latestEnds.set(services, ends);
+    for (const partition of services.partitions.all())
+      if (partition.failure === ErrorCode.NONE) ends.set(partition, partition.log.logEndOffset);
+    replacements.delete(services);
+    end();
+  };
 }
+
+/** Returns undefined unless topics are being replaced. */
+export const replacementIn = (services: OwnBroker['services']): Promise<void> | undefined => replacements.get(services)?.ended;
+
+/** The ends that the partitions had after the latest reset or restore. Each of these creates another map. */
+export const endsAtReset = (services: OwnBroker['services']): WeakMap<Partition, number> | undefined => latestEnds.get(services);
 
 export const endReplacing = ({ services }: OwnBroker): void => replacements.get(services)?.end();
 
