@@ -91,6 +91,29 @@ describe('waitFor', function () {
     await member.stop();
   });
 
+  it('does not wait for transaction markers and aborted records', async () => {
+    const producer = kafka.producer({ transactionalId: 'payments' });
+    await producer.connect();
+    for (const end of ['commit', 'abort', 'commit', 'abort'] as const) {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: 'orders', messages: [{ value: end, partition: 0 }] });
+      await transaction[end]();
+    }
+    await producer.disconnect();
+    await broker.waitFor(() => broker.services.partitions.find('orders', 0)?.log.lastStableOffset === 8);
+    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
+    await member.until(() => member.received.length === 2);
+    await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }]);
+    expect(await failure(broker.waitFor({ group: 'billing', lag: 0 }, { timeoutMs: 50 }))).to.match(/its lag is 1$/);
+    await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '5' }]);
+    const { offsets } = await broker.waitFor({ group: 'billing', lag: 0 });
+    expect(offsets[0]).to.include({ committedOffset: 5, endOffset: 8, lag: 3 });
+    expect((await broker.explain({ group: 'billing' })).text)
+      .to.include('has read all of orders-0')
+      .and.not.include('unread');
+    await member.stop();
+  });
+
   it('waits for a request in the version that the condition names', async () => {
     const other = failure(broker.waitFor({ request: 'Produce', apiVersion: 0 }, { timeoutMs: 1000 }));
     const any = broker.waitFor({ request: 'Produce', notClientId: 'nobody' });

@@ -7,6 +7,7 @@ import { placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
 import { shellCommand } from '../../config/shell-command.ts';
 import { groupedBy } from '../../wire/grouped-by.ts';
+import { type Unread, unreadIn } from '../messages/unread.ts';
 import { type Action, type Cause, countOf, some, SYMPTOMS } from './cause.ts';
 import { undecodable } from './schemas.ts';
 import { type Cleared, emptyTopic, missingTopic } from './topic.ts';
@@ -70,13 +71,13 @@ export async function causesInGroup(
   const isHeld = new Set(held.map(placeOf));
   const isFree = (one: Progress): boolean => !isHeld.has(placeOf(one));
   const kindOf = (one: Progress): KindName => kindOfLag(one, before.get(placeOf(one)) ?? -1, seen);
-  let others = progress.filter(isFree);
+  let others = await unreadIn(now, progress.filter(isFree), kafka);
   causes.push(...lostOffsets(now, others), ...(await openTransactions(held, kafka)), ...withoutPartitions(now, topics));
   const isUnclear = (one: Progress): boolean => isBehind(one) && UNTIL_COMMIT.includes(kindOf(one));
   if (seen.causes.length === 0 && others.some(isUnclear)) {
     seen = await watch.watch(now, COMMITS_MS);
     causes.push(...seen.causes);
-    others = (await progressOf(now, kafka)).filter(isFree);
+    others = await unreadIn(now, (await progressOf(now, kafka)).filter(isFree), kafka);
   }
   if (seen.causes.length > 0) others = others.filter((one) => !isUnclear(one));
   const found = groupedBy(others.filter(isBehind), kindOf);
@@ -198,7 +199,8 @@ interface Kind {
   readonly action?: (group: Pick<Group, 'groupId'>, one: Progress, progress: readonly Progress[]) => Action;
 }
 
-const next = ({ committedOffset, startOffset }: Progress): number => (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
+const next = ({ firstUnread, committedOffset, startOffset }: Unread): number =>
+  firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
 const lagOf = (one: Progress): string =>
   `${countOf(one.lag ?? 0, 'record')} of ${placeOf(one)} ${one.lag === 1 ? 'is' : 'are'} unread`;
 const commitsOf = (one: Progress): string =>

@@ -2,6 +2,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
+import { unreadIn } from '../../inspect/messages/unread.ts';
 import { kafkaOf } from '../own-broker.ts';
 import { isKnownElsewhere } from '../explain.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -29,7 +30,8 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
       if (group === undefined) return { instead: 'there is no such group', isNothing: true };
       const progress = await progressOf(group, kafka, 'read_committed');
       const offsets = progress.filter(hasOffset);
-      const counted = condition.autoOffsetReset === 'latest' ? offsets : progress;
+      const relevant = condition.autoOffsetReset === 'latest' ? offsets : progress;
+      const counted = lag === undefined ? relevant : await unreadIn(group, relevant, kafka);
       const total = lagIn(counted);
       const isMet =
         (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
