@@ -27,10 +27,10 @@ describe('explain after a reset', function () {
   const send = (topic: string): Promise<unknown> => control.ask('POST', `topics/${topic}/messages`, { value: 'one' });
   const textOf = async (question: Parameters<Broker['explain']>[0]): Promise<string> => (await broker.explain(question)).text;
 
-  async function connected(): Promise<PlainClient> {
+  async function connected(clientSoftwareName = 'shop'): Promise<PlainClient> {
     const plain = new PlainClient(address(broker.bootstrapServers));
     clients.push(plain);
-    await plain.call('apiVersions', { clientSoftwareName: 'shop', clientSoftwareVersion: '1.2' }, 3, 'till');
+    await plain.call('apiVersions', { clientSoftwareName, clientSoftwareVersion: '1.2' }, 3, 'till');
     return plain;
   }
 
@@ -112,7 +112,18 @@ describe('explain after a reset', function () {
       .and.not.include('the reset');
     const { causes, text } = await ofReset();
     expect(causes).to.eql([]);
-    expect(text).to.match(/^Clients that outlived the reset: till \(shop 1.2, group billing\)\. If the test/);
+    expect(text).to.equal('Clients that outlived the reset: till (shop 1.2, group billing).');
+  });
+
+  it('advises clear() for a consumer of franz-go after a restore, but not after a reset', async () => {
+    await broker.snapshot('seeded');
+    await join(await connected('kgo'), 'orders');
+    await broker.restore('seeded');
+    expect((await ofReset()).text).to.match(/till \(kgo 1.2, group billing\).* ErrDataLoss.* clear\(\)/);
+    await broker.reset();
+    expect((await ofReset()).text)
+      .to.include('till (kgo')
+      .and.not.include('clear()');
   });
 
   it('tells the errors that the reset has caused from others', async () => {

@@ -229,9 +229,21 @@ async function effectsOfReset(running: RunningBroker, requests: readonly Recorde
     clients.length > 0 ? `Clients that outlived the reset: ${some(distinct(clients.map(nameOf)))}.` : '',
     errors.length > 0 ? `Because of the reset, they received ${some(errors)}.` : '',
     away.length > 0 ? `Not yet in their groups again: ${some(distinct(away))}.` : '',
-    clients.length > 0 && losses.length === 0 ? `If the test passes when it runs alone, use ${INSTEAD}.` : '',
+    losses.length === 0 ? adviceFor(aftermath, recoveries) : '',
   ];
   return { causes: losses.map(({ cause }) => cause), sentences, recoveries };
+}
+
+/** Only for the clients that are known to fail although the broker gives them the responses from which others recover. */
+function adviceFor({ reset, members }: Aftermath, recoveries: readonly RecordedRequest[]): string {
+  if (reset.isRestore && members.some(({ software }) => software.startsWith('kgo ')))
+    return `After a restore, franz-go may report ErrDataLoss. If it does, use ${INSTEAD}.`;
+  const isStranded = ({ error, clientId, clientSoftware }: RecordedRequest): boolean =>
+    error === 'OFFSET_OUT_OF_RANGE' &&
+    /^(?:sarama|unknown)/i.test(clientSoftware) &&
+    !members.some((one) => one.clientId === clientId);
+  if (!recoveries.some(isStranded)) return '';
+  return `Without a group, Sarama and kafka-go do not recover from OFFSET_OUT_OF_RANGE. For them, use ${INSTEAD}.`;
 }
 
 /** Merges the explanations of several brokers. The coordinator of a group knows the most, and has the longest text. */
