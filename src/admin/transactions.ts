@@ -25,7 +25,7 @@ export async function transactionOf(transactionalId: string, kafka: Kafka, broke
 }
 
 export interface Held extends TopicPartition {
-  /** The last stable offset, where the oldest open transaction begins. */
+  /** The last stable offset, where the remaining records of the oldest open transaction begin. */
   readonly stableOffset: number;
   readonly endOffset: number;
 }
@@ -64,7 +64,7 @@ export async function transactionsHolding(held: readonly Held[], kafka: Kafka): 
   );
 }
 
-/** Producers whose transactions start at the last stable offset, by `placeOf`. Omits leaders that do not respond. */
+/** Producers of the oldest open transactions, by `placeOf`. Omits leaders that do not respond. */
 async function producersOf(held: readonly Held[], kafka: Kafka): Promise<ReadonlyMap<string, bigint>> {
   const topics = await topicsOf(kafka, [...new Set(held.map(({ topic }) => topic))]);
   const leaderOf = ({ topic, partition }: Held): number =>
@@ -76,8 +76,9 @@ async function producersOf(held: readonly Held[], kafka: Kafka): Promise<Readonl
     for (const { name, partitions } of answer.topics)
       for (const { partitionIndex, activeProducers } of partitions) {
         const place = placeOf({ topic: name, partition: partitionIndex });
-        const first = led.find((one) => placeOf(one) === place)?.stableOffset;
-        const holder = activeProducers.find(({ currentTxnStartOffset }) => Number(currentTxnStartOffset) === first);
+        const first = led.find((one) => placeOf(one) === place)?.stableOffset ?? -1;
+        // If the first records of a transaction were deleted, it starts before the last stable offset.
+        const holder = activeProducers.find(({ currentTxnStartOffset: start }) => start >= 0 && start <= first);
         if (holder !== undefined) found.set(place, holder.producerId);
       }
   });

@@ -2,10 +2,14 @@
 import { messageOf } from '../wire/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import { ChangeSignal } from '../inspect/change-signal.ts';
+import { heldPartitions } from '../admin/transactions.ts';
+import { explained } from '../inspect/explain/cause.ts';
+import { openTransactions } from '../inspect/explain/transaction.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { RunningBroker } from './broker-access.ts';
 import { type Condition, type Met, DEFAULT_TIMEOUT_MS, type WaitOptions, type Watched } from './waiting/condition.ts';
 import { explainReset, resetsTogether } from './explain/reset.ts';
+import { kafkaOf } from './own-broker.ts';
 import { faultCondition } from './waiting/faults.ts';
 import { groupCondition } from './waiting/groups.ts';
 import { messagesCondition } from './waiting/messages.ts';
@@ -38,11 +42,11 @@ export async function waitFor<C extends Condition>(
       const isLast = isLate;
       const check = await watched.check(isLast);
       if ('met' in check) return check.met as Met<C>;
-      if (isLast)
-        throw new Refusal(
-          'timeout',
-          `waited ${timeoutMs} ms for ${watched.wanted}; ${check.instead}${await afterReset(brokers)}`,
-        );
+      if (isLast) {
+        const reasons = [await heldBack(brokers, watched), await afterReset(brokers)].join(' ').trim();
+        const waited = `waited ${timeoutMs} ms for ${watched.wanted}; ${check.instead}`;
+        throw new Refusal('timeout', reasons === '' ? waited : `${waited}. ${reasons}`);
+      }
       await changes.changed();
     }
   } finally {
@@ -52,10 +56,25 @@ export async function waitFor<C extends Condition>(
   }
 }
 
+/** Names the open transactions in the topics on which the condition depends. */
+async function heldBack(brokers: readonly RunningBroker[], watched: Watched): Promise<string> {
+  const found = await Promise.allSettled(
+    brokers.map(async (running) => {
+      const held = Array.from(running.services.partitions.all())
+        .filter(({ isLeader, isInternal, topic }) => isLeader && !isInternal && watched.dependsOn?.(topic) === true)
+        .filter(({ log }) => log.lastStableOffset < log.highWatermark)
+        .map(({ topic, index }) => ({ topic, partition: index }));
+      if (held.length === 0) return [];
+      const kafka = kafkaOf(running);
+      return openTransactions(await heldPartitions(held, kafka), kafka);
+    }),
+  );
+  return explained(found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))).text;
+}
+
 async function afterReset(brokers: readonly RunningBroker[]): Promise<string> {
   const found = await Promise.allSettled(brokers.map((running) => explainReset(running)));
-  const { text } = resetsTogether(found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
-  return text === '' ? '' : `. ${text}`;
+  return resetsTogether(found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))).text;
 }
 
 function watchedOf(brokers: readonly RunningBroker[], machine: Clock, condition: Condition): Watched {
@@ -81,6 +100,7 @@ function inAny(watched: readonly Watched[]): Watched {
       const instead = results.filter((check) => 'instead' in check && !('isNothing' in check));
       return results.find((check) => 'met' in check) ?? instead[0] ?? results[0] ?? { instead: 'no broker is running' };
     },
+    dependsOn: (topic) => watched.some((one) => one.dependsOn?.(topic) === true),
     watch: (changes) => watched.forEach((one) => one.watch(changes)),
     end: () => watched.forEach((one) => one.end()),
   };
@@ -99,6 +119,7 @@ function functionCondition(condition: () => unknown, machine: Clock): Watched {
         return { instead: `it threw: ${messageOf(error)}` };
       }
     },
+    dependsOn: () => true,
     watch: (changes) => {
       const timer = machine.after(POLL_INTERVAL_MS, () => {
         timers.delete(timer);

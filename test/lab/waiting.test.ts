@@ -114,6 +114,25 @@ describe('waitFor', function () {
     await member.stop();
   });
 
+  it('names a transaction that has stayed open during a clear', async () => {
+    const producer = kafka.producer({ transactionalId: 'payments' });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: 'orders', messages: [{ value: 'old', partition: 0 }] });
+    await broker.clear();
+    await send('orders', 'new');
+    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
+    const said = 'An open transaction holds back orders-0. Transactional id payments began it';
+    for (const condition of [{ topic: 'orders', messages: 1 }, { group: 'billing', lag: 0 }, () => false])
+      expect(await failure(broker.waitFor(condition, { timeoutMs: 10 }))).to.include(said);
+    expect(await failure(broker.waitFor({ topic: 'other', messages: 1 }, { timeoutMs: 10 }))).not.to.include('transaction');
+    // The report of a failed test shows the first cause.
+    for (const question of [{ topic: 'orders' }, { group: 'billing' }])
+      expect((await broker.explain(question)).text.slice(0, said.length)).to.equal(said);
+    await transaction.abort();
+    await Promise.all([member.stop(), producer.disconnect()]);
+  });
+
   it('waits for a request in the version that the condition names', async () => {
     const other = failure(broker.waitFor({ request: 'Produce', apiVersion: 0 }, { timeoutMs: 1000 }));
     const any = broker.waitFor({ request: 'Produce', notClientId: 'nobody' });

@@ -90,6 +90,8 @@ export interface Watched {
   readonly wanted: string;
   /** `isLast`: this is the last check, so an unmet condition needs a description of the current state. */
   check(isLast: boolean): CheckResult | Promise<CheckResult>;
+  /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
+  dependsOn?(topic: string): boolean;
   /** Makes `changes` report everything that may affect the condition. Called before each check. */
   watch(changes: ChangeSignal): void;
   end(): void;

@@ -15,6 +15,7 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
   const { group: groupId, members, lag } = condition;
   const state = condition.state ?? (lag === undefined ? 'Stable' : undefined);
   const events = new Events(services);
+  let topics: readonly string[] = [];
   const wanted = [
     ...(state === undefined ? [] : [`to be ${state}`]),
     ...(members === undefined ? [] : [`to have ${members} members`]),
@@ -29,6 +30,7 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
       const group = await findGroup(groupId, kafka);
       if (group === undefined) return { instead: 'there is no such group', isNothing: true };
       const progress = await progressOf(group, kafka, 'read_committed');
+      topics = progress.map(({ topic }) => topic);
       const offsets = progress.filter(hasOffset);
       const relevant = condition.autoOffsetReset === 'latest' ? offsets : progress;
       const counted = lag === undefined ? relevant : await unreadIn(group, relevant, kafka);
@@ -40,6 +42,7 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
         (lag === undefined || (offsets.length > 0 && total !== null && total <= lag));
       return isMet ? { met: viewOf(group, offsets) } : { instead: `it is ${described(group, counted)}` };
     },
+    dependsOn: (topic) => lag !== undefined && topics.includes(topic),
     // Each change of a group or its offsets appends a record to __consumer_offsets.
     watch: (changes) => {
       const { topic } = services.groups;

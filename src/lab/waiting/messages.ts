@@ -46,6 +46,7 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
       }
       return { instead: `there ${amount(total, await read(SHOWN))}` };
     },
+    dependsOn: (name) => name === topic && isolation === 'read_committed',
     watch: (changes) => {
       for (const { services, events: own } of events)
         own.watch(changes, services.image.topicsByName.has(topic) ? ledBy(services) : []);
