@@ -115,15 +115,24 @@ describe('explain after a reset', function () {
     expect(text).to.equal('Clients that outlived the reset: till (shop 1.2, group billing).');
   });
 
-  it('advises clear() for a consumer of franz-go after a restore, but not after a reset', async () => {
-    await broker.snapshot('seeded');
-    await join(await connected('kgo'), 'orders');
-    await broker.restore('seeded');
-    expect((await ofReset()).text).to.match(/till \(kgo 1.2, group billing\).* ErrDataLoss.* clear\(\)/);
+  it('advises clear() for a member that joins again on a new connection, like kafka-go', async () => {
+    const plain = await join(await connected('unknown'), 'orders');
     await broker.reset();
-    expect((await ofReset()).text)
-      .to.include('till (kgo')
-      .and.not.include('clear()');
+    const beat = { groupId: 'billing', generationId: 1, memberId: MEMBER };
+    await broker.waitFor(async () => (await plain.call('heartbeat', beat, 0, 'till')).errorCode === ErrorCode.UNKNOWN_MEMBER_ID);
+    expect((await ofReset()).text).not.to.include('clear()');
+    plain.close();
+    const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
+    const joining = {
+      groupId: 'billing',
+      sessionTimeoutMs: 1e4,
+      rebalanceTimeoutMs: 1e4,
+      memberId: '',
+      protocolType: 'consumer',
+      protocols,
+    };
+    await (await connected('unknown')).call('joinGroup', joining, 4, 'till');
+    expect((await ofReset()).text).to.match(/till \(group billing\).* "context canceled".* clear\(\)/);
   });
 
   it('tells the errors that the reset has caused from others', async () => {

@@ -221,7 +221,8 @@ async function effectsOfReset(running: RunningBroker, requests: readonly Recorde
   const { reset, connections, members, losses } = aftermath;
   const isOther = ({ clientId, api }: ClientConnection): boolean =>
     api !== undefined && !members.some((member) => member.clientId === clientId);
-  const clients = [...members, ...connections.filter(isOther).map(clientOf)];
+  const reconnected = reset.members.filter((one) => hasReconnected(one, reset, requests));
+  const clients = [...members, ...reconnected, ...connections.filter(isOther).map(clientOf)];
   const away = members.filter(({ hasJoined }) => !hasJoined).map(({ clientId }) => clientId);
   const recoveries = recoveriesIn(requests, reset, new Set(clients.map(({ clientId }) => clientId)));
   const errors = distinct(recoveries.map(({ error = '' }) => error));
@@ -229,15 +230,22 @@ async function effectsOfReset(running: RunningBroker, requests: readonly Recorde
     clients.length > 0 ? `Clients that outlived the reset: ${some(distinct(clients.map(nameOf)))}.` : '',
     errors.length > 0 ? `Because of the reset, they received ${some(errors)}.` : '',
     away.length > 0 ? `Not yet in their groups again: ${some(distinct(away))}.` : '',
-    losses.length === 0 ? adviceFor(aftermath, recoveries) : '',
+    losses.length === 0 ? adviceFor(members, reconnected, recoveries) : '',
   ];
   return { causes: losses.map(({ cause }) => cause), sentences, recoveries };
 }
 
+/** kafka-go does not name its software, and joins again on a new connection when it has lost its membership. */
+function hasReconnected({ clientId, software }: FormerMember, reset: LastReset, requests: readonly RecordedRequest[]): boolean {
+  const own = requests.filter((one) => one.clientId === clientId && one.timeMs >= reset.timeMs);
+  const isLost = own.some(({ api, error }) => api !== 'LeaveGroup' && error === 'UNKNOWN_MEMBER_ID');
+  const joined = own.find(({ api }) => api === 'JoinGroup');
+  return software === '' && isLost && joined !== undefined && !reset.connectionIds.has(joined.connectionId);
+}
+
 /** Only for the clients that are known to fail although the broker gives them the responses from which others recover. */
-function adviceFor({ reset, members }: Aftermath, recoveries: readonly RecordedRequest[]): string {
-  if (reset.isRestore && members.some(({ software }) => software.startsWith('kgo ')))
-    return `After a restore, franz-go may report ErrDataLoss. If it does, use ${INSTEAD}.`;
+function adviceFor(members: readonly Member[], reconnected: readonly Client[], recoveries: readonly RecordedRequest[]): string {
+  if (reconnected.length > 0) return `kafka-go may return "context canceled" while it joins again. If it does, use ${INSTEAD}.`;
   const isStranded = ({ error, clientId, clientSoftware }: RecordedRequest): boolean =>
     error === 'OFFSET_OUT_OF_RANGE' &&
     /^(?:sarama|unknown)/i.test(clientSoftware) &&

@@ -17,7 +17,6 @@ export interface FormerMember {
 export interface LastReset {
   /** When the broker held the requests, by its clock. */
   readonly timeMs: number;
-  readonly isRestore: boolean;
   readonly connectionIds: ReadonlySet<number>;
   readonly members: readonly FormerMember[];
   /** The topics that this reset or an earlier one deleted and did not create again, with their numbers of partitions. */
@@ -37,7 +36,7 @@ export const softwareOf = ({ clientSoftwareName: name, clientSoftwareVersion: ve
   name === 'unknown' ? '' : `${name} ${version}`;
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */
-export function rememberReset(running: RunningBroker, groups: readonly Group[]): (isRestore: boolean) => void {
+export function rememberReset(running: RunningBroker, groups: readonly Group[]): () => void {
   const { services } = running;
   const { clock } = services;
   const startMs = clock.now();
@@ -48,12 +47,11 @@ export function rememberReset(running: RunningBroker, groups: readonly Group[]):
   const before = connections.length === 0 ? [] : [...(previous?.deleted ?? []), ...topics].slice(-MOST_DELETED);
   const earlier = (previous?.members ?? []).filter((member) => member.connectionIds.some((id) => connectionIds.has(id)));
   const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
-  return (isRestore) => {
+  return () => {
     for (const connection of connections) connection.missingTopic = undefined;
     lastResets.set(services, {
       // A reset may set the clock back.
       timeMs: Math.min(startMs, clock.now()),
-      isRestore,
       connectionIds,
       members: [...new Map([...earlier, ...current].map((one) => [`${one.groupId} ${one.clientId}`, one])).values()],
       deleted: new Map(before.filter(([name]) => !services.image.topicsByName.has(name))),

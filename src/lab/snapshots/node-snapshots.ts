@@ -114,11 +114,10 @@ async function startOfBatch({ log }: Partition, offset: number): Promise<number>
 
 export class NodeSnapshots implements SnapshotNode {
   readonly #broker: BrokerAccess;
-  #endRemembering: ((isRestore: boolean) => void) | undefined;
+  #endRemembering: (() => void) | undefined;
   readonly undo: () => Promise<void>;
   #letGo: () => void = () => undefined;
   #isReplaced = false;
-  #isRestore = false;
   #formerGroups: readonly Group[] = [];
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
@@ -175,8 +174,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async release(): Promise<void> {
-    this.#endRemembering?.(this.#isRestore);
-    this.#isRestore = false;
+    this.#endRemembering?.();
     this.#endRemembering = undefined;
     this.#letGo();
     for (const directory of this.#services.logDirectories) await directory.refuseReceived();
@@ -218,7 +216,6 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async receive(folders: readonly string[]): Promise<Places> {
-    this.#isRestore = true;
     const contents = this.#contents(folders);
     const needed = 1 + Math.max(0, ...contents.partitions.map(({ place }) => place));
     if (needed > folders.length)
