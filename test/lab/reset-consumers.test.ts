@@ -74,6 +74,9 @@ function consumerOf(broker: Broker, clientId: string) {
       const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: LATEST_TIMESTAMP }] }];
       return Number((await leader.call('listOffsets', { replicaId: -1, topics }, 5, clientId)).topics[0]?.partitions[0]?.offset);
     },
+    async identify(clientSoftwareName: string) {
+      await leader.call('apiVersions', { clientSoftwareName, clientSoftwareVersion: '1' }, 3, clientId);
+    },
     async write(count: number) {
       const records = Array.from({ length: count }, () => ({ key: null, value: Buffer.from('one'), timestamp: Date.now() }));
       const partitionData = [{ index: 0, records: buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records }) }];
@@ -137,13 +140,24 @@ describe('a consumer that outlives a reset', () => {
       expect(await reconnected.fetch(0)).to.equal('records');
     });
 
+  it('gets no records if it is franz-go, and had no connection for Fetch requests during the reset', async () => {
+    await consumer.join();
+    await broker.reset();
+    await write(5);
+    const reconnected = connect('application');
+    await reconnected.identify('kgo');
+    expect(await reconnected.fetch(3)).to.equal('nothing');
+    await consumer.join();
+    expect(await reconnected.fetch(0)).to.equal('records');
+  });
+
   it('cannot validate its position before it has joined again, if it is franz-go', async () => {
     const validate = async (): Promise<number | undefined> => {
       const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch: 0 }] }];
       const response = await consumer.leader.call('offsetForLeaderEpoch', { replicaId: -1, topics }, 4, 'application');
       return response.topics[0]?.partitions[0]?.errorCode;
     };
-    await consumer.leader.call('apiVersions', { clientSoftwareName: 'kgo', clientSoftwareVersion: '1' }, 3, 'application');
+    await consumer.identify('kgo');
     await broker.snapshot('seeded');
     await consumer.join();
     await broker.restore('seeded');
@@ -204,9 +218,57 @@ describe('a consumer that outlives a reset', () => {
     await write(5);
     expect(await consumer.end()).to.equal(8);
     await consumer.join();
+    await consumer.committed();
     expect([await consumer.end(), await consumer.end()]).to.deep.equal([3, 8]);
     expect(await consumer.fetch(3)).to.equal('records');
     expect(await connect('application').end()).to.equal(8);
+  });
+
+  describe('and has joined again', () => {
+    async function getPartition(): Promise<void> {
+      let { assignment, memberEpoch } = await consumer.beat(0);
+      while (!assignment?.topicPartitions.length) ({ assignment, memberEpoch } = await consumer.beat(memberEpoch));
+    }
+    beforeEach(async () => {
+      await consumer.beat(0);
+      await broker.reset();
+      await write(5);
+      await getPartition();
+    });
+
+    it('gets the end as of the reset, although the join has overtaken a Fetch request', async () => {
+      await consumer.fetch(0);
+      await consumer.committed();
+      expect(await consumer.end()).to.equal(0);
+    });
+
+    it('gets the end as of the reset, although the join has overtaken a request for the end', async () => {
+      await consumer.end();
+      await consumer.committed();
+      expect([await consumer.end(), await consumer.end()]).to.deep.equal([0, 5]);
+    });
+
+    it('gets the end as of the reset again if it leaves and joins before it has fetched', async () => {
+      await consumer.committed();
+      await consumer.end();
+      await consumer.beat(-1);
+      await getPartition();
+      await consumer.committed();
+      expect(await consumer.end()).to.equal(0);
+    });
+
+    it('gets the current end once it has read its committed offsets and fetched', async () => {
+      await consumer.committed();
+      await consumer.fetch(0);
+      expect(await consumer.end()).to.equal(5);
+    });
+
+    it('gets the current end once it has fetched twice from a position of its own', async () => {
+      await consumer.fetch(0);
+      await consumer.fetch(5);
+      await consumer.committed();
+      expect([await consumer.end(), await connect('application').end()]).to.deep.equal([5, 5]);
+    });
   });
 
   it('loses a position that it has kept while it joined again', async () => {

@@ -5,6 +5,9 @@
  * - franz-go cannot validate its position until it has joined again. It would report a loss of data to the application.
  * - A position behind the end that the partition had at the reset is out of range, even if the log has grown since then.
  * - A consumer that looks up the end to get a position gets the end that the partition had at the reset.
+ *
+ * A join can overtake a request on another connection, and the consumer then ignores the response. Such a request must not count
+ * as a sign that it has a position. A member reads its committed offsets after each assignment, so later requests do count.
  */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Answer, Dispatch, Layer, MutableConnection } from '../../api/dispatching.ts';
@@ -14,6 +17,7 @@ import type { FetchRequest } from '../../wire/generated/fetch.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import type { OffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
 import { requestOf, responseOf } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
@@ -46,9 +50,11 @@ interface Position extends Place {
 interface Progress {
   /** Partitions in which the position belongs to the new log. */
   readonly fetched: Set<string>;
+  /** Those of them that were fetched only once, by a request that the join may have overtaken. */
+  readonly doubtful: Set<string>;
   readonly lookedUp: Set<string>;
   readonly outOfRange: Set<string>;
-  /** The member ids at the time when the connection got the end of a partition as of the reset. */
+  /** The state of the members at the time when the connection got the end of a partition as of the reset. */
   readonly toldEnd: Map<string, string>;
   hasSession: boolean;
   isToldOfDeletion: boolean;
@@ -77,6 +83,8 @@ class FormerPositions {
   readonly #progress = new WeakMap<MutableConnection, Progress>();
   /** For each client and partition, the number of connections on which members have begun to read. */
   readonly #readers = new Map<Survivor, Map<string, number>>();
+  /** The number of OffsetFetch requests since a member has joined again. */
+  readonly #offsetFetches = new Map<Membership, number>();
 
   constructor(survivors: Survivors) {
     this.#survivors = survivors;
@@ -88,6 +96,8 @@ class FormerPositions {
   answer(head: RequestHead, connection: MutableConnection, pass: Call['pass']): ReturnType<Dispatch> {
     const { name } = head.served;
     const survivor = survivorAt(this.#survivors, head.clientId, connection);
+    if (survivor !== undefined && name === 'offsetFetch')
+      return this.#countOffsetFetch(survivor, requestOf(head) as unknown as OffsetFetchRequest).then(pass);
     const isValidation = name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO;
     if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) return pass();
     if (survivor.memberships.length === 0 && survivor.connections.get(connection.id)?.wasFetching !== true) return pass();
@@ -103,6 +113,7 @@ class FormerPositions {
   #progressOf(connection: MutableConnection): Progress {
     const progress = this.#progress.get(connection) ?? {
       fetched: new Set(),
+      doubtful: new Set(),
       lookedUp: new Set(),
       outOfRange: new Set(),
       toldEnd: new Map(),
@@ -111,6 +122,24 @@ class FormerPositions {
     };
     this.#progress.set(connection, progress);
     return progress;
+  }
+
+  async #countOffsetFetch(survivor: Survivor, request: OffsetFetchRequest): Promise<void> {
+    const groupIds = [request, ...request.groups].map(({ groupId }) => groupId);
+    for (const membership of survivor.memberships) {
+      if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
+      if (membersOf(survivor, await currentGroup(this.#survivors.running, membership.groupId)).length > 0)
+        this.#offsetFetches.set(membership, (this.#offsetFetches.get(membership) ?? 0) + 1);
+    }
+  }
+
+  #hasReadOffsets(membership: Membership): boolean {
+    return (this.#offsetFetches.get(membership) ?? 0) >= membership.memberIds.length;
+  }
+
+  #countReader(survivor: Survivor, name: string): void {
+    const readers = this.#readers.get(survivor) ?? new Map<string, number>();
+    this.#readers.set(survivor, readers.set(name, (readers.get(name) ?? 0) + 1));
   }
 
   #endOf(place: Place): number {
@@ -128,13 +157,14 @@ class FormerPositions {
     // A request in a session does not show all positions.
     if (request.sessionEpoch > 0 && !progress.hasSession && survivor.connections.has(connection.id))
       return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
-    const unchecked = request.topics.flatMap((wanted) => {
+    const positions = request.topics.flatMap((wanted) => {
       const topic = this.#topicOf(head, wanted);
       if (topic === undefined) return [];
-      return wanted.partitions
-        .map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }))
-        .filter((position) => !progress.fetched.has(nameOf(position)));
+      return wanted.partitions.map(({ partition, fetchOffset }) => ({ topic, partition, offset: Number(fetchOffset) }));
     });
+    for (const name of request.sessionEpoch > 0 ? progress.doubtful : positions.map(nameOf))
+      if (progress.doubtful.delete(name)) this.#countReader(survivor, name);
+    const unchecked = positions.filter((position) => !progress.fetched.has(nameOf(position)));
     progress.hasSession = unchecked.length === 0;
     return unchecked.length === 0 ? call.pass() : this.#firstFetch(call, request, unchecked);
   }
@@ -142,6 +172,7 @@ class FormerPositions {
   async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<Answer> {
     const { survivor, connection, progress } = call;
     const memberships = survivor.memberships.filter((one) => positions.some(({ topic }) => reads(one, topic)));
+    const isAfterJoin = memberships.every((one) => this.#hasReadOffsets(one));
     const isBack = await this.#areBack(survivor, memberships);
     const former = survivor.connections.get(connection.id);
     if (!isBack && former !== undefined) former.wasFetching = true;
@@ -155,11 +186,11 @@ class FormerPositions {
         outdated.has(nameOf(place)) ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE,
       );
     }
-    const readers = this.#readers.get(survivor) ?? new Map<string, number>();
-    this.#readers.set(survivor, readers);
     for (const name of positions.map(nameOf)) {
       progress.fetched.add(name);
-      if (isBack) readers.set(name, (readers.get(name) ?? 0) + 1);
+      if (!isBack) continue;
+      if (isAfterJoin) this.#countReader(survivor, name);
+      else progress.doubtful.add(name);
     }
     progress.hasSession = true;
     if (former !== undefined) former.hasFetched = true;
@@ -273,17 +304,19 @@ class FormerPositions {
    */
   async #needsPosition({ survivor, progress }: Call, place: Place): Promise<boolean> {
     const name = nameOf(place);
-    if (progress.fetched.has(name)) return false;
+    if (progress.fetched.has(name) && !progress.doubtful.has(name)) return false;
     const memberships = survivor.memberships.filter((one) => reads(one, place.topic));
     const readers = this.#readers.get(survivor)?.get(name) ?? 0;
+    const offsetFetches = memberships.map((one) => this.#offsetFetches.get(one));
     const awaited = readers < memberships.length ? memberships : [];
     const groups = await Promise.all(awaited.map(({ groupId }) => currentGroup(this.#survivors.running, groupId)));
     const owning = groups.filter((group) => owns(survivor, group, place));
     if (owning.length <= readers && !progress.outOfRange.has(name)) return false;
     // After another rebalance, the consumer needs a position again.
-    const memberIds = owning.flatMap((group) => group?.members.map(({ memberId }) => memberId)).join();
-    if (progress.toldEnd.get(name) === memberIds) return false;
-    if (!owning.some(isRebalancing)) progress.toldEnd.set(name, memberIds);
+    const members = owning.flatMap((group) => group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]));
+    const state = JSON.stringify([members, offsetFetches]);
+    if (progress.toldEnd.get(name) === state) return false;
+    if (!owning.some(isRebalancing)) progress.toldEnd.set(name, state);
     return true;
   }
 }
@@ -305,8 +338,12 @@ const owns = (survivor: Survivor, group: Group | undefined, { topic, partition }
 
 /**
  * kafka-go, which does not send the name of its software, replaces its connection after an error. franz-go does so when it
- * cancels a Fetch request. Both keep their positions.
+ * cancels a Fetch request, and may have had none during the reset. Both keep their positions.
  */
-const isReconnected = ({ survivor, connection }: Call): boolean =>
-  ['unknown', FRANZ_GO].includes(connection.clientSoftwareName) &&
-  Array.from(survivor.connections.values()).some((former) => former.wasFetching && former.connection.closed);
+function isReconnected({ survivor, connection: { clientSoftwareName } }: Call): boolean {
+  const all = [...survivor.connections.values()];
+  if (clientSoftwareName === FRANZ_GO && all.some(({ connection }) => !connection.closed)) return true;
+  return (
+    ['unknown', FRANZ_GO].includes(clientSoftwareName) && all.some((former) => former.wasFetching && former.connection.closed)
+  );
+}
