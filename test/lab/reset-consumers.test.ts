@@ -151,6 +151,16 @@ describe('a consumer that outlives a reset', () => {
     expect(await reconnected.fetch(0)).to.equal('records');
   });
 
+  it('gets its empty response only after the maximum wait, if it is the Java client', async () => {
+    await consumer.identify('apache-kafka-java');
+    await consumer.join();
+    await broker.reset();
+    await consumer.fetch(3);
+    const startMs = performance.now();
+    expect(await consumer.fetch(3, 200)).to.equal('nothing');
+    expect(performance.now() - startMs).to.be.above(150);
+  });
+
   it('cannot validate its position before it has joined again, if it is franz-go', async () => {
     const validate = async (): Promise<number | undefined> => {
       const topics = [{ topic: 'orders', partitions: [{ partition: 0, leaderEpoch: 0 }] }];

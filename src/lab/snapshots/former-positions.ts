@@ -29,6 +29,7 @@ import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors 
 /** Clients that send topic ids also check their positions by leader epochs. */
 const TOPIC_IDS_FROM_VERSION = 13;
 const NO_EPOCH = -1;
+const JAVA = 'apache-kafka-java';
 /** How long an empty response is delayed, so that the consumer does not spin. */
 const PAUSE_MS = 25;
 /** A member that has not joined within the default session timeout has stopped. */
@@ -176,7 +177,7 @@ class FormerPositions {
     const isBack = await this.#areBack(survivor, memberships);
     const former = survivor.connections.get(connection.id);
     if (!isBack && former !== undefined) former.wasFetching = true;
-    if (!isBack && (former !== undefined || isReconnected(call))) return this.#withoutRecords(call, request);
+    if (!isBack && (former !== undefined || isReconnected(call))) return this.#withoutRecords(call, request, memberships);
     const outdated = await this.#outdated(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
     if (this.#survivors.isOver) return this.#empty(call, request, () => ErrorCode.NONE);
@@ -221,14 +222,19 @@ class FormerPositions {
   }
 
   /** kafkajs joins its group immediately when it hears that a topic was deleted. */
-  async #withoutRecords(call: Call, request: FetchRequest): Promise<Answer> {
+  async #withoutRecords(call: Call, request: FetchRequest, memberships: readonly Membership[]): Promise<Answer> {
     const { survivor, connection, progress } = call;
     const hasEpochs = request.topics.every(({ partitions }) => partitions.every((one) => one.currentLeaderEpoch !== NO_EPOCH));
     if (!progress.isToldOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
       progress.isToldOfDeletion = true;
       return this.#empty(call, request, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
-    await new Promise<void>((resolve) => void this.#survivors.clock.after(Math.min(PAUSE_MS, request.maxWaitMs), resolve));
+    const { clock } = this.#survivors;
+    // The Java consumer can throw if it handles a response while its other thread gives up the partitions.
+    const endMs = clock.monotonic() + (connection.clientSoftwareName === JAVA ? request.maxWaitMs : 0);
+    const isPending = (): boolean => clock.monotonic() < endMs && !this.#survivors.isOver && !connection.closed;
+    do await new Promise<void>((resolve) => void clock.after(Math.min(PAUSE_MS, request.maxWaitMs), resolve));
+    while (isPending() && !(await this.#areBack(survivor, memberships)));
     return this.#empty(call, request, () => ErrorCode.NONE);
   }
 
