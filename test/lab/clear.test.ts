@@ -130,7 +130,7 @@ describe('clear', () => {
     expect(await committed('billing')).to.deep.equal([1]);
   });
 
-  it('tells a consumer that was behind the end at the time of the clearing, once', async () => {
+  it('tells a consumer that was behind the end at the time of the clearing, until it fetches from there', async () => {
     const latest = async (): Promise<number> => {
       const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
       const answer = await plain.call('listOffsets', { replicaId: -1, topics }, 2, 'consumer');
@@ -141,10 +141,15 @@ describe('clear', () => {
     await broker.clear();
     await send('orders', 'three');
     expect(await latest()).to.equal(3);
-    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 1000 }] }];
-    const fetched = await plain.call('fetch', { maxWaitMs: 0, minBytes: 0, topics }, 11, 'consumer');
-    expect(fetched.responses[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
-    expect([await latest(), await latest()]).to.deep.equal([2, 3]);
+    const errorAt = async (fetchOffset: number) => {
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1000 }] }];
+      const fetched = await plain.call('fetch', { maxWaitMs: 0, minBytes: 0, topics }, 11, 'consumer');
+      return fetched.responses[0]?.partitions[0]?.errorCode;
+    };
+    expect(await errorAt(1)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
+    expect([await latest(), await latest()]).to.deep.equal([2, 2]);
+    expect(await errorAt(2)).to.equal(ErrorCode.NONE);
+    expect(await latest()).to.equal(3);
   });
 
   it('moves a share group with a member', async () => {
@@ -175,6 +180,7 @@ describe('clear of a cluster', function () {
       producer.send({ topic: 'orders', messages: [0, 1, 2].map((partition) => ({ value, partition })) });
     const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
     const countOf = (value: string): number => member.received.filter((one) => byValue(one) === value).length;
+    await new Promise((resolve) => void member.consumer.on(member.consumer.events.FETCH, resolve));
     await cluster.clear();
     await send('first');
     await member.until(() => countOf('first') === 3);

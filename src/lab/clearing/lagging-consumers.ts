@@ -18,13 +18,17 @@ import { noteErrorSource } from '../requests/error-sources.ts';
 /** By `placeOf`. */
 type Ends = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
 
-/** A fetch below the cleared offset, after which its client has not yet chosen a new offset. */
+/** A fetch below the cleared offset, after which its client has not yet fetched from a new offset. */
 interface OutOfRange {
   readonly clientId: string;
   readonly connection: MutableConnection;
+  /** When the client first asked for a new offset. */
+  askedAtMs?: number;
 }
 
 const NO_EPOCH = -1;
+/** kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after this time has stopped. */
+const ASKING_MS = 5000;
 
 const installed = new WeakMap<RunningBroker['services'], LaggingConsumers>();
 
@@ -90,7 +94,7 @@ class LaggingConsumers {
       const others = (this.#outOfRange.get(place) ?? []).filter(
         ({ connection }) => connection !== client.connection && !connection.closed,
       );
-      if (fetchOffset < this.clearedOffset(topic, partition)) others.push(client);
+      if (fetchOffset < this.clearedOffset(topic, partition)) others.push({ ...client });
       if (others.length > 0) this.#outOfRange.set(place, others);
       else this.#outOfRange.delete(place);
     };
@@ -99,18 +103,20 @@ class LaggingConsumers {
       note(one.topic ?? '', one.index, one.fetchOffset);
     for (const { topic, topicId, partitions } of topics)
       for (const { partition, fetchOffset } of partitions) note(this.#nameOf(topic, topicId), partition, Number(fetchOffset));
-    if (Array.from(this.#outOfRange.values()).some((all) => all.includes(client)))
+    if (Array.from(this.#outOfRange.values()).some((all) => all.some(({ connection }) => connection === client.connection)))
       noteErrorSource(client.connection, head, 'clear');
   }
 
-  /** Returns whether the client was out of range. Some clients fetch on one connection, and ask for offsets on another. */
-  #recover(place: string, { clientId, connection }: OutOfRange): boolean {
-    const all = (this.#outOfRange.get(place) ?? []).filter((one) => !one.connection.closed);
+  /** Returns whether the client is out of range. Some clients fetch on one connection, and ask for offsets on another. */
+  #isRecovering(place: string, { clientId, connection }: OutOfRange): boolean {
+    const { clock } = this.#running.services;
+    const nowMs = (clock.steady ?? clock).monotonic();
+    const all = (this.#outOfRange.get(place) ?? []).filter(
+      (one) => !one.connection.closed && nowMs - (one.askedAtMs ?? nowMs) < ASKING_MS,
+    );
     const own = all.find((one) => one.connection === connection) ?? all.find((one) => one.clientId === clientId);
-    if (own === undefined) return false;
-    const others = all.filter((one) => one !== own);
-    this.#outOfRange.set(place, others);
-    return true;
+    if (own !== undefined) own.askedAtMs ??= nowMs;
+    return own !== undefined;
   }
 
   #withClearedEnds(head: RequestHead, client: OutOfRange): RequestHead {
@@ -119,7 +125,7 @@ class LaggingConsumers {
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((wanted) => {
-        const wasOutOfRange = this.#recover(placeOf({ topic: name, partition: wanted.partitionIndex }), client);
+        const wasOutOfRange = this.#isRecovering(placeOf({ topic: name, partition: wanted.partitionIndex }), client);
         return wasOutOfRange && Number(wanted.timestamp) === LATEST_TIMESTAMP
           ? { ...wanted, timestamp: EARLIEST_TIMESTAMP }
           : wanted;
