@@ -122,6 +122,7 @@ describe('explain after a reset', function () {
     await broker.waitFor(async () => (await plain.call('heartbeat', beat, 0, 'till')).errorCode === ErrorCode.UNKNOWN_MEMBER_ID);
     expect((await ofReset()).text).not.to.include('clear()');
     plain.close();
+    await broker.waitFor(async () => (await ofReset()).text.includes('context canceled'));
     const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
     const joining = {
       groupId: 'billing',

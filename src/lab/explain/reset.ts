@@ -221,7 +221,7 @@ async function effectsOfReset(running: RunningBroker, requests: readonly Recorde
   const { reset, connections, members, losses } = aftermath;
   const isOther = ({ clientId, api }: ClientConnection): boolean =>
     api !== undefined && !members.some((member) => member.clientId === clientId);
-  const reconnected = reset.members.filter((one) => hasReconnected(one, reset, requests));
+  const reconnected = reset.members.filter((one) => isReconnecting(one, aftermath, requests));
   const clients = [...members, ...reconnected, ...connections.filter(isOther).map(clientOf)];
   const away = members.filter(({ hasJoined }) => !hasJoined).map(({ clientId }) => clientId);
   const recoveries = recoveriesIn(requests, reset, new Set(clients.map(({ clientId }) => clientId)));
@@ -236,11 +236,18 @@ async function effectsOfReset(running: RunningBroker, requests: readonly Recorde
 }
 
 /** kafka-go does not name its software, and joins again on a new connection when it has lost its membership. */
-function hasReconnected({ clientId, software }: FormerMember, reset: LastReset, requests: readonly RecordedRequest[]): boolean {
+function isReconnecting(
+  { clientId, software }: FormerMember,
+  { reset, connections }: Aftermath,
+  requests: readonly RecordedRequest[],
+): boolean {
   const own = requests.filter((one) => one.clientId === clientId && one.timeMs >= reset.timeMs);
   const isLost = own.some(({ api, error }) => api !== 'LeaveGroup' && error === 'UNKNOWN_MEMBER_ID');
   const joined = own.find(({ api }) => api === 'JoinGroup');
-  return software === '' && isLost && joined !== undefined && !reset.connectionIds.has(joined.connectionId);
+  if (software !== '' || !isLost) return false;
+  // The application may get the error before the new connection is open.
+  if (joined === undefined) return !connections.some((one) => one.clientId === clientId);
+  return !reset.connectionIds.has(joined.connectionId);
 }
 
 /** Only for the clients that are known to fail although the broker gives them the responses from which others recover. */
