@@ -1,6 +1,6 @@
 /**
- * Simulates Blumfeld's own client in clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs
- * n seeds.
+ * Simulates Blumfeld's own client in clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `CLIENT_SEEDS=n`
+ * runs n seeds.
  */
 import { expect } from 'chai';
 // These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
@@ -12,7 +12,7 @@ import { type ClientOutcome, simulateClients, simulateIsolatedBroker } from './c
 
 const ONLY = process.env['SEED'];
 const FIRST = Number(ONLY ?? 1);
-const LAST = ONLY === undefined ? Number(process.env['SEEDS'] ?? (THOROUGH ? 300 : 5)) : FIRST;
+const LAST = ONLY === undefined ? Number(process.env['CLIENT_SEEDS'] ?? (THOROUGH ? 300 : 5)) : FIRST;
 const SEEDS_PER_TEST = 10;
 
 describe('writers, readers and members in a simulated cluster', function () {
