@@ -52,14 +52,14 @@ export class ScriptedCluster {
   constructor(partitions: number) {
     this.partitions = Array.from({ length: partitions }, () => new ScriptedPartition());
     const broker = (nodeId: number, name: ApiName, request: unknown) => this.#answer(nodeId, name, request) as Promise<never>;
-    const any = (name: ApiName, request: unknown) => broker(1, name, request);
+    const askFirst = (name: ApiName, request: unknown) => broker(1, name, request);
     this.kafka = {
       clock: this.clock,
       random: new SeededRandom(1),
-      any,
-      controller: any,
+      any: askFirst,
+      controller: askFirst,
       broker,
-      coordinator: (_groupId, name, request) => any(name, request),
+      coordinator: (_groupId, name, request) => askFirst(name, request),
       brokerIds: () => Promise.resolve([1, 2]),
       takes: () => Promise.resolve(true),
     };
