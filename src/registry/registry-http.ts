@@ -3,7 +3,7 @@
  * that the client accepts.
  */
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
-import { Refusal } from '../wire/refusal.ts';
+import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RegistryError, storeFailed, tooLarge } from './errors.ts';
 import { isObject, type Json, parsed } from './json.ts';
@@ -13,7 +13,6 @@ import { BareText, Query } from './routes/route.ts';
 import { type Found, partsOf, routeFor } from './routes/table.ts';
 import { RegistryState } from './state/registry-state.ts';
 import { contextNamed, normalizedSubject, prefixOf, relativeTo } from './subject.ts';
-import { errorCodeOf } from './topic/schemas-topic.ts';
 
 export interface Access {
   /** Returns the permissions of the client that sent the request. Throws a RegistryError if the client is not authenticated. */

@@ -32,6 +32,10 @@ export class Refusal extends Error {
   }
 }
 
+/** Returns NONE for everything but a Refusal with a protocol error. */
+export const errorCodeOf = (thrown: unknown): number =>
+  (thrown instanceof Refusal ? thrown.error?.errorCode : undefined) ?? ErrorCode.NONE;
+
 /**
  * The error that a broker has answered with. A broker that is unavailable or unknown has not answered: the error code only tells
  * whether to retry, and the message of the Refusal names the cause.

@@ -1,6 +1,6 @@
 /** The partitions that a member owns: passes their records on, and commits how far they were written out. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { Refusal } from '../../wire/refusal.ts';
+import { errorCodeOf } from '../../wire/refusal.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
 import type { ConsumerRecord, OffsetAndEpoch, Polled } from '../reader/fetched-records.ts';
 import type { PartitionReader } from '../reader/partition-reader.ts';
@@ -36,15 +36,13 @@ interface Owned extends TopicPartition {
 const RECORDS_AT_ONCE = 500;
 
 /** The group has moved on without this member. Its heartbeats find that out, too. */
-const OUTDATED: ReadonlySet<number | undefined> = new Set([
+const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
-
-const errorCodeOf = (thrown: unknown): number | undefined => (thrown instanceof Refusal ? thrown.error?.errorCode : undefined);
 
 /** A heartbeat in flight has raised the member epoch, so the next attempt has the new one. */
 const isWorthRetry = (thrown: unknown): boolean => isTransient(thrown) || errorCodeOf(thrown) === ErrorCode.STALE_MEMBER_EPOCH;

@@ -15,7 +15,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { recordsOf } from '../../wire/record.ts';
-import { Refusal } from '../../wire/refusal.ts';
+import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import { RegistryError, storeFailed } from '../errors.ts';
 import type { StoredRecord } from '../state/registry-state.ts';
 import { TopicWriter } from './topic-writer.ts';
@@ -305,5 +305,3 @@ export async function createSchemasTopic(kafka: Kafka, name: string): Promise<vo
 function beginsWith({ batches: [first] }: Fetched, known: Pick<RecordBatch, 'baseOffset' | 'crc'>): boolean {
   return first?.baseOffset === known.baseOffset && first.crc === known.crc;
 }
-
-export const errorCodeOf = (error: unknown): number => (error instanceof Refusal ? (error.error?.errorCode ?? 0) : 0);
