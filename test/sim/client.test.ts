@@ -1,6 +1,6 @@
 /**
- * Simulates Blumfeld's own client in clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `CLIENT_SEEDS=n`
- * runs n seeds.
+ * Simulates Blumfeld's own client in clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step.
+ * `CLIENT_SEEDS=n` runs n seeds.
  */
 import { expect } from 'chai';
 // These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
