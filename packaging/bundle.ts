@@ -52,7 +52,7 @@ const source = join(here, '../src');
 const ofLibrary = await bundleLibrary(COMMON, source, bin);
 const entryPoints = {
   command: join(source, 'cli/main.js'),
-  start: join(source, 'cli/start.js'),
+  start: join(source, 'cli/start/start.js'),
   client: join(source, 'cli/client.js'),
   library: join(here, 'classes.js'),
 };

@@ -54,7 +54,7 @@ describe('docs/', () => {
 
   it('can rely on the help text, which lists every flag of `start`', () => {
     const help = readFileSync('src/cli/help.ts', 'utf8');
-    const source = readFileSync('src/cli/start-options.ts', 'utf8');
+    const source = readFileSync('src/cli/start/options.ts', 'utf8');
     const options = /OPTIONS = \{([\s\S]*)\} as const/.exec(source)?.[1] ?? '';
     const flags = [...options.matchAll(/^ {2}'?([a-z-]+)'?: \{/gm)].map(([, name]) => `--${name}`);
     expect(flags).to.include('--port');

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
-import { startOptions } from '../../src/cli/start-options.ts';
+import { startOptions } from '../../src/cli/start/options.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { type Directory, newDirectory, withBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';

@@ -2,7 +2,7 @@
  * Runs one round on a cluster. It is similar to a round on a single broker, but has more clients and other faults. At the end, it
  * stops all nodes and compares their files.
  */
-import { verifiedDirectory } from '../../src/cli/verify.ts';
+import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
 import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segment-names.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../src/wire/topic-name.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';

@@ -3,9 +3,9 @@
  */
 import { type Command, runClientCommand } from './client/command.ts';
 import { CONFIG } from './config.ts';
-import { CONSOLE } from './console.ts';
+import { CONSOLE } from './console/console.ts';
 import { CONSUME } from './consume.ts';
-import { COPY } from './copy.ts';
+import { COPY } from './copy/copy.ts';
 import { GROUP } from './group.ts';
 import { KAFKA_BROKER_API_VERSIONS } from './kafka-tools/kafka-broker-api-versions.ts';
 import { KAFKA_CONFIGS } from './kafka-tools/kafka-configs.ts';
@@ -26,8 +26,8 @@ import { KAFKA_DELETE_RECORDS } from './kafka-tools/kafka-delete-records.ts';
 import { KAFKA_LOG_DIRS } from './kafka-tools/kafka-log-dirs.ts';
 import { runTool, type Tool } from './kafka-tools/tool.ts';
 import { PRODUCE } from './produce.ts';
-import { SCHEMA } from './schema.ts';
-import { SCHEMA_REGISTRY } from './schema-registry.ts';
+import { SCHEMA } from './schema/schema.ts';
+import { SCHEMA_REGISTRY } from './schema-registry/schema-registry.ts';
 import { TOPIC } from './topic.ts';
 
 const COMMANDS: Readonly<Record<string, Command>> = {

@@ -18,7 +18,7 @@ import { NodeFiles } from '../world/node-files.ts';
 import { NodeRandom } from '../world/node-random.ts';
 import { argumentsOf } from './arguments.ts';
 import { EXPORT_QUORUM_HELP } from './help.ts';
-import { refuseInUse } from './verify.ts';
+import { refuseInUse } from './verify/verify.ts';
 
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';

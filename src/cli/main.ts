@@ -25,35 +25,35 @@ async function main(args: readonly string[]): Promise<number> {
   }
   switch (command) {
     case 'start': {
-      const { start } = await import('./start.ts');
+      const { start } = await import('./start/start.ts');
       return start(rest);
     }
     case 'cluster': {
-      const { cluster } = await import('./cluster.ts');
+      const { cluster } = await import('./cluster/cluster.ts');
       return cluster(rest);
     }
     case CLUSTER_NODE: {
-      const { clusterNode } = await import('./cluster-node.ts');
+      const { clusterNode } = await import('./cluster/node.ts');
       return clusterNode(rest);
     }
     case 'run': {
-      const { run } = await import('./run.ts');
+      const { run } = await import('./run/run.ts');
       return run(rest);
     }
     case 'prove': {
-      const { prove } = await import('./prove.ts');
+      const { prove } = await import('./prove/prove.ts');
       return prove(rest);
     }
     case 'kafka-storage': {
-      const { kafkaStorage } = await import('./kafka-storage.ts');
+      const { kafkaStorage } = await import('./kafka-storage/kafka-storage.ts');
       return kafkaStorage(rest);
     }
     case 'dump': {
-      const { dump } = await import('./dump.ts');
+      const { dump } = await import('./dump/dump.ts');
       return dump(rest);
     }
     case 'verify': {
-      const { verify } = await import('./verify.ts');
+      const { verify } = await import('./verify/verify.ts');
       return verify(rest);
     }
     case 'export-quorum': {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pbkdf2Sync } from 'node:crypto';
 import { Broker } from '../../src/broker/broker.ts';
-import { scramUser } from '../../src/cli/add-scram.ts';
-import { kafkaStorage } from '../../src/cli/kafka-storage.ts';
+import { scramUser } from '../../src/cli/kafka-storage/add-scram.ts';
+import { kafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 import { scramKeys } from '../../src/wire/scram-keys.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 

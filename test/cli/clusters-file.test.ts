@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { clustersIn, type NamedCluster } from '../../src/cli/clusters-file.ts';
+import { clustersIn, type NamedCluster } from '../../src/cli/console/clusters-file.ts';
 import { plainLoginOf } from '../support/logins.ts';
 
 describe('the file with clusters', () => {

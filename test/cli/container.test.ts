@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { publishedOf } from '../../src/cli/container.ts';
-import { startOptions } from '../../src/cli/start-options.ts';
+import { publishedOf } from '../../src/cli/start/container.ts';
+import { startOptions } from '../../src/cli/start/options.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 describe('blumfeld start --in-container', function () {

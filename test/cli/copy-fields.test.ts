@@ -1,10 +1,10 @@
 /** No marked value of a source's record is in any byte of its copy, unless the command warns about it. */
 import { expect } from 'chai';
 import type { RecordSchemas } from '../../src/cli/client/record-schemas.ts';
-import { maskedFieldOf } from '../../src/cli/copy-fields.ts';
-import { Masks } from '../../src/cli/copy-masks.ts';
-import { RecordCopier } from '../../src/cli/copy-records.ts';
-import { MaskReport } from '../../src/cli/copy-report.ts';
+import { maskedFieldOf } from '../../src/cli/copy/fields.ts';
+import { Masks } from '../../src/cli/copy/masks.ts';
+import { RecordCopier } from '../../src/cli/copy/records.ts';
+import { MaskReport } from '../../src/cli/copy/report.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
 import { codecOf } from '../../src/registry/records/codecs.ts';
 

@@ -1,6 +1,6 @@
 /** The masks of `blumfeld copy`. */
 import { expect } from 'chai';
-import { Masks } from '../../src/cli/copy-masks.ts';
+import { Masks } from '../../src/cli/copy/masks.ts';
 
 describe('masks', () => {
   const masks = new Masks(Buffer.from('a key'));

@@ -1,6 +1,6 @@
 /** The data directory of the image, depending on mounted volumes. */
 import { expect } from 'chai';
-import { dataDirectory, volumeWarnings } from '../../src/cli/data-volumes.ts';
+import { dataDirectory, volumeWarnings } from '../../src/cli/start/data-volumes.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 const USUAL = '/var/lib/kafka/data';

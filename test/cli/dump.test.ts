@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { dumpItems } from '../../src/cli/dump.ts';
+import { dumpItems } from '../../src/cli/dump/dump.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { MAIN, runCommand } from '../support/child-broker.ts';

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
-import { featureDependencies, formatFeatures, versionMapping } from '../../src/cli/format-features.ts';
-import { kafkaStorage } from '../../src/cli/kafka-storage.ts';
+import { featureDependencies, formatFeatures, versionMapping } from '../../src/cli/kafka-storage/format-features.ts';
+import { kafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 
 describe('kafka-storage format', () => {
   /** The levels that Apache Kafka 4.4 writes for the same flags. */

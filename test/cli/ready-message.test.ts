@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
-import { type ReadyFacts, readyMessage } from '../../src/cli/ready-message.ts';
+import { type ReadyFacts, readyMessage } from '../../src/cli/start/ready-message.ts';
 
 const FACTS: ReadyFacts = {
   bootstrapServers: 'localhost:9092',

@@ -3,8 +3,15 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loginIn } from '../../src/cli/registry-login.ts';
-import { kafkaSettings, levelIn, listenerIn, registrySettings, tlsIn, unknownSettings } from '../../src/cli/registry-settings.ts';
+import { loginIn } from '../../src/cli/schema-registry/login.ts';
+import {
+  kafkaSettings,
+  levelIn,
+  listenerIn,
+  registrySettings,
+  tlsIn,
+  unknownSettings,
+} from '../../src/cli/schema-registry/settings.ts';
 import type { RegistryError } from '../../src/registry/errors.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { securityOptions } from '../../src/cli/security-options.ts';
+import { securityOptions } from '../../src/cli/start/security-options.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 describe('--tls and --user', () => {

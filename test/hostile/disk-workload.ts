@@ -3,7 +3,7 @@
  * check confirms that everything acknowledged exists. Used by tests with disk errors and power failures.
  */
 import { expect } from 'chai';
-import { verifiedDirectory } from '../../src/cli/verify.ts';
+import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
 import { checkInvariants } from '../../src/log/invariants.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../src/wire/record.ts';

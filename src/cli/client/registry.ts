@@ -17,7 +17,7 @@ import type { HttpCaller } from '../../world/http.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { httpCaller } from '../../world/node-http-caller.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { registryConfigOf } from '../control-options.ts';
+import { registryConfigOf } from '../start/control-options.ts';
 import type { Session, Values } from './command.ts';
 import { shownLines } from './output.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
-import { controlConfigOf } from '../../../src/cli/control-options.ts';
+import { controlConfigOf } from '../../../src/cli/start/control-options.ts';
 import { certify } from '../../../src/security/auto/certificates.ts';
 import { controlOf } from '../../support/control.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';

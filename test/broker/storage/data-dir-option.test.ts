@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { dataDirSource } from '../../../src/broker/storage/data-dir-option.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
-import { startOptions } from '../../../src/cli/start-options.ts';
+import { startOptions } from '../../../src/cli/start/options.ts';
 import { NodeFiles } from '../../../src/world/node-files.ts';
 
 describe('The option for data directories', () => {

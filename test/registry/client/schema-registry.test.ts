@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { callerOf } from '../../../src/broker/registry/own-caller.ts';
-import { controlConfigOf } from '../../../src/cli/control-options.ts';
+import { controlConfigOf } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpCaller } from '../../../src/world/http.ts';
 import { httpCaller } from '../../../src/world/node-http-caller.ts';

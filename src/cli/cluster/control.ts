@@ -1,0 +1,193 @@
+/**
+ * The control interface of `blumfeld cluster`. This process serves one interface for the whole cluster, and calls the interface
+ * of each node.
+ */
+import { createLogger } from '../../broker/logger.ts';
+import { openControl, registryAt } from '../../broker/laboratory/control.ts';
+import type { OpenControl } from '../../broker/laboratory/control-config.ts';
+import type { Registration } from '../../broker/registry/start-schemas.ts';
+import { CONTROLLER_ID, folderOf } from '../../broker/clusters/cluster-settings.ts';
+import type { Actor } from '../../control/acting.ts';
+import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
+import type { Restorable } from '../../lab/snapshots/restorable.ts';
+import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import type { ClusterCommand } from './options.ts';
+import { controlAddress } from '../start/control-options.ts';
+import { readNodeControl, writeNodeControl } from './node-control.ts';
+
+/** The end of a broker's ready line. */
+const CONTROL_URL = /; control at (\S+)\/$/;
+const REGISTRY_URL = /; schema registry on ([^\s;]+)/;
+
+/** What only the process can do that started the nodes. */
+interface Processes {
+  /** `token`: the token of the fork's control interface. */
+  fork(store: Snapshots, token: string | undefined): Promise<Fork>;
+  restart: Restorable['restart'];
+  stopNode: Restorable['stopNode'];
+}
+
+/** The directory for forks is next to the data directory of the cluster. */
+export const forksOf = ({ dataDir }: Pick<ClusterCommand, 'dataDir'>): string => `${dataDir}.forks`;
+
+const propertiesOf = ({ dataDir }: ClusterCommand, id: number): string => `${dataDir}/${folderOf(id)}.properties`;
+
+export class ClusterControl implements Restorable {
+  /** The token for the control interfaces of the nodes, which only this process uses. */
+  readonly #token = new NodeRandom().bytes(16).toString('base64url');
+  readonly #urls = new Map<number, string>();
+  readonly #command: ClusterCommand;
+  readonly #processes: Processes;
+  /** URL of the schema registry of the cluster. */
+  registryUrl: string | undefined;
+  #ids: readonly number[] = [];
+  #open: OpenControl | undefined;
+  #snapshotStore: Promise<Snapshots> | undefined;
+  #forks: Promise<Forks> | undefined;
+  #register: Registration | undefined;
+  /** The certificate of the brokers, as PEM text. */
+  #ca: string | undefined;
+
+  constructor(command: ClusterCommand, processes: Processes) {
+    this.#command = command;
+    this.#processes = processes;
+  }
+
+  get url(): string | undefined {
+    return this.#open?.url;
+  }
+
+  /** The control flags for the process of a node. */
+  get flags(): readonly string[] {
+    return this.#command.control === undefined ? ['--no-control'] : ['--control', '0'];
+  }
+
+  get environment(): Readonly<Record<string, string>> {
+    return { BLUMFELD_CONTROL_TOKEN: this.#token };
+  }
+
+  /** Writes the settings of a node, and a file through which this process finds the node after a manual restart. */
+  async write(id: number, properties: string): Promise<string> {
+    const [files, file] = [new NodeFiles(), propertiesOf(this.#command, id)];
+    // The settings may contain passwords.
+    await files.replaceFile(file, properties, 'owner');
+    if (this.#command.control !== undefined) await writeNodeControl(files, file, { token: this.#token });
+    return file;
+  }
+
+  /** Stores the control URL from the ready line of a node. `readyLine` is undefined once the node has ended. */
+  setReadyLine(id: number, readyLine: string | undefined): void {
+    this.registryUrl = REGISTRY_URL.exec(readyLine ?? '')?.[1] ?? this.registryUrl;
+    const url = CONTROL_URL.exec(readyLine ?? '')?.[1];
+    if (url === undefined) this.#urls.delete(id);
+    else this.#urls.set(id, url);
+  }
+
+  /** `ca`: the certificate of the brokers, as PEM text. */
+  async open(ids: readonly number[], isSecured: boolean, ca: string | undefined): Promise<void> {
+    const { control } = this.#command;
+    this.#ids = ids;
+    this.#ca = ca;
+    if (control === undefined) return;
+    this.#open = await openControl(control, {
+      log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
+      random: new NodeRandom(),
+      isCluster: true,
+      actors: () => this.#actors(ids),
+      cluster: this,
+      ownRegistry: () => this.#registry(),
+      circumstances: () => ({ isSecured, names: [] }),
+    });
+  }
+
+  async #registry(): Promise<SchemaRegistry | undefined> {
+    if (this.registryUrl === undefined) return undefined;
+    const url = new URL(this.registryUrl);
+    const [login] = Object.entries(this.#command.users ?? {});
+    if (login !== undefined) [url.username, url.password] = login;
+    return registryAt(url.href, this.#ca);
+  }
+
+  async #actors(ids: readonly number[]): Promise<readonly Actor[]> {
+    const [{ actorElsewhere }, { httpCaller }] = await Promise.all([
+      import('../../control/remote.ts'),
+      import('../../world/node-http-caller.ts'),
+    ]);
+    const files = new NodeFiles();
+    const find = (id: number): { url: string; token: string } | undefined => {
+      const url = this.#urls.get(id) ?? readNodeControl(files, propertiesOf(this.#command, id))?.url;
+      return url === undefined ? undefined : { url, token: this.#token };
+    };
+    return ids.map((id) => actorElsewhere(id, () => find(id), httpCaller()));
+  }
+
+  /** Resets the cluster, takes snapshots of it and restores them. */
+  get snapshotStore(): Promise<Snapshots> {
+    this.#snapshotStore ??= this.#openSnapshots();
+    return this.#snapshotStore;
+  }
+
+  async #openSnapshots(): Promise<Snapshots> {
+    const { ProcessSnapshots: Loaded } = await import('./snapshots.ts');
+    const [controller, ...brokers] = await this.#actors([CONTROLLER_ID, ...this.#ids]);
+    if (controller === undefined) throw new Error('a cluster has a controller');
+    return new Loaded(new NodeFiles(), this.#command.dataDir, controller, brokers);
+  }
+
+  get forks(): Promise<Forks> {
+    this.#forks ??= this.#openForks();
+    return this.#forks;
+  }
+
+  async #openForks(): Promise<Forks> {
+    const { Forks: Loaded } = await import('../../lab/snapshots/forks.ts');
+    // Removes forks that an earlier, killed process has left.
+    await new NodeFiles().removeLater(forksOf(this.#command));
+    return new Loaded(async () => this.#processes.fork(await this.snapshotStore, this.#open?.token));
+  }
+
+  stopNode(...node: Parameters<Restorable['stopNode']>): Promise<void> {
+    return this.#processes.stopNode(...node);
+  }
+
+  restart(...node: Parameters<Restorable['restart']>): Promise<void> {
+    return this.#processes.restart(...node);
+  }
+
+  /** Registers the schemas of the command, at the start and after each reset. */
+  async registerSchemas(): Promise<void> {
+    const { schemas } = this.#command.schemaRegistry ?? {};
+    const registry = schemas && (await this.#registry());
+    if (schemas === undefined || registry === undefined) return;
+    this.#register ??= (await import('../../broker/registry/start-schemas.ts')).registrationOf(schemas, new NodeFiles());
+    await this.#register(registry);
+  }
+
+  async reset(): Promise<void> {
+    await (await this.snapshotStore).reset();
+    await this.registerSchemas();
+    await (await this.#forks)?.stopAll();
+  }
+
+  async clear(): Promise<void> {
+    await (await this.snapshotStore).clear();
+    await (await this.#forks)?.stopAll();
+  }
+
+  async close(): Promise<void> {
+    if (this.#forks !== undefined) {
+      await (await this.#forks).close();
+      await new NodeFiles().removeLater(forksOf(this.#command));
+    }
+    await this.#open?.close();
+  }
+
+  /** The URL with the token, for the ready line. */
+  get address(): string | undefined {
+    return controlAddress({ controlUrl: this.#open?.url, controlToken: this.#open?.token }, this.#command.control);
+  }
+}

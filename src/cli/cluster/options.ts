@@ -1,0 +1,98 @@
+/** Parses the options of `blumfeld cluster`, and validates them before any process starts. */
+import { resolve } from 'node:path';
+import { topicOfText } from '../../broker/settings/environment.ts';
+import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
+import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
+import { LOG_LEVELS } from '../../broker/logger.ts';
+import { checkShared, type ClusterSecurityOptions, MOST_BROKERS } from '../../broker/clusters/cluster-settings.ts';
+import { Settings } from '../../broker/settings/settings.ts';
+import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
+import { SettingsError } from '../../config/settings-error.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { temporaryPath } from '../../world/node-temporary.ts';
+import { argumentsOf, hostOf, portOf } from '../arguments.ts';
+import { controlConfigOf, ownRegistryOf } from '../start/control-options.ts';
+import { securityOptions } from '../start/security-options.ts';
+import { isTemporaryOf, likeOf, NODE_OPTIONS, overrideOf } from '../start/options.ts';
+
+const DEFAULT_DATA_DIR = './cluster';
+
+const OPTIONS = { brokers: { type: 'string' }, ...NODE_OPTIONS } as const;
+
+export interface ClusterCommand extends ClusterSecurityOptions {
+  readonly brokers: number;
+  /** The port of the first broker. 0: use free ports. */
+  readonly port: number;
+  /** An address or name of this machine. The controller always listens on localhost. */
+  readonly host: string;
+  readonly dataDir: string;
+  readonly stopAtEof: boolean;
+  /** Whether all brokers record requests from startup on. */
+  readonly requests: boolean;
+  /** The topics to create, in the format of `blumfeld start --topic`. */
+  readonly topics: readonly string[];
+  readonly overrides: ReadonlyMap<string, string>;
+  readonly likeProduction: boolean;
+  readonly like?: string;
+  readonly logLevel: string;
+  readonly control: ControlConfig | undefined;
+  /** The first broker has the schema registry of the cluster. */
+  readonly schemaRegistry?: OwnRegistryConfig;
+}
+
+/** Returns undefined if the user asks for help. Throws an Error whose message is one sentence. */
+export function clusterCommandOf(args: readonly string[]): ClusterCommand | undefined {
+  const { values, positionals } = argumentsOf('cluster', args, OPTIONS);
+  if (values.help === true) return undefined;
+  if (positionals.length > 0)
+    throw new SettingsError(`What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`);
+  const brokers = /^\d+$/.test(values.brokers ?? '3') ? Number(values.brokers ?? 3) : 0;
+  if (brokers < 1 || brokers > MOST_BROKERS)
+    throw new SettingsError(`--brokers ${values.brokers} is not valid; use 1 to ${MOST_BROKERS}`);
+  const port = portOf(values.port ?? '9092');
+  if (port > 0 && port + brokers > 65535)
+    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and their controller; use a lower one`);
+  const logLevel = values['log-level'] ?? 'warn';
+  if (!(LOG_LEVELS as readonly string[]).includes(logLevel))
+    throw new SettingsError(`--log-level ${logLevel} is not one of ${LOG_LEVELS.join(', ')}`);
+  const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
+  const overrides = new Map((values.override ?? []).map(overrideOf));
+  checkShared(overrides.keys(), '--override');
+  const topics = values.topic ?? [];
+  // Validates the topics here, so that errors are reported before any broker starts.
+  for (const text of topics) topicOfText(text, '--topic');
+  const host = hostOf(values.host ?? 'localhost');
+  const likeProduction = values['like-production'] === true;
+  // Validates the settings here, so that an error is reported once and not by each process.
+  void new Settings([{ origin: '--override', values: overrides }], { likeProduction });
+  const people = securityOptions(values, process.env, new NodeFiles());
+  return {
+    brokers,
+    port,
+    host,
+    dataDir,
+    stopAtEof: values['stop-at-eof'] === true,
+    requests: values.requests === true,
+    topics,
+    overrides,
+    likeProduction,
+    ...likeOf(values.like, process.env),
+    logLevel,
+    control: controlConfigOf(values, process.env),
+    ...ownRegistryOf(values, process.env),
+    ...people,
+  };
+}
+
+function oneDirectory(text: string): string {
+  if (dataDirSource(text, '--data-dir', new NodeFiles()).isOnePath === true) return resolve(text);
+  throw new SettingsError(`--data-dir ${text} is a list of directories, but a cluster has one; name only one`);
+}
+
+/** The exit of this process removes the directory, and the folders of its snapshots and forks. */
+function temporaryDirectory(): string {
+  const name = `blumfeld-${new NodeRandom().bytes(8).toString('hex')}`;
+  for (const suffix of ['.snapshots', '.forks']) temporaryPath(`${name}${suffix}`);
+  return temporaryPath(name);
+}

@@ -1,0 +1,301 @@
+/** The processes of a cluster: a controller and brokers. Each runs `blumfeld start` with a properties file next to its data. */
+import { clusterIn, lockCluster } from '../../broker/clusters/cluster-directory.ts';
+import type { ClusterSecurity } from '../../broker/clusters/cluster-security.ts';
+import {
+  clusterDefaults,
+  CONTROLLER_ID,
+  folderOf,
+  isSecured,
+  nodeSettings,
+  nodesOf,
+} from '../../broker/clusters/cluster-settings.ts';
+import { formatProperties } from '../../broker/settings/properties.ts';
+import { shellCommand } from '../../config/shell-command.ts';
+import type { Fork } from '../../lab/snapshots/forks.ts';
+import type { Restart } from '../../lab/snapshots/restorable.ts';
+import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { randomUuid } from '../../wire/uuid.ts';
+import { type Child, startChild } from '../../world/node-children.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { pause } from '../../world/pause.ts';
+import { freeAddresses, type NodeAddress } from './addresses.ts';
+import { ClusterControl, forksOf } from './control.ts';
+import type { ClusterCommand } from './options.ts';
+import { CLUSTER_NODE } from '../client-commands.ts';
+
+/** This broker creates the topics before it is ready. The controller creates them again after a reset. */
+const FIRST_BROKER_ID = 1;
+/**
+ * The controller fences a dead broker after this time. The time is longer than in tests, because a busy machine delays
+ * heartbeats.
+ */
+const SESSION_MS = 2000;
+
+/** Settings of a single broker, such as the variables of Apache Kafka's images. The nodes do not get them. */
+const OF_ONE_BROKER = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_SCHEMA_REGISTRY/;
+
+export interface Node {
+  readonly id: number;
+  readonly address: string;
+  /** The properties file. */
+  readonly file: string;
+  /** The flags that `blumfeld start` needs in addition to the file. */
+  readonly flags: readonly string[];
+  start(): Child;
+  child: Child;
+  /** Resolves when the next process has started; undefined unless the node is restarting. */
+  restarting?: Promise<void> | undefined;
+  /** Starts the next process of a stopped node. */
+  endPause?: () => void;
+  /** Whether the last process ended by itself. */
+  isLost?: boolean;
+}
+
+export class ClusterProcesses {
+  readonly nodes: readonly Node[];
+  readonly control: ClusterControl;
+  readonly security: ClusterSecurity | undefined;
+  /** Resolves when the cluster is ready for clients. Rejects if a process ends before that. */
+  readonly ready: Promise<void>;
+  /** Resolves when all processes have ended. */
+  readonly ended: Promise<void>;
+  readonly #unlock: () => void;
+  #isStopping = false;
+
+  private constructor(
+    nodes: readonly Node[],
+    { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
+    unlock: () => void,
+  ) {
+    this.#unlock = unlock;
+    this.nodes = nodes;
+    this.control = control;
+    this.security = security;
+    this.ended = Promise.all(nodes.map((node) => this.#whenEnded(node))).then(() => undefined);
+    this.ready = Promise.all(nodes.map(isReady)).then(() => control.registerSchemas());
+    // Avoids an unhandled rejection if a signal ends the process during startup.
+    this.ready.catch(() => undefined);
+  }
+
+  async #whenEnded(node: Node): Promise<void> {
+    const { child } = node;
+    void child.ready.then((line) => this.control.setReadyLine(node.id, line));
+    const how = await child.ended;
+    this.control.setReadyLine(node.id, undefined);
+    await node.restarting;
+    if (node.child !== child) return this.#whenEnded(node);
+    node.isLost = true;
+    if (!this.#isStopping && (await child.ready) !== undefined) process.stderr.write(endMessage(node, how));
+  }
+
+  /** Ends the process of a node, and starts another one with the same data. Resolves when the node is ready. */
+  async restart(nodeId: number, how: Restart): Promise<void> {
+    const node = this.#nodeWith(nodeId);
+    node.endPause?.();
+    await this.#replace(node, how);
+    await isReady(node);
+  }
+
+  async stopNode(nodeId: number, { kill }: Pick<Restart, 'kill'>): Promise<void> {
+    const node = this.#nodeWith(nodeId);
+    const { ended } = node.child;
+    void this.#replace(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
+    await ended;
+  }
+
+  #nodeWith(nodeId: number): Node {
+    const node = this.nodes.find(({ id }) => id === nodeId);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(this.nodes.length - 1)}`);
+    return node;
+  }
+
+  #replace(node: Node, { pauseMs = 0, kill = false }: Restart): Promise<void> {
+    const replace = async (): Promise<void> => {
+      if (kill) node.child.kill();
+      else node.child.stop();
+      await node.child.ended;
+      const pausing = pause(new NodeClock(), this.#isStopping ? 0 : pauseMs);
+      node.endPause = pausing.end;
+      await pausing.over;
+      delete node.endPause;
+      if (this.#isStopping) return;
+      node.child = node.start();
+      if (node.isLost === true) void this.#whenEnded(node);
+      node.isLost = false;
+    };
+    node.restarting ??= replace().finally(() => (node.restarting = undefined));
+    return node.restarting;
+  }
+
+  static async start(command: ClusterCommand): Promise<ClusterProcesses> {
+    const { brokers, dataDir } = command;
+    const files = new NodeFiles();
+    const clusterId = (await clusterIn(files, dataDir, brokers)) ?? randomUuid(new NodeRandom());
+    const addresses = await freeAddresses(command);
+    const unlock = await lockCluster(files, dataDir);
+    let processes: ClusterProcesses | undefined;
+    const control = new ClusterControl(command, {
+      fork: (store, token) => forkOf(command, store, token),
+      restart: async (nodeId, how) => {
+        if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
+        await processes.restart(nodeId, how);
+      },
+      stopNode: async (nodeId, how) => processes?.stopNode(nodeId, how),
+    });
+    const others = Object.entries(process.env).filter(([name]) => !OF_ONE_BROKER.test(name));
+    const environment = { ...Object.fromEntries(others), ...control.environment, CLUSTER_ID: clusterId };
+    const nodes: Node[] = [];
+    try {
+      const security = await securityOf(command, files);
+      await control.open(
+        Array.from({ length: brokers }, (_unused, i) => i + 1),
+        security !== undefined,
+        security?.certificates?.ca,
+      );
+      for (const [id, { address, values }] of settingsOf(command, addresses, security)) {
+        // A path with a comma in a properties file counts as one directory only if it exists.
+        files.makeDirectory(`${dataDir}/${folderOf(id)}`);
+        const file = await control.write(id, formatProperties(values));
+        const flags = [
+          ...(command.likeProduction ? ['--like-production'] : []),
+          ...(command.like === undefined ? [] : ['--like', command.like]),
+          ...(command.requests ? ['--requests'] : []),
+          ...(id === FIRST_BROKER_ID && command.schemaRegistry ? ['--schema-registry', `${command.schemaRegistry.port}`] : []),
+        ];
+        const args = [
+          CLUSTER_NODE,
+          file,
+          '--log-level',
+          command.logLevel,
+          ...control.flags,
+          ...flags,
+          ...(id === FIRST_BROKER_ID || id === CONTROLLER_ID ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
+        ];
+        const start = (): Child =>
+          startChild(args, environment, (line) => void process.stderr.write(`${folderOf(id)}: ${line}\n`));
+        nodes.push({ id, address, file, flags, start, child: start() });
+      }
+      processes = new ClusterProcesses(nodes, { control, security }, unlock);
+      return processes;
+    } catch (error) {
+      await control.close();
+      await stopAll(nodes);
+      unlock();
+      throw error;
+    }
+  }
+
+  /** `host:port` of each broker, separated by commas. */
+  get bootstrapServers(): string {
+    return this.nodes
+      .filter(({ id }) => id !== CONTROLLER_ID)
+      .map(({ address }) => address)
+      .join(',');
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    for (const { endPause } of this.nodes) endPause?.();
+    await this.control.close();
+    await stopAll(this.nodes);
+    this.#unlock();
+  }
+
+  kill(): void {
+    for (const { child } of this.nodes) child.kill();
+  }
+}
+
+/** Starts a copy of the cluster. The copy's data is on the same file system as the original, so that both can share files. */
+async function forkOf(command: ClusterCommand, store: Snapshots, token: string | undefined): Promise<Fork> {
+  const files = new NodeFiles();
+  const dataDir = `${forksOf(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
+  let processes: ClusterProcesses | undefined;
+  const stop = async (): Promise<void> => {
+    await processes?.stop();
+    for (const path of [dataDir, `${dataDir}.snapshots`]) await files.removeLater(path);
+  };
+  try {
+    const { schemaRegistry } = command;
+    processes = await ClusterProcesses.start({
+      ...command,
+      port: 0,
+      dataDir,
+      topics: [],
+      control: { port: 0, token },
+      ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, port: 0 } }),
+    });
+    await processes.ready;
+    await store.fork(await processes.control.snapshotStore);
+    const { bootstrapServers, control, security } = processes;
+    return {
+      bootstrapServers,
+      controlUrl: control.url,
+      schemaRegistryUrl: control.registryUrl,
+      caFile: security?.certificates?.caFile,
+      stop,
+    };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+/** Stops the controller last, because brokers need it for controlled shutdown. */
+async function stopAll(nodes: readonly Node[]): Promise<void> {
+  const end = async (some: readonly Node[]): Promise<void> => {
+    for (const { child } of some) child.stop();
+    await Promise.all(some.map(({ child }) => child.ended));
+  };
+  await end(nodes.filter(({ id }) => id !== CONTROLLER_ID));
+  await end(nodes.filter(({ id }) => id === CONTROLLER_ID));
+}
+
+async function isReady({ id, child }: Node): Promise<void> {
+  if ((await child.ready) !== undefined) return;
+  const why = child.complaint.trimEnd().split('\n').at(-1) ?? '';
+  throw new Error(`${folderOf(id)} did not start: ${why.replace(/^blumfeld: /, '') || `it ended with ${await child.ended}`}`);
+}
+
+/** Returns undefined for a cluster without TLS and users. */
+async function securityOf(command: ClusterCommand, files: NodeFiles): Promise<ClusterSecurity | undefined> {
+  const { dataDir: folder, host, overrides } = command;
+  if (!isSecured(command, overrides)) return undefined;
+  const { clusterSecurity } = await import('../../broker/clusters/cluster-security.ts');
+  return clusterSecurity(command, { files, random: new NodeRandom(), folder, host });
+}
+
+function endMessage({ id, address, file, flags }: Node, how: number | string): string {
+  const restart = shellCommand('blumfeld', 'start', file, ...flags);
+  const effect =
+    id === CONTROLLER_ID ? 'there are no leader elections until it restarts' : 'other brokers take over its partitions';
+  return `${folderOf(id)} (${address}) ended with ${how}; ${effect}; to restart it: ${restart}\n`;
+}
+
+interface NodeSettings {
+  readonly address: string;
+  readonly values: ReadonlyMap<string, string>;
+}
+
+/** Returns the settings of each node, by its id. */
+function settingsOf(
+  { brokers, dataDir, overrides, likeProduction }: ClusterCommand,
+  addresses: readonly NodeAddress[],
+  security: ClusterSecurity | undefined,
+): ReadonlyMap<number, NodeSettings> {
+  const defaults = clusterDefaults({ brokers, sessionMs: likeProduction ? undefined : SESSION_MS });
+  const controller = addresses[brokers]?.address ?? '';
+  const ids = [...Array.from({ length: brokers }, (_unused, i) => i + 1), CONTROLLER_ID];
+  const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
+  return new Map(
+    nodes.map(({ id, listener, address }) => {
+      const own = nodeSettings(id, listener, controller);
+      const advertised = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
+      const plain = new Map([...defaults, ...overrides, ...own, ...advertised, ['log.dirs', `${dataDir}/${folderOf(id)}`]]);
+      return [id, { address, values: new Map([...plain, ...(security?.settingsOf(plain) ?? [])]) }];
+    }),
+  );
+}

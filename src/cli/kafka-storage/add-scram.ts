@@ -1,0 +1,72 @@
+/**
+ * Parses the initial users of a cluster from `kafka-storage format --add-scram` (KIP-900), such as
+ * `SCRAM-SHA-256=[name=alice,password=secret]`. The parts `iterations`, `salt` and `saltedpassword` are supported as well.
+ *
+ * Error messages never repeat a value, because it may be a password.
+ */
+import { pbkdf2Sync } from 'node:crypto';
+import { SALT_BYTES, SCRAM } from '../../admin/users.ts';
+import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import { scramKeys } from '../../wire/scram-keys.ts';
+import type { Random } from '../../world/random.ts';
+
+type Mechanism = (typeof SCRAM)[keyof typeof SCRAM];
+
+const PARTS: ReadonlySet<string> = new Set(['name', 'password', 'salt', 'saltedpassword', 'iterations']);
+const [MIN_ITERATIONS, MAX_ITERATIONS] = [4096, 16384];
+const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
+
+/** Throws an Error that names the problem. */
+export function scramUser(argument: string, random: Random): MetadataRecordDraft {
+  const [, name = '', list] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
+  if (list === undefined) throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
+  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM)).get(name);
+  if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
+  const parts = partsOf(list);
+  const user = parts.get('name');
+  if (user === undefined) throw new Error("You must supply 'name' to add-scram");
+  const iterations = iterationsOf(parts.get('iterations'), name);
+  const salt = bytesOf('salt', parts.get('salt')) ?? random.bytes(SALT_BYTES);
+  const keys = scramKeys(mechanism.hash, saltedPassword(parts, salt, iterations, mechanism));
+  const value = { name: user, mechanism: mechanism.id, salt, ...keys, iterations };
+  return { kind: 'UserScramCredentialRecord', value, version: 0 };
+}
+
+function partsOf(list: string): ReadonlyMap<string, string> {
+  const parts = new Map<string, string>();
+  for (const part of list.split(',')) {
+    const [, key, quoted, plain] = /^([^=]*)=(?:"([\s\S]*)"|([\s\S]*))$/.exec(part) ?? [];
+    if (key === undefined) throw new Error('a part of --add-scram has no equals sign; a password cannot have a comma');
+    if (!PARTS.has(key)) throw new Error(`Unknown SCRAM configurations: ${key}`);
+    parts.set(key, quoted ?? plain ?? '');
+  }
+  return parts;
+}
+
+function saltedPassword(
+  parts: ReadonlyMap<string, string>,
+  salt: Buffer,
+  iterations: number,
+  { hash, bytes }: Mechanism,
+): Buffer {
+  const password = parts.get('password');
+  if (password !== undefined) return pbkdf2Sync(password, salt, iterations, bytes, hash);
+  const salted = bytesOf('saltedpassword', parts.get('saltedpassword'));
+  if (salted === undefined) throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
+  if (!parts.has('salt')) throw new Error("You must supply 'salt' with 'saltedpassword' to add-scram");
+  return salted;
+}
+
+function iterationsOf(text: string | undefined, mechanism: string): number {
+  if (text === undefined) return MIN_ITERATIONS;
+  if (!/^[+-]?\d+$/.test(text)) throw new Error(`Failed to parse iterations count: ${text}`);
+  const iterations = Number(text);
+  const [sign, limit] = iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
+  if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations;
+  throw new Error(`The 'iterations' value must be ${sign} ${limit} for add-scram using ${mechanism}`);
+}
+
+function bytesOf(name: string, text: string | undefined): Buffer | undefined {
+  if (text !== undefined && !BASE64.test(text)) throw new Error(`the ${name} of --add-scram is not in base64`);
+  return text === undefined ? undefined : Buffer.from(text, 'base64');
+}

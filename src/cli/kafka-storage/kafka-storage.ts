@@ -1,0 +1,126 @@
+/**
+ * `kafka-storage`: formats data directories, with the name and flags of Apache Kafka's StorageTool. Brokers format new
+ * directories themselves. This command is for scripts that format a directory before the broker starts, with their own cluster
+ * id.
+ */
+import { dirname } from 'node:path';
+import { sourceOfFile } from '../../broker/settings/properties-file.ts';
+import { Settings } from '../../broker/settings/settings.ts';
+import { featureRecords, OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { snapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
+import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
+import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import { RELEASE } from '../../wire/generated/release.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import { randomUuid } from '../../wire/uuid.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import { scramUser } from './add-scram.ts';
+import { featureDependencies, formatFeatures, versionMapping } from './format-features.ts';
+import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
+import { ToolOptions } from '../kafka-tools/tool-options.ts';
+
+const USAGE =
+  'usage: kafka-storage format -t CLUSTER_ID -c FILE [--ignore-formatted] [--release-version VERSION] [--feature NAME=LEVEL]... [--add-scram SCRAM-SHA-256=[name=USER,password=PASSWORD]]... ' +
+  '| info -c FILE | version-mapping [--release-version VERSION] | feature-dependencies --feature NAME=LEVEL... | random-uuid | --version';
+
+const SHORT: Readonly<Record<string, string>> = {
+  '-t': '--cluster-id',
+  '-c': '--config',
+  '-g': '--ignore-formatted',
+  '-r': '--release-version',
+  '-f': '--feature',
+  '-s': '--standalone',
+  '-N': '--no-initial-controllers',
+  '-I': '--initial-controllers',
+  '-S': '--add-scram',
+};
+
+/** Returns the exit code. */
+export async function kafkaStorage([command, ...args]: readonly string[]): Promise<number> {
+  try {
+    if (command === 'random-uuid') return said(randomUuid(new NodeRandom()));
+    if (command === '--version') return said(`${RELEASE}.0`);
+    const options = new ToolOptions(
+      args.map((arg) => SHORT[arg] ?? arg),
+      STORAGE_FLAGS.options,
+    );
+    if (command === 'version-mapping') return said(versionMapping(options.value('release-version')).trimEnd());
+    if (command === 'feature-dependencies') return said(featureDependencies(options.values('feature')).trimEnd());
+    if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
+    const config = options.value('config');
+    if (config === undefined) throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
+    const settings = new Settings([sourceOfFile(new NodeFiles(), config)]);
+    return command === 'info' ? info(settings) : await format(settings, options);
+  } catch (error) {
+    process.stderr.write(`${messageOf(error)}\n`);
+    return 1;
+  }
+}
+
+function said(text: string): number {
+  process.stdout.write(`${text}\n`);
+  return 0;
+}
+
+function directoriesOf(settings: Settings): string[] {
+  const dirs = settings.list('log.dirs');
+  const metadata = settings.optional('metadata.log.dir');
+  return [...new Set([...(metadata === null ? [] : [metadata]), ...(dirs.length > 0 ? dirs : settings.list('log.dir'))])];
+}
+
+function info(settings: Settings): number {
+  const files = new NodeFiles();
+  const directories = directoriesOf(settings);
+  const isFormatted = directories.map((path) => readMetaProperties(files, path) !== undefined);
+  said(`Found log director${directories.length === 1 ? 'y' : 'ies'}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`);
+  const missing = directories.filter((_path, i) => isFormatted[i] === false);
+  if (missing.length === 0) return 0;
+  said(`Found problem${missing.length === 1 ? '' : 's'}:\n${missing.map((path) => `  ${path} is not formatted.`).join('\n')}\n`);
+  return 1;
+}
+
+async function format(settings: Settings, options: ToolOptions): Promise<number> {
+  const clusterId = options.value('cluster-id');
+  if (clusterId === undefined) throw new Error(`kafka-storage: error: argument --cluster-id/-t is required\n${USAGE}`);
+  if (clusterId.trim() === '') throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
+  const features = formatFeatures({
+    release: options.value('release-version'),
+    features: options.values('feature'),
+    hasListedVoters: settings.list('controller.quorum.voters').length > 0,
+  });
+  const files = new NodeFiles();
+  const random = new NodeRandom();
+  const users = options.values('add-scram').map((argument) => scramUser(argument, random));
+  if (users.length > 0 && (features.levels.get(METADATA_VERSION) ?? 0) < FIRST_WITH_SCRAM)
+    throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+  const directories = directoriesOf(settings);
+  const formatted = directories.filter((path) => readMetaProperties(files, path) !== undefined);
+  if (formatted.length > 0 && !options.has('ignore-formatted'))
+    throw new Error(
+      `Log directory ${formatted[0]} is already formatted. Use --ignore-formatted to ignore this directory and format the others.`,
+    );
+  if (formatted.length === directories.length) return said('All of the log directories are already formatted.');
+  for (const path of directories.filter((one) => !formatted.includes(one))) {
+    files.makeDirectory(path);
+    if (path === directories[0] && (users.length > 0 || options.has('release-version') || options.has('feature')))
+      await writeBootstrap(files, path, [...featureRecords(features.levels), ...users]);
+    const identity = { clusterId, nodeId: settings.int('node.id'), directoryId: randomUuid(random) };
+    await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, new NodeClock().now()));
+    await files.syncDirectory(dirname(path));
+    said(
+      `Formatting ${path === directories[0] ? 'metadata' : 'data'} directory ${path} with metadata.version ${features.version}.`,
+    );
+  }
+  return 0;
+}
+
+/** Writes the bootstrap records, which the broker copies to the metadata log when it first starts. */
+async function writeBootstrap(files: NodeFiles, path: string, records: readonly MetadataRecordDraft[]): Promise<void> {
+  const id = { endOffset: 0, epoch: 0 };
+  const contents = { id, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records };
+  await writeSnapshot(files, path, contents, new NodeClock().now(), () => undefined);
+  files.rename(`${path}/${snapshotName(id)}`, `${path}/${OLDER_BOOTSTRAP_FILE}`);
+}

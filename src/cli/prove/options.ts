@@ -1,0 +1,183 @@
+/** Parses the arguments of `blumfeld prove`. */
+import { parseArgs } from 'node:util';
+import { type Accepted, acceptedIn } from '../../prove/accepted.ts';
+import { EVENTS, type Event } from '../../prove/events.ts';
+import type { InputRecord } from '../../prove/setup.ts';
+import type { Varying } from '../../prove/varying.ts';
+import type { TopicToCreate } from '../../broker/settings/environment.ts';
+import { fileText } from '../../config/file-text.ts';
+import { nearestName } from '../../config/nearest-name.ts';
+import { shellCommand } from '../../config/shell-command.ts';
+import type { Files } from '../../world/files.ts';
+import { argumentsOf } from '../arguments.ts';
+import { recordOfJson } from '../client/record-json.ts';
+import { JsonLines, lineText } from '../client/record-lines.ts';
+import { optionsFor, RUN_OPTIONS, type RunOptions, splitAtCommand } from '../run/options.ts';
+
+const { control: _control, ...OF_RUN } = RUN_OPTIONS;
+
+const OPTIONS = {
+  input: { type: 'string', multiple: true },
+  between: { type: 'string' },
+  promise: { type: 'string' },
+  only: { type: 'string', multiple: true },
+  without: { type: 'string', multiple: true },
+  list: { type: 'boolean' },
+  at: { type: 'string' },
+  ignore: { type: 'string', multiple: true },
+  json: { type: 'boolean' },
+  junit: { type: 'string' },
+  accept: { type: 'string' },
+  keep: { type: 'string' },
+  ...OF_RUN,
+} as const;
+
+const PROMISES = ['exactly-once', 'at-least-once'];
+
+export interface ProveOptions extends RunOptions {
+  readonly input: readonly InputRecord[];
+  readonly events: readonly Event[];
+  readonly between: string | undefined;
+  /** Undefined: exactly-once if the application writes in transactions. */
+  readonly isExactlyOnce: boolean | undefined;
+  readonly at: number;
+  readonly ignored: Varying;
+  readonly json: boolean;
+  /** The file for a JUnit report. */
+  readonly junit: string | undefined;
+  readonly accepted: Accepted;
+  /** The command line that repeats only this event. */
+  again(event: string): string;
+  readonly keep: string | undefined;
+}
+
+/** Throws an Error whose message is one sentence. */
+export function proveOptions(
+  args: readonly string[],
+  environment: Readonly<Record<string, string | undefined>>,
+  files: Files,
+): ProveOptions | 'help' | 'list' {
+  const [own, command] = splitAtCommand(args, OPTIONS);
+  const { values } = argumentsOf('prove', own, OPTIONS);
+  if (values.help === true) return 'help';
+  if (values.list === true) return 'list';
+  const { promise } = values;
+  if (promise !== undefined && !PROMISES.includes(promise))
+    throw new Error(`--promise ${promise} is neither exactly-once nor at-least-once`);
+  const at = Number(values.at ?? 0.5);
+  if (!(at > 0 && at <= 1)) throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
+  const events = eventsOf(values.only, values.without);
+  const input = (values.input ?? []).flatMap((text) => inputOf(text, files));
+  const options = optionsFor('prove', values, command, environment);
+  return {
+    ...options,
+    broker: { ...options.broker, topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)] },
+    input,
+    events: input.length > 0 ? events : forTests(events, values.only !== undefined),
+    between: values.between,
+    isExactlyOnce: promise === undefined ? undefined : promise === 'exactly-once',
+    at,
+    ignored: ignoredOf(values.ignore ?? []),
+    json: values.json === true,
+    junit: values.junit,
+    accepted: values.accept === undefined ? new Map() : acceptedOf(values.accept, files),
+    again: (event) => shellCommand('blumfeld', 'prove', '--only', event, ...withoutChoice(own), '--', ...command),
+    keep: values.keep,
+  };
+}
+
+function eventsOf(only: readonly string[] | undefined, without: readonly string[] = []): readonly Event[] {
+  const names = EVENTS.map(({ name }) => name);
+  const listed = (texts: readonly string[], flag: string): readonly string[] =>
+    texts
+      .flatMap((text) => text.split(','))
+      .map((name) => {
+        if (names.includes(name)) return name;
+        const nearest = nearestName(name, names);
+        throw new Error(
+          `${flag} ${name} is not an event; ${nearest === undefined ? 'see' : `did you mean ${nearest}? See`} blumfeld prove --list`,
+        );
+      });
+  const [wanted, unwanted] = [listed(only ?? names, '--only'), listed(without, '--without')];
+  return EVENTS.filter(({ name }) => wanted.includes(name) && !unwanted.includes(name));
+}
+
+/** Leaves out the events that need the input of a service. */
+function forTests(events: readonly Event[], isChosen: boolean): readonly Event[] {
+  const missing = events.find(({ needsInput }) => needsInput === true);
+  if (isChosen && missing !== undefined) throw new Error(`--only ${missing.name} needs a service with --input TOPIC=FILE`);
+  return events.filter(({ needsInput }) => needsInput !== true);
+}
+
+/** Reads `TOPIC=FILE`, with lines of `blumfeld consume --json`. */
+function inputOf(text: string, files: Files): InputRecord[] {
+  const [, topic, path] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  if (topic === undefined || path === undefined) throw new Error(`--input ${text} has another form than TOPIC=FILE`);
+  if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
+  const lines = new JsonLines();
+  const records = lines
+    .ofFile(files.readFile(path))
+    .map((line) => recordIn(line, `${path}: line ${lines.numberOf(line)}`, topic));
+  if (records.length === 0)
+    throw new Error(`--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`);
+  return records;
+}
+
+function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
+  try {
+    const line = lineText(bytes);
+    const { key, value, headers } = recordOfJson(line);
+    const { partition } = JSON.parse(line) as { readonly partition?: unknown };
+    return {
+      topic,
+      key,
+      value,
+      headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
+      partition: typeof partition === 'number' ? partition : undefined,
+    };
+  } catch (error) {
+    throw new Error(`${place} ${(error as Error).message}`, { cause: error });
+  }
+}
+
+/** The input topics that `--topic` does not name, with as many partitions as the records need. */
+function missingTopics(input: readonly InputRecord[], named: readonly TopicToCreate[]): TopicToCreate[] {
+  const counts = new Map<string, number>();
+  for (const { topic, partition = -2 } of input) counts.set(topic, Math.max(counts.get(topic) ?? -1, partition + 1));
+  return [...counts]
+    .filter(([topic]) => !named.some(({ name }) => name === topic))
+    .map(([name, partitions]) => ({ name, partitions, replicationFactor: -1, configs: {} }));
+}
+
+/** Reads `TOPIC.FIELD`. A topic's name may contain dots, so the field begins at `key` or `value`, or after the last dot. */
+function ignoredOf(texts: readonly string[]): Varying {
+  const ignored = new Map<string, Set<string>>();
+  for (const text of texts) {
+    const [, topic, field] = /^(.+?)\.((?:key|value)(?:\..+)?)$/.exec(text) ?? /^(.+)\.([^.]+)$/.exec(text) ?? [];
+    if (topic === undefined || field === undefined) throw new Error(`--ignore ${text} has another form than TOPIC.FIELD`);
+    const path = /^(?:key|value)(?:\.|$)/.test(field) ? field : `value.${field}`;
+    ignored.set(topic, (ignored.get(topic) ?? new Set()).add(path));
+  }
+  return ignored;
+}
+
+function acceptedOf(path: string, files: Files): Accepted {
+  if (files.stat(path) === undefined)
+    throw new Error(`--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`);
+  try {
+    return acceptedIn(fileText(files.readFile(path)));
+  } catch (error) {
+    throw new Error(`--accept ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+/** Leaves out the options that select events or the form of the report. */
+function withoutChoice(args: readonly string[]): string[] {
+  const { tokens } = parseArgs({ args: [...args], options: OPTIONS, tokens: true });
+  const left = tokens.filter((token) => token.kind === 'option' && !CHOICE.has(token.name));
+  return left.flatMap((token) =>
+    token.kind === 'option' ? [`--${token.name}`, ...(token.value === undefined ? [] : [token.value])] : [],
+  );
+}
+
+const CHOICE = new Set(['only', 'without', 'json', 'junit', 'accept']);

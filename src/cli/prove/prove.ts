@@ -1,0 +1,72 @@
+/**
+ * `blumfeld prove`: runs an application again and again, each time with one event that production brings sooner or later, and
+ * reports what was lost, doubled, wrong or out of order.
+ */
+import { dirname } from 'node:path';
+import { Broker } from '../../broker/broker.ts';
+import { isAccepted } from '../../prove/accepted.ts';
+import { junitOf } from '../../prove/junit.ts';
+import { baselineOf } from '../../prove/baseline.ts';
+import { type Outcome, strike } from '../../prove/proof.ts';
+import { EVENTS } from '../../prove/events.ts';
+import { jsonOf, lineOf, reportOf } from '../../prove/report.ts';
+import type { Setup } from '../../prove/setup.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import type { Files } from '../../world/files.ts';
+import { shownLines } from '../client/output.ts';
+import { PROVE_HELP } from '../help.ts';
+import { setupOf } from './setup.ts';
+import { proveOptions, type ProveOptions } from './options.ts';
+import { onSignals } from '../signals.ts';
+
+const EXIT = { survived: 0, failed: 1, unusable: 2 } as const;
+
+/** Returns the exit code. */
+export async function prove(args: readonly string[]): Promise<number> {
+  const interruption = new AbortController();
+  try {
+    const files = new NodeFiles();
+    const options = proveOptions(args, process.env, files);
+    if (options === 'help' || options === 'list') {
+      process.stdout.write(
+        options === 'help' ? PROVE_HELP : EVENTS.map(({ name, about }) => `${name.padEnd(17)}${about}\n`).join(''),
+      );
+      return EXIT.survived;
+    }
+    onSignals(() => interruption.abort(new Error('interrupted')));
+    const clock = new NodeClock();
+    return await proveAll(
+      options,
+      setupOf(options, { clock, files, interruption }, (sources) => Broker.startFrom(sources)),
+      files,
+    );
+  } catch (error) {
+    process.stderr.write(`blumfeld: ${messageOf(error)}\n`);
+    return EXIT.unusable;
+  }
+}
+
+async function proveAll(options: ProveOptions, setup: Setup, files: Files): Promise<number> {
+  const { json, junit, accepted, command, again } = options;
+  if (junit !== undefined) files.makeDirectory(dirname(junit));
+  const startedMs = setup.clock.monotonic();
+  const show = (text: string): void => void (json || process.stderr.write(shownLines(text)));
+  show(setup.input.length > 0 ? 'Two runs without an event\n' : `Two runs without an event, until ${command[0]} ends\n`);
+  const baseline = await baselineOf(setup, options.isExactlyOnce);
+  const outcomes: Outcome[] = [];
+  for (const event of options.events) {
+    const outcome = await strike(setup, event, baseline);
+    outcomes.push(outcome);
+    if (json) process.stdout.write(`${jsonOf(outcome, baseline.notes)}\n`);
+    else show(`${lineOf(outcome)}\n`);
+  }
+  const totalMs = setup.clock.monotonic() - startedMs;
+  const isKnown = (outcome: Outcome): boolean => isAccepted(outcome, accepted);
+  const proof = { baseline, outcomes, totalMs, isKnown, again };
+  if (!json) process.stdout.write(shownLines(reportOf(proof)));
+  if (junit !== undefined) files.writeFile(junit, junitOf(command.join(' '), proof));
+  if (outcomes.every(({ verdict }) => verdict === 'missed')) return EXIT.unusable;
+  return outcomes.some((one) => one.verdict === 'failed' && !isKnown(one)) ? EXIT.failed : EXIT.survived;
+}

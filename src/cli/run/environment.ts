@@ -1,0 +1,43 @@
+/** The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to reach its broker. */
+import type { Broker } from '../../broker/broker.ts';
+import type { RunOptions } from './options.ts';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** Adds the variables to those of this process. */
+export function environmentFor(
+  broker: Broker,
+  { variables, broker: { users } }: Pick<RunOptions, 'variables' | 'broker'>,
+  environment: Variables,
+): Variables {
+  return {
+    // A registry that the user has already chosen keeps its address.
+    ...registryVariables(broker),
+    ...environment,
+    ...Object.fromEntries(variables.map((name) => [name, broker.bootstrapServers])),
+    ...loginVariables(broker, users),
+    ...controlVariables(broker),
+  };
+}
+
+/**
+ * Environment variables for a secured broker: its CA certificate, which Node.js reads from a variable of its own, and the first
+ * user.
+ */
+function loginVariables({ ca, caFile }: Broker, users: Readonly<Record<string, string>> = {}): Record<string, string> {
+  const [user] = Object.entries(users);
+  if (ca === undefined && user === undefined) return {};
+  return {
+    KAFKA_SECURITY_PROTOCOL: `${user === undefined ? '' : 'SASL_'}${ca === undefined ? 'PLAINTEXT' : 'SSL'}`,
+    ...(caFile === undefined ? {} : { KAFKA_SSL_CA_LOCATION: caFile, NODE_EXTRA_CA_CERTS: caFile }),
+    ...(user === undefined
+      ? {}
+      : { KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512', KAFKA_SASL_USERNAME: user[0], KAFKA_SASL_PASSWORD: user[1] }),
+  };
+}
+
+const controlVariables = ({ controlUrl, controlToken }: Broker): Record<string, string | undefined> =>
+  controlUrl === undefined ? {} : { BLUMFELD_CONTROL: controlUrl, BLUMFELD_CONTROL_TOKEN: controlToken };
+
+const registryVariables = ({ schemaRegistryUrl }: Broker): Record<string, string> =>
+  schemaRegistryUrl === undefined ? {} : { SCHEMA_REGISTRY_URL: schemaRegistryUrl };

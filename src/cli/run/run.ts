@@ -1,0 +1,52 @@
+/**
+ * `blumfeld run`: runs a broker while another command runs. The command uses this terminal and gets the broker's address in
+ * environment variables. `blumfeld run` exits with the exit status of the command.
+ */
+import { Broker } from '../../broker/broker.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
+import { RUN_HELP } from '../help.ts';
+import { environmentFor } from './environment.ts';
+import { runOptions } from './options.ts';
+
+/** This process forwards these signals to the command. */
+const FOR_COMMAND = ['SIGTERM', 'SIGHUP'] as const;
+/** A terminal sends these signals to both processes. So this process forwards them only if it has no terminal. */
+const OF_KEYBOARD = ['SIGINT', 'SIGQUIT'] as const;
+
+/** Returns the exit code of the command. */
+export async function run(args: readonly string[]): Promise<number> {
+  let broker: Broker | undefined;
+  let program: Program | undefined;
+  let early: NodeJS.Signals | undefined;
+  const pass = (signal: NodeJS.Signals): void => {
+    if (program === undefined) early = signal;
+    else program.signal(signal);
+  };
+  try {
+    const options = runOptions(args, process.env);
+    if (options === undefined) {
+      process.stdout.write(RUN_HELP);
+      return 0;
+    }
+    const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
+    for (const signal of FOR_COMMAND) process.on(signal, pass);
+    for (const signal of OF_KEYBOARD) process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : pass(name)));
+    broker = await Broker.startFrom({
+      ...options.broker,
+      onFatal: (reason) => void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
+    });
+    // If a signal arrives during startup, the command does not run.
+    if (early !== undefined) return statusOf(early);
+    const [name] = options.command;
+    program = runProgram(options.command, environmentFor(broker, options, process.env), (code) => {
+      process.stderr.write(`blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`);
+    });
+    return await program.status;
+  } catch (error) {
+    process.stderr.write(`blumfeld: ${messageOf(error)}\n`);
+    return 1;
+  } finally {
+    await broker?.stop();
+  }
+}

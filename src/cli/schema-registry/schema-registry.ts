@@ -1,0 +1,71 @@
+/**
+ * `blumfeld schema-registry`: a schema registry for any Kafka cluster. It also takes the environment variables of Confluent's
+ * image `cp-schema-registry`, so that a Compose file only has to name another image.
+ */
+import { logFailedHandshakes } from '../../broker/connections/failed-handshakes.ts';
+import { openRegistryServer } from '../../broker/registry/registry-server.ts';
+import { createLogger } from '../../broker/logger.ts';
+import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { hostOf, portOf } from '../arguments.ts';
+import type { Command, Values } from '../client/command.ts';
+import { SCHEMA_REGISTRY_HELP } from '../help.ts';
+import { loginIn } from './login.ts';
+import {
+  kafkaSettings,
+  levelIn,
+  listenerIn,
+  type RegistrySettings,
+  registrySettings,
+  tlsIn,
+  unknownSettings,
+} from './settings.ts';
+import { onSignals } from '../signals.ts';
+
+/** Flags override the variables. */
+function placeOf(values: Values, settings: RegistrySettings) {
+  const listener = listenerIn(settings);
+  const given = values.text('host');
+  const host = given === undefined ? listener.host : hostOf(given);
+  return { port: portOf(values.text('port') ?? listener.port), host: host === '0.0.0.0' ? '' : host };
+}
+
+export const SCHEMA_REGISTRY: Command = {
+  help: SCHEMA_REGISTRY_HELP,
+  options: { port: { type: 'string' }, host: { type: 'string' }, topic: { type: 'string' }, 'ready-file': { type: 'string' } },
+  properties: (environment) => kafkaSettings(registrySettings(environment)),
+  action(values, positionals) {
+    if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
+    const settings = registrySettings(process.env);
+    const [place, { usesTls }, defaultLevel] = [placeOf(values, settings), listenerIn(settings), levelIn(settings)];
+    const topic = values.text('topic') ?? kafkaSettings(settings).get('topic');
+    const [readyFile, files] = [values.text('ready-file'), new NodeFiles()];
+    return async ({ client }) => {
+      const stopped = new Promise<void>((resolve) => onSignals(resolve));
+      // The other commands for any Kafka cluster are in the same program, and start faster without this code.
+      const { openRegistry } = await import('../../registry/open-registry.ts');
+      const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
+      const log = (sentence: string, facts: { readonly error: unknown }): void => logger.error(sentence, facts);
+      for (const warning of unknownSettings(settings)) logger.warn(warning);
+      const terms = usesTls ? await tlsIn(settings, files) : undefined;
+      const access = loginIn(settings, files);
+      // Health checks open connections without a handshake.
+      const failed = logFailedHandshakes({ ...logger, debug: () => undefined }, 'schema-registry');
+      const tls = terms && (() => Promise.resolve({ terms, failed }));
+      const registry = openRegistry({ kafka: client, topic, access, log, defaultLevel, threads: workerThreads() });
+      const server = await openRegistryServer({ ...place, tls }, () => Promise.resolve(registry.handle));
+      try {
+        if (readyFile !== undefined) await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
+        process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
+        client.cluster().catch((error: unknown) => logger.warn(`${messageOf(error)}; requests will try again`));
+        await stopped;
+      } finally {
+        if (readyFile !== undefined) files.remove(readyFile);
+        await server.close();
+        registry.close();
+      }
+    };
+  },
+};

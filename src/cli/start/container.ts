@@ -1,0 +1,29 @@
+/** Supports `blumfeld start --in-container`: makes software for Apache Kafka's images work with this image. */
+import { SettingsError } from '../../config/settings-error.ts';
+import type { PublishedAddress } from '../../world/node-addresses.ts';
+
+/**
+ * Lines of Apache Kafka's log that test suites and scripts wait for. KRaft brokers, the KRaft server and brokers with ZooKeeper
+ * log different lines.
+ */
+export function kafkaReadyLines(nodeId: number, now: Date): string {
+  const time = now.toISOString().replace('T', ' ').replace('.', ',').replace('Z', '');
+  return [
+    `[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)`,
+    `[KafkaRaftServer nodeId=${nodeId}] Kafka Server started (kafka.server.KafkaRaftServer)`,
+    `[KafkaServer id=${nodeId}] started (kafka.server.KafkaServer)`,
+  ]
+    .map((line) => `[${time}] INFO ${line}\n`)
+    .join('');
+}
+
+/** Parses `--published HOST[:PORT]`. */
+export function publishedOf(text: string): PublishedAddress {
+  const [, inBrackets, plain, port] = /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
+  const host = inBrackets ?? plain;
+  if (host === undefined || Number(port ?? 1) > 65535 || Number(port ?? 1) < 1)
+    throw new SettingsError(
+      `--published ${text} is not an address; write HOST or HOST:PORT as clients outside the container use it`,
+    );
+  return port === undefined ? { host } : { host, port: Number(port) };
+}

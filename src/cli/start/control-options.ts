@@ -1,0 +1,112 @@
+/** Parses the flags of the control interface, which several commands share. */
+import type { ControlConfig, RegistryConfig } from '../../broker/laboratory/control-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS } from '../../broker/laboratory/registry-config.ts';
+import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
+import { SettingsError } from '../../config/settings-error.ts';
+import type { PublishedAddress } from '../../world/node-addresses.ts';
+import { type argumentsOf, portOf } from '../arguments.ts';
+
+export const CONTROL_OPTIONS = {
+  control: { type: 'string' },
+  'no-control': { type: 'boolean' },
+  'control-host': { type: 'string', multiple: true },
+  'schema-registry': { type: 'string' },
+  'schema-registry-ca': { type: 'string' },
+  schema: { type: 'string', multiple: true },
+} as const;
+
+type Flags = Partial<ReturnType<typeof argumentsOf<typeof CONTROL_OPTIONS>>['values']>;
+
+interface ContainerOptions {
+  readonly isInContainer?: boolean;
+  readonly published?: PublishedAddress | undefined;
+}
+
+/** This environment variable sets the token, for programs that cannot read the ready line. */
+const TOKEN = 'BLUMFELD_CONTROL_TOKEN';
+const REGISTRY = 'BLUMFELD_SCHEMA_REGISTRY';
+const REGISTRY_CA = 'BLUMFELD_SCHEMA_REGISTRY_CA';
+/** The port that clients of Confluent's registry expect. */
+export const REGISTRY_PORT = 8081;
+
+/** Returns undefined if the control interface is disabled. */
+export function controlConfigOf(
+  flags: Flags,
+  environment: Readonly<Record<string, string | undefined>>,
+  { isInContainer = false, published }: ContainerOptions = {},
+): ControlConfig | undefined {
+  if (flags['no-control'] === true) return undefined;
+  const token = environment[TOKEN] || undefined;
+  if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token))
+    throw new SettingsError(`${TOKEN} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`);
+  return {
+    port: flags.control === undefined ? undefined : portOf(flags.control, '--control'),
+    host: isInContainer ? '' : undefined,
+    names: [
+      ...(flags['control-host'] ?? []).flatMap((names) => names.split(',')),
+      ...(published === undefined ? [] : [published.host]),
+    ],
+    token,
+    ...registryConfigOf(flags['schema-registry'], flags['schema-registry-ca'], environment),
+  };
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Another registry than the broker's own. */
+export const registryConfigOf = (
+  address: string | undefined,
+  ca: string | undefined,
+  environment: Environment,
+): RegistryConfig => ({
+  schemaRegistry: registryOf(address, environment),
+  schemaRegistryCa: ca ?? (environment[REGISTRY_CA] || undefined),
+});
+
+/** Returns the name and the value of the flag or the variable. */
+const registryGiven = (flag: string | undefined, environment: Environment): readonly [name: string, value: string] =>
+  flag === undefined ? [REGISTRY, environment[REGISTRY] ?? ''] : ['--schema-registry', flag];
+
+/** A URL stands for another registry. Errors do not show it, because it may contain a password. */
+function registryOf(flag: string | undefined, environment: Environment): string | undefined {
+  const [name, address] = registryGiven(flag, environment);
+  if (address === '' || /^\d+$/.test(address)) return undefined;
+  if (isRegistryAddress(address)) return address;
+  throw new SettingsError(`${name} takes ${REGISTRY_ADDRESS}, or a port for the broker's own schema registry`);
+}
+
+/** A number is the port of the broker's own registry. In a container or with `--schema`, there is one by default. */
+export function ownRegistryOf(
+  { 'schema-registry': flag, schema: files }: Pick<Flags, 'schema-registry' | 'schema'>,
+  environment: Environment,
+  { isInContainer = false }: ContainerOptions = {},
+): { readonly schemaRegistry?: OwnRegistryConfig } {
+  const [name, port] = registryGiven(flag, environment);
+  const schemas = schemasOf(files);
+  const place = isInContainer ? { host: '', schemas } : { schemas };
+  if (/^\d+$/.test(port)) return { schemaRegistry: { ...place, port: portOf(port, name) } };
+  if (schemas !== undefined) return { schemaRegistry: { ...place, port: REGISTRY_PORT } };
+  return isInContainer && port === '' ? { schemaRegistry: { ...place, port: REGISTRY_PORT, isOptional: true } } : {};
+}
+
+/** Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if there are none. */
+export function schemasOf(texts: readonly string[] | undefined): Readonly<Record<string, string>> | undefined {
+  if (texts === undefined) return undefined;
+  return Object.fromEntries(
+    texts.map((text) => {
+      const [, subject, file] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+      if (subject === undefined || file === undefined)
+        throw new SettingsError(`--schema ${text} is not valid; write SUBJECT=FILE, as in --schema orders-value=./order.avsc`);
+      return [subject, file];
+    }),
+  );
+}
+
+/** Returns the URL for the ready line. It contains the token, unless the user has set one and thus knows it. */
+export function controlAddress(
+  { controlUrl, controlToken }: { readonly controlUrl: string | undefined; readonly controlToken: string | undefined },
+  place: ControlConfig | undefined,
+): string | undefined {
+  if (controlUrl === undefined) return undefined;
+  return `${controlUrl}/${place?.token === undefined ? `?token=${controlToken}` : ''}`;
+}

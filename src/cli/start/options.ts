@@ -1,0 +1,185 @@
+/**
+ * Collects the options of `blumfeld start` from environment variables, a properties file and flags. Flags override the other
+ * sources.
+ */
+import { resolve } from 'node:path';
+import type { BrokerSources } from '../../broker/broker.ts';
+import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
+import { sourceOfEnvironment, topicOfText, topicsOfEnvironment } from '../../broker/settings/environment.ts';
+import { withProvidedValues } from '../../broker/settings/config-providers.ts';
+import { withImageSecurity } from '../../broker/security/image-security.ts';
+import { LOG_LEVELS, type LogLevel } from '../../broker/logger.ts';
+import { withListeners } from '../../broker/connections/older-listeners.ts';
+import { sourceOfFile } from '../../broker/settings/properties-file.ts';
+import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
+import { SettingsError } from '../../config/settings-error.ts';
+import { hostInAddress } from '../../wire/host-and-port.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { argumentsOf, hostOf, portOf } from '../arguments.ts';
+import { publishedOf } from './container.ts';
+import { CONTROL_OPTIONS, controlConfigOf, ownRegistryOf } from './control-options.ts';
+import { dataDirectory, volumeWarnings } from './data-volumes.ts';
+import { readNodeControl } from '../cluster/node-control.ts';
+import { withOneController } from './one-controller.ts';
+import { SECURITY_OPTIONS, securityOptions } from './security-options.ts';
+
+const DEFAULT_DATA_DIR = './data';
+
+/** Options of `blumfeld start` and `blumfeld cluster`. */
+export const NODE_OPTIONS = {
+  port: { type: 'string' },
+  host: { type: 'string' },
+  'data-dir': { type: 'string' },
+  temporary: { type: 'boolean' },
+  'stop-at-eof': { type: 'boolean' },
+  requests: { type: 'boolean' },
+  topic: { type: 'string', multiple: true },
+  override: { type: 'string', multiple: true },
+  like: { type: 'string' },
+  'like-production': { type: 'boolean' },
+  'log-level': { type: 'string' },
+  ...CONTROL_OPTIONS,
+  ...SECURITY_OPTIONS,
+} as const;
+
+const OPTIONS = {
+  ...NODE_OPTIONS,
+  'ready-file': { type: 'string' },
+  'in-container': { type: 'boolean' },
+  published: { type: 'string' },
+  'write-settings': { type: 'string' },
+} as const;
+
+export type StartOptions = BrokerSources & {
+  readonly clock: NodeClock;
+  /** The path of a file that exists while the broker serves clients. */
+  readonly readyFile: string | undefined;
+  /**
+   * The properties file of a manually restarted node of `blumfeld cluster`. The cluster finds the node's control interface
+   * through a file next to it.
+   */
+  readonly clusterFile: string | undefined;
+  readonly isInContainer: boolean;
+  readonly stopAtEof: boolean;
+  /** If defined, the command writes the settings to this file and does not start a broker. */
+  readonly settingsFile: string | undefined;
+  /** True for a surplus controller of a cluster: the process does nothing until it is stopped. */
+  readonly isIdle: boolean;
+};
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Returns undefined if the user asks for help. Throws an Error whose message is one sentence. */
+export function startOptions(args: readonly string[], environment: Environment): StartOptions | undefined {
+  const { values, positionals } = argumentsOf('start', args, OPTIONS);
+  if (values.help === true) return undefined;
+  const level = values['log-level'] ?? 'warn';
+  if (!(LOG_LEVELS as readonly string[]).includes(level))
+    throw new SettingsError(`--log-level ${level} is not one of ${LOG_LEVELS.join(', ')}`);
+  const likeProduction = values['like-production'] === true;
+  const port = values.port === undefined ? undefined : portOf(values.port);
+  const isInContainer = values['in-container'] === true;
+  const files = new NodeFiles();
+  const written = sourcesOf(environment, positionals, values.override ?? [], isInContainer);
+  const given = withProvidedValues(written, environment, files);
+  const node = isInContainer ? withOneController(given) : { sources: given, isIdle: false };
+  const sources = [...withImageSecurity(withListeners(node.sources, port), environment, files)];
+  if (values.host !== undefined) sources.push(onHost(values.host, sources));
+  const isTemporary = isTemporaryOf(values);
+  const dataDir = isTemporary ? undefined : (values['data-dir'] ?? defaultDataDir(sources, likeProduction, isInContainer));
+  if (dataDir !== undefined) sources.push(dataDirSource(dataDir, '--data-dir', files));
+  if (isInContainer && !node.isIdle) sources.push(volumeWarnings(files, sources));
+  const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
+  const published = isInContainer || values.published !== undefined ? publishedOf(values.published ?? 'localhost') : undefined;
+  const control = controlConfigOf(values, environment, { isInContainer, published });
+  const [file] = positionals;
+  // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
+  const ofCluster =
+    file === undefined || control === undefined || control.token !== undefined ? undefined : readNodeControl(files, file);
+  return {
+    sources: isTemporary ? sources.map(withoutDataDir) : sources,
+    topics: [...topicsOfEnvironment(environment), ...(values.topic ?? []).map((text) => topicOfText(text, '--topic'))],
+    clock: new NodeClock(),
+    logLevel: level as LogLevel,
+    likeProduction,
+    ...likeOf(values.like, environment),
+    readyFile: values['ready-file'],
+    isInContainer,
+    stopAtEof: values['stop-at-eof'] === true,
+    requests: values.requests === true,
+    settingsFile: values['write-settings'],
+    isIdle: node.isIdle,
+    ...securityOptions(values, environment, files),
+    ...ownRegistryOf(values, environment, { isInContainer }),
+    ...(published === undefined ? {} : { published }),
+    ...(port === undefined ? {} : { port }),
+    ...(control === undefined ? {} : { control: ofCluster === undefined ? control : { ...control, token: ofCluster.token } }),
+    clusterFile: ofCluster === undefined ? undefined : file,
+    ...(clusterId === undefined ? {} : { clusterId }),
+  };
+}
+
+/** The variable is for the container image, whose users seldom set flags. */
+export function likeOf(flag: string | undefined, environment: Environment): Pick<BrokerSources, 'like'> {
+  const like = flag ?? environment['BLUMFELD_LIKE'] ?? '';
+  return like === '' ? {} : { like };
+}
+
+function sourcesOf(
+  environment: Environment,
+  positionals: readonly string[],
+  overrides: readonly string[],
+  isInContainer: boolean,
+): SettingsSource[] {
+  // Parses the overrides first, because a stray argument may be part of a secret, which error messages must not show.
+  const typed: SettingsSource = { origin: '--override', values: new Map(overrides.map(overrideOf)) };
+  const files = new NodeFiles();
+  const setting = positionals.find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)?.split('=')[0];
+  if (setting !== undefined) throw new SettingsError(`${setting} is not a properties file; write --override ${setting}=VALUE`);
+  const [file, ...more] = positionals;
+  if (more.length > 0) throw new SettingsError(`One properties file is enough; what is ${more.join(' ')}?`);
+  const read = file === undefined ? [] : [sourceOfFile(files, file)];
+  const variables = sourceOfEnvironment(environment);
+  // In images of Apache Kafka the variables override the mounted file.
+  return isInContainer ? [...read, variables, typed] : [variables, ...read, typed];
+}
+
+/** A malformed override may contain a secret, so the error shows only its name. */
+export function overrideOf(text: string): [string, string] {
+  const at = text.indexOf('=');
+  if (at > 0) return [text.slice(0, at).trim(), text.slice(at + 1)];
+  const name = /^[a-z]+(?:\.[a-z]+)+/.exec(text)?.[0];
+  throw new SettingsError(`--override ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`);
+}
+
+/** Whether the data goes to a temporary directory. */
+export function isTemporaryOf(values: { readonly temporary?: boolean; readonly 'data-dir'?: string }): boolean {
+  if (values.temporary === true && values['data-dir'] !== undefined)
+    throw new SettingsError(`--temporary deletes the data at the end; leave it out to keep the data in ${values['data-dir']}`);
+  return values.temporary === true;
+}
+
+/** A broker without a data directory in its settings uses a temporary one. */
+const withoutDataDir = (source: SettingsSource): SettingsSource => ({
+  ...source,
+  values: new Map([...source.values].filter(([name]) => name !== 'log.dirs' && name !== 'log.dir')),
+});
+
+/** Moves all listeners to one address. */
+function onHost(host: string, sources: readonly SettingsSource[]): SettingsSource {
+  const listeners = sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ?? 'PLAINTEXT://:9092';
+  const address = hostInAddress(hostOf(host));
+  const values = new Map([['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)]]);
+  return { origin: '--host', values };
+}
+
+/**
+ * Returns the default data directory, or undefined if the settings contain one. With --like-production, the default is Apache
+ * Kafka's.
+ */
+function defaultDataDir(sources: readonly SettingsSource[], likeProduction: boolean, isInContainer: boolean): string | undefined {
+  if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) return undefined;
+  const usual = likeProduction ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR) : DEFAULT_DATA_DIR;
+  return isInContainer ? dataDirectory(new NodeFiles(), resolve(usual)) : usual;
+}

@@ -1,0 +1,131 @@
+/**
+ * `blumfeld start`: collects the settings, runs one broker, prints one line when it is ready, and stops cleanly on SIGTERM,
+ * SIGINT and SIGHUP.
+ */
+import { Broker } from '../../broker/broker.ts';
+import { isWildcard, listenerConfigs } from '../../broker/connections/listener-config.ts';
+import { withKnownHosts } from '../../broker/connections/older-listeners.ts';
+import { formatProperties } from '../../broker/settings/properties.ts';
+import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
+import { messageOf } from '../../wire/thrown.ts';
+import type { Timer } from '../../world/clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeNetwork } from '../../world/node-network.ts';
+import { kafkaReadyLines } from './container.ts';
+import { controlAddress } from './control-options.ts';
+import { SETTINGS_HELP, START_HELP } from '../help.ts';
+import { writeNodeControl } from '../cluster/node-control.ts';
+import { type ReadyFacts, readyMessage } from './ready-message.ts';
+import { onEndOfInput, onSignals } from '../signals.ts';
+import { type StartOptions, startOptions } from './options.ts';
+
+/**
+ * If a signal arrives or the disk fails during startup, the process waits this long for the startup to complete, and then exits.
+ * The next startup recovers the logs, as after a crash.
+ */
+const START_GRACE_MS = 1000;
+/** A process without a timer or an open socket would exit. */
+const KEEP_ALIVE_MS = 86_400_000;
+
+/** Returns the exit code. */
+export async function start(args: readonly string[]): Promise<number> {
+  // The broker continues to run if the reader of these streams has closed them, or if the disk for its output is full.
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  try {
+    const options = startOptions(args, process.env);
+    if (options === undefined) {
+      process.stdout.write(START_HELP + SETTINGS_HELP);
+      return 0;
+    }
+    if (options.settingsFile !== undefined) {
+      const values = new Map(options.sources.flatMap((source) => [...source.values]));
+      await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
+      return 0;
+    }
+    const { promise: failed, resolve: fail } = promiseOf<number>();
+    const { promise: stopRequested, resolve: requestStop } = promiseOf<number>();
+    let isStarted = false;
+    let graceTimer: Timer | undefined;
+    // Registered before the ready line is printed, because other programs may send signals as soon as they read that line.
+    const stop = (): void => {
+      if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(0));
+      requestStop(0);
+    };
+    onSignals(stop);
+    if (options.stopAtEof) onEndOfInput(stop);
+    if (options.isIdle) {
+      isStarted = true;
+      return await idle(options, stopRequested);
+    }
+    const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host));
+    const onFatal = (): void => {
+      // After a disk failure, the startup may wait forever for a write.
+      if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
+      fail(1);
+    };
+    const broker = await Broker.startFrom({ ...options, sources, onFatal });
+    isStarted = true;
+    graceTimer?.cancel();
+    try {
+      if (graceTimer === undefined) await reportReady(broker, options);
+      return await Promise.race([failed, stopRequested]);
+    } finally {
+      if (options.readyFile !== undefined) new NodeFiles().remove(options.readyFile);
+      await broker.stop();
+    }
+  } catch (error) {
+    process.stderr.write(`${sentenceOf(error)}\n`);
+    return 1;
+  }
+}
+
+function promiseOf<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+  let resolve: (value: T) => void = () => undefined;
+  const promise = new Promise<T>((resolvePromise) => {
+    resolve = resolvePromise;
+  });
+  return { promise, resolve };
+}
+
+async function idle({ sources, clock }: StartOptions, stopRequested: Promise<number>): Promise<number> {
+  for (const warning of sources.flatMap(({ warnings }) => warnings ?? [])) process.stderr.write(`blumfeld: ${warning}\n`);
+  const keepAlive = (): void => void (timer = clock.after(KEEP_ALIVE_MS, keepAlive));
+  let timer = clock.after(KEEP_ALIVE_MS, keepAlive);
+  const code = await stopRequested;
+  timer.cancel();
+  return code;
+}
+
+async function reportReady(broker: Broker, options: StartOptions): Promise<void> {
+  const { readyFile, isInContainer, clock, tls, users, clusterFile } = options;
+  const { controlUrl: url, controlToken: token } = broker;
+  if (clusterFile !== undefined && token !== undefined) await writeNodeControl(new NodeFiles(), clusterFile, { token, url });
+  if (readyFile !== undefined) await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
+  process.stdout.write(readyMessage(readyFacts(broker, options), process.stdout.isTTY));
+  if (isInContainer) process.stdout.write(kafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())));
+  if (tls === undefined && users === undefined) return;
+  const { clientSettings } = await import('./client-settings.ts');
+  const [listener] = listenerConfigs(broker.settings).client;
+  const { bootstrapServers, caFile } = broker;
+  const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
+  process.stdout.write(`\n${clientSettings({ bootstrapServers, securityProtocol, caFile, users: Object.keys(users ?? {}) })}`);
+}
+
+function readyFacts(broker: Broker, options: StartOptions): ReadyFacts {
+  const { client } = listenerConfigs(broker.settings);
+  return {
+    bootstrapServers: broker.bootstrapServers,
+    dataDirs: broker.dataDirs,
+    sinceMs: Math.round(options.clock.processMs()),
+    isLikeProduction: options.likeProduction === true,
+    like: options.like,
+    isOpen: client.some(({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol)),
+    control: controlAddress(broker, options.control),
+    schemaRegistry: broker.schemaRegistryUrl,
+  };
+}
+
+/** If the startup fails, the command prints this sentence, without a stack trace. */
+function sentenceOf(error: unknown): string {
+  return `blumfeld: ${messageOf(error)}`;
+}
