@@ -138,14 +138,15 @@ function groupByFile(all: readonly Import[]): Map<string, Import[]> {
 const roomOf = (path: string): string => path.split('/')[1] ?? '';
 
 /** The drawing in ARCHITECTURE.md. */
-const FOUNDATION = ['world', 'wire', 'config'];
+const FOUNDATION = ['basics', 'world', 'wire', 'config'];
 const BROKER_WING = ['log', 'machine', 'security', 'partition', 'host', 'api', 'metrics'];
 const CLIENT_WING = ['client', 'admin', 'registry', 'inspect'];
 
 const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, 'lab', 'control'];
 
-/** The other rooms that each room may import. `types` lists rooms from which only `import type` is allowed. */
+/** The rooms that each room may import, besides basics. `types` lists rooms from which only `import type` is allowed. */
 const ROOMS: Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }> = {
+  basics: { values: [], types: [] },
   world: { values: [], types: [] },
   wire: { values: [], types: [] },
   log: { values: ['wire'], types: ['world'] },
@@ -190,7 +191,7 @@ const VALUES_FOR_CONSOLE = new Set(['src/inspect/filter/message-filter.ts']);
 function misdirected(one: Import): boolean {
   if (!one.to.startsWith('src/')) return !/^(?:node:|[@a-z])/.test(one.to) || /(?:^|\/)(?:test|protocol|compat)\//.test(one.to);
   const [from, to] = [roomOf(one.from), roomOf(one.to)];
-  if (from === to) return false;
+  if (from === to || to === 'basics') return false;
   const rule = ROOMS[from];
   if (rule === undefined) return true;
   if (one.to.startsWith('src/world/node-')) return from !== 'broker' && from !== 'cli';

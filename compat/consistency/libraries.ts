@@ -6,7 +6,7 @@ import type { Connection } from './connection.ts';
 import { endOf, fetchCommitted } from './reader.ts';
 import type { Partition } from './transactional-producer.ts';
 import { until } from '../until.ts';
-import { messageOf } from '../../src/wire/thrown.ts';
+import { messageOf } from '../../src/basics/thrown.ts';
 
 /** The command that starts the program of each client. */
 export type Programs = ReadonlyMap<string, readonly string[]>;

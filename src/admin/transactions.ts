@@ -1,6 +1,6 @@
 /** Describes transactions, finds those that block read_committed consumers, and aborts transactions. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';

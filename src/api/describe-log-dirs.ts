@@ -7,7 +7,7 @@
  * - Cordoned directories are marked from version 5 on (KIP-1066).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 
 type Directory = Context['logDirectories'][number];

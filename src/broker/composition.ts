@@ -18,7 +18,7 @@ import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/featur
 import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
-import { messageOf } from '../wire/thrown.ts';
+import { messageOf } from '../basics/thrown.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import type { Guarded } from './security/authorization.ts';

@@ -1,6 +1,6 @@
 /** Structured log lines for operators: time, level, sentence, then facts as key=value. loggers.ts applies the levels. */
 import type { Clock } from '../world/clock.ts';
-import { isError } from '../wire/thrown.ts';
+import { isError } from '../basics/thrown.ts';
 
 export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];

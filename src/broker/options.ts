@@ -11,7 +11,7 @@ import type { ControlConfig, RegistryConfig } from './laboratory/control-config.
 import type { TopicToCreate } from './settings/environment.ts';
 import { beginningOf, type ClockOption } from './laboratory/clock-option.ts';
 import { LOG_LEVELS, type Logger, type LogLevel } from './logger.ts';
-import { nearestName } from '../config/nearest-name.ts';
+import { nearestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from './laboratory/registry-config.ts';
 import type { SettingsSource } from './settings/settings.ts';

@@ -22,7 +22,7 @@ import type { Settings, SettingsSource } from './settings/settings.ts';
 import { workerThreads } from './storage/worker-threads.ts';
 import { serveThread } from './storage/thread.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { hostInAddress } from '../wire/host-and-port.ts';
+import { hostInAddress } from '../basics/host-and-port.ts';
 
 /** Returns certificates and settings for the options `tls` and `users`; undefined if neither is set. */
 export async function securedBy(

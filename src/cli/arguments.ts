@@ -1,6 +1,6 @@
 /** Parses the arguments of a command. For an unknown flag, the error suggests the nearest known one. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { nearestName } from '../config/nearest-name.ts';
+import { nearestName } from '../basics/nearest-name.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
 type Options = NonNullable<ParseArgsConfig['options']>;

@@ -88,7 +88,7 @@ async function main(args: readonly string[]): Promise<number> {
       process.stderr.write(HELP);
       return 1;
     default: {
-      const { nearestName } = await import('../config/nearest-name.ts');
+      const { nearestName } = await import('../basics/nearest-name.ts');
       const nearest = command.endsWith('.properties') ? `start ${command}` : nearestName(command, COMMANDS);
       const hint = nearest === undefined ? 'see' : `did you mean ${nearest}? See`;
       process.stderr.write(`Unknown command ${command}; ${hint} blumfeld --help\n`);

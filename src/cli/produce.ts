@@ -1,7 +1,7 @@
 /** `blumfeld produce`: writes lines of standard input or arguments as records to a topic in any Kafka cluster. */
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { topicsOf } from '../client/metadata.ts';
-import { nearestName } from '../config/nearest-name.ts';
+import { nearestName } from '../basics/nearest-name.ts';
 import type { Command, Session, Values } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
@@ -12,7 +12,7 @@ import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
 import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
-import { messageOf } from '../wire/thrown.ts';
+import { messageOf } from '../basics/thrown.ts';
 import { PRODUCE_HELP } from './help.ts';
 
 export const PRODUCE: Command = {

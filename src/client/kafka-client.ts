@@ -1,7 +1,7 @@
 /** A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel for each lane. */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { hostAndPort } from '../wire/host-and-port.ts';
+import { hostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';

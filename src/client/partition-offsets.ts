@@ -1,6 +1,6 @@
 /** Lists offsets of partitions from their leaders. */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
 import { allAvailable } from './refused.ts';
 

@@ -1,7 +1,7 @@
 /** The errors of the control interface with their HTTP statuses. */
 import { SettingsError } from '../config/settings-error.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { isError } from '../wire/thrown.ts';
+import { isError } from '../basics/thrown.ts';
 
 /** Error codes for programs. `when` is the description in the OpenAPI document. */
 export const FAILURES = {

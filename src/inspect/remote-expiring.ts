@@ -10,7 +10,7 @@ import { replicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../config/sources.ts';
 import { topicConfigValue } from '../config/topic-configs.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { type Expiry, expiringIn, type LedTopic, type Rules } from './expiring.ts';

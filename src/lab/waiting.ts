@@ -1,5 +1,5 @@
 /** Waits until a condition holds, and checks it after each relevant change. */
-import { messageOf } from '../wire/thrown.ts';
+import { messageOf } from '../basics/thrown.ts';
 import type { Clock } from '../world/clock.ts';
 import { ChangeSignal } from '../inspect/change-signal.ts';
 import { heldPartitions } from '../admin/transactions.ts';

@@ -14,7 +14,7 @@ import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse, FetchResponsePartitionData } from '../wire/generated/fetch.ts';
-import { messageOf } from '../wire/thrown.ts';
+import { messageOf } from '../basics/thrown.ts';
 import { RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
 import { release } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';

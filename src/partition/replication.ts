@@ -7,7 +7,7 @@
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { FetchedPartition } from './fetch-sessions.ts';
 import type { IsrProposal } from './in-sync-set.ts';

@@ -2,7 +2,7 @@
  * Compares the records that an application wrote with those of a run without an event. Records are compared by topic, key and
  * value, as a multiset. Partitions and offsets do not count. Order counts within a key, over the first appearance of each value.
  */
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 
 export interface OutputRecord {
   readonly topic: string;

@@ -14,7 +14,7 @@ import { type Lag, lagOf, type Reader } from './lag.ts';
 import type { InputRecord, Launched, Setup } from './setup.ts';
 import { Traffic } from './traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
 const MOST_RESTARTS = 3;

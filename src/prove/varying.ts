@@ -2,7 +2,7 @@
  * Finds the parts of records that vary from run to run, such as times and random ids, by comparing two runs without an event.
  * Only the other parts are compared later.
  */
-import { groupedBy } from '../wire/grouped-by.ts';
+import { groupedBy } from '../basics/grouped-by.ts';
 import { compare, type Difference, type OutputRecord } from './comparison.ts';
 
 /** The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and `value` stand for all of it. */

@@ -3,7 +3,7 @@
  * with matching in linear time. The package for RE2 is loaded with the first pattern.
  */
 import { createRequire } from 'node:module';
-import { isError } from './thrown.ts';
+import { isError } from '../basics/thrown.ts';
 
 export interface Re2Pattern {
   /** Whether the pattern matches the entire text. */

@@ -1,7 +1,7 @@
 /** Creates the topics that a broker of a cluster was started with. The topics may need more brokers than have joined yet. */
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { Logger } from '../logger.ts';

@@ -5,7 +5,7 @@
  */
 import { DecodeError } from '../../wire/decode-error.ts';
 import { type ImpossibleSize, ProtocolViolation } from '../../wire/protocol-violation.ts';
-import { isError, messageOf } from '../../wire/thrown.ts';
+import { isError, messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Facts, Logger } from '../logger.ts';
 import type { RequestHead } from '../../wire/header.ts';

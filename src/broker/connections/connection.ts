@@ -21,7 +21,7 @@ import { LENT_FROM_BYTES, release } from '../../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
 import type { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { ListenerTls } from '../../security/tls.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Chunk, StorageFailure } from '../../world/files.ts';
 import type { Connection } from '../../world/network.ts';

@@ -22,7 +22,7 @@ import { quotaWindows } from '../quotas.ts';
 import { RequestMemory } from './request-memory.ts';
 import { isMember } from '../roles.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { ListenerSecurity } from '../security/security.ts';
 
 /** The number of progress checks of slow readers within connections.max.idle.ms. */

@@ -5,7 +5,7 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import { listenHttp } from '../../world/node-http.ts';

@@ -1,7 +1,7 @@
 /** Validates the configured schema registry: its URL, and the file with its CA certificates. */
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 

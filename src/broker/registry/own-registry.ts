@@ -3,7 +3,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { OpenRegistry } from '../../registry/open-registry.ts';
 import { usesTls } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
 import { NodeFiles } from '../../world/node-files.ts';

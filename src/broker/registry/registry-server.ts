@@ -1,7 +1,7 @@
 /** Opens the port of the schema registry. Its code is loaded with the first connection. */
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostInAddress } from '../../wire/host-and-port.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { hostInAddress } from '../../basics/host-and-port.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import { isEveryAddress } from '../../world/node-addresses.ts';
 import { type HttpOptions, listenHttp } from '../../world/node-http.ts';

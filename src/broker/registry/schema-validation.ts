@@ -9,7 +9,7 @@ import { ProduceQueues } from '../../api/shared/produce-queue.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 const PARTS = ['key', 'value'] as const;
 const DEFAULT_STRATEGY = 'TopicNameStrategy';

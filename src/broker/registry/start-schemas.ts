@@ -4,9 +4,9 @@ import type { Reference } from '../../registry/entities.ts';
 import { undefinedNames } from '../../registry/formats/avro/parse.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
-import { exactFileText } from '../../config/file-text.ts';
+import { exactFileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 
 interface FileSchema extends Pick<NewSchema, 'schemaType' | 'schema'> {

@@ -4,7 +4,7 @@
  */
 import { listOfText } from '../../config/list.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
 import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions } from '../../security/login-modules.ts';

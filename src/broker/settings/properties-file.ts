@@ -1,6 +1,6 @@
 /** Reads a properties file as Apache Kafka does: Java decodes it as ISO 8859-1. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { isOnePathThere } from '../storage/data-dir-option.ts';
 import { parseProperties } from './properties.ts';

@@ -1,7 +1,7 @@
 /** Collects warnings about settings. Those with the same cause and source share a sentence. Secrets are hidden. */
 import { listenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 
 /** Returns the value as messages show it: hidden if it is or contains a secret. */
 export function shownValue(fact: ConfigFact, text: string): string {

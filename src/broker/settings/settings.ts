@@ -3,7 +3,7 @@ import { type BrokerConfigs, ConfigValues } from '../../config/reader.ts';
 import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import { olderValue, replacementOf } from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { SettingsRemarks, shownValue, withoutEffect } from './settings-remarks.ts';

@@ -20,7 +20,7 @@ import { type Files, StorageFailure } from '../../world/files.ts';
 import type { World } from '../../world/world.ts';
 import { isCaseInsensitive } from './case-insensitive-disks.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { isError } from '../../wire/thrown.ts';
+import { isError } from '../../basics/thrown.ts';
 
 export interface DataDirectories {
   /** The directories in `log.dirs`, including offline directories. */

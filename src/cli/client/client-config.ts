@@ -12,7 +12,7 @@ import { listOfText } from '../../config/list.ts';
 import { configsOfListener } from '../../config/listener-configs.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { termsOf as storedTermsOf } from '../../security/tls-configs.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';

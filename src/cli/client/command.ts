@@ -1,7 +1,7 @@
 /** Runs the commands for any Kafka cluster: parses common flags, connects, and returns the exit code. */
 import type { ParseArgsConfig } from 'node:util';
 import type { ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { argumentsOf } from '../arguments.ts';
 import { clientConfig, clientOf } from './client-config.ts';
 import { EXIT, Failure, failureOf } from './failure.ts';

@@ -1,5 +1,5 @@
 /** Finds misspelt names in a client's file that may lead to a less secure connection, or to another cluster. */
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import { BROKER_CONFIGS } from '../../wire/generated/configs.ts';
 
 const OF_CONNECTIONS = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;

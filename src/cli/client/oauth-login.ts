@@ -3,7 +3,7 @@
  * token in the login module.
  */
 import { type Answers, bearerAnswers } from '../../security/sasl-client.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';

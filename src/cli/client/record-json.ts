@@ -4,7 +4,7 @@
  * contains the JSON of keys and values with a schema, beside their bytes. If a record to produce has no bytes, it is encoded.
  */
 import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
-import { bytesOfBase64 } from '../../wire/base64.ts';
+import { bytesOfBase64 } from '../../basics/base64.ts';
 import { textOf } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 

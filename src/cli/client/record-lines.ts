@@ -1,6 +1,6 @@
 /** Splits standard input and files into records. */
 import { isUtf8 } from 'node:buffer';
-import { encodingOf, encodingProblemOf, Utf16Converter } from '../../config/file-text.ts';
+import { encodingOf, encodingProblemOf, Utf16Converter } from '../../basics/file-text.ts';
 
 /** With an empty delimiter, the whole input is one record. */
 class Splitter {

@@ -6,7 +6,7 @@ import { InvalidSchema } from '../../registry/formats/format.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { Values } from './command.ts';
 import { shownLines } from './output.ts';

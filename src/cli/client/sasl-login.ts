@@ -1,6 +1,6 @@
 /** Reads the SASL mechanism and the login module from a client's properties file. */
 import type { Login } from '../../client/connections/login.ts';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type JaasModule, jaasModuleOf, jaasSectionsOf } from '../../security/jaas.ts';
 import { plainAnswers, scramAnswers } from '../../security/sasl-client.ts';

@@ -1,10 +1,10 @@
 /** Reads a new schema from a file, with the flags `--type` and `--reference`. */
-import { exactFileText } from '../../config/file-text.ts';
+import { exactFileText } from '../../basics/file-text.ts';
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import type { Reference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Values } from './command.ts';
 import { EXIT, Failure } from './failure.ts';

@@ -1,8 +1,8 @@
 /** Finds free ports for the nodes of a cluster. */
 import { isWildcard } from '../../broker/connections/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import type { ListeningSocket } from '../../world/network.ts';

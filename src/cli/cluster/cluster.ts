@@ -1,7 +1,7 @@
 /** `blumfeld cluster`: starts a controller and brokers as processes, prints a ready line with their addresses, and stops them. */
 import { CONTROLLER_ID } from '../../broker/clusters/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ClusterControl } from './control.ts';
 import { type ClusterCommand, clusterCommandOf } from './options.ts';

@@ -10,7 +10,7 @@ import {
   nodesOf,
 } from '../../broker/clusters/cluster-settings.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
-import { shellCommand } from '../../config/shell-command.ts';
+import { shellCommand } from '../../basics/shell-command.ts';
 import type { Fork } from '../../lab/snapshots/forks.ts';
 import type { Restart } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';

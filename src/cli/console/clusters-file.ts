@@ -9,11 +9,11 @@
 import { dirname, resolve } from 'node:path';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { propertiesIn, type Property } from '../../broker/settings/properties.ts';
-import { fileText } from '../../config/file-text.ts';
-import { nearestName } from '../../config/nearest-name.ts';
+import { fileText } from '../../basics/file-text.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { contentOf } from '../client/client-file.ts';
 import { addressesOf, clientConfig, clientOf } from '../client/client-config.ts';
 import { clusterRegistryLater, registryAt } from '../client/registry.ts';

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
 import { createLogger } from '../../broker/logger.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';

@@ -1,6 +1,6 @@
 /** Converts records of the source to records for the target: masks fields, and replaces the ids of schemas. */
 import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import type { KnownSchema, RecordSchemas } from '../client/record-schemas.ts';

@@ -7,7 +7,7 @@ import { createTopics, growTopics } from '../../admin/topic-changes.ts';
 import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { Failure, failureFor } from '../client/failure.ts';
 import { warn } from '../client/output.ts';

@@ -6,9 +6,9 @@ import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import { offsetOfName } from '../../log/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } from './index.ts';
+import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } from './index-file.ts';
 import type { DumpItem } from './item.ts';
-import { dumpLog } from './log.ts';
+import { dumpLog } from './log-file.ts';
 import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from './text.ts';
 import { DUMP_HELP } from '../help.ts';
 import { onePath } from '../arguments.ts';
@@ -16,7 +16,7 @@ import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { CLEANER_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
-import { isError } from '../../wire/thrown.ts';
+import { isError } from '../../basics/thrown.ts';
 
 /** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
 const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;

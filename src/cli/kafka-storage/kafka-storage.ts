@@ -11,7 +11,7 @@ import { snapshotName, writeSnapshot } from '../../host/metadata/metadata-snapsh
 import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';

@@ -3,7 +3,7 @@ import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { JAVA_EXCEPTIONS } from '../../wire/generated/java-exceptions.ts';
 import { answeredErrorOf } from '../../wire/refusal.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 /** Java treats a code that it does not know as UNKNOWN_SERVER_ERROR. */
 const factOf = (facts: ReadonlyMap<number, string>, errorCode: number): string =>

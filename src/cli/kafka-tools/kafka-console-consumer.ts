@@ -7,7 +7,7 @@ import { type Topic, topicsOf } from '../../client/metadata.ts';
 import type { Assignment } from '../../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { propertiesIn } from '../client/client-config.ts';

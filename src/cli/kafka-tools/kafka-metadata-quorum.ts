@@ -1,7 +1,7 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
 import { describedCluster, describedQuorum } from '../../admin/cluster.ts';
 import type { Answer } from '../../client/kafka.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { column, type Tool, type ToolCall } from './tool.ts';
 

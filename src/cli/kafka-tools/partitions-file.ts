@@ -1,6 +1,6 @@
 /** Reads a list of partitions from a JSON file: `{"partitions": [{"topic": "orders", "partition": 1}]}`. */
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
 interface PartitionOffset extends TopicPartition {

@@ -1,6 +1,6 @@
 /** Reads and writes offsets as lines of `topic,partition,offset`, with the group first if there are several groups. */
 import type { Committed } from '../../admin/group-kinds.ts';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
 export const csvLine = (cells: readonly string[]): string =>

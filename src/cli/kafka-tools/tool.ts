@@ -4,7 +4,7 @@
  */
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { answeredErrorOf } from '../../wire/refusal.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { clientConfig, clientOf, msOf } from '../client/client-config.ts';
 import { Failure, failureOf } from '../client/failure.ts';

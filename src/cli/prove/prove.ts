@@ -11,7 +11,7 @@ import { type Outcome, strike } from '../../prove/proof.ts';
 import { EVENTS } from '../../prove/events.ts';
 import { jsonOf, lineOf, reportOf } from '../../prove/report.ts';
 import type { Setup } from '../../prove/setup.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Files } from '../../world/files.ts';

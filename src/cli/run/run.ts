@@ -3,7 +3,7 @@
  * environment variables. `blumfeld run` exits with the exit status of the command.
  */
 import { Broker } from '../../broker/broker.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
 import { RUN_HELP } from '../help.ts';
 import { environmentFor } from './environment.ts';

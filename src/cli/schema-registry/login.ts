@@ -3,12 +3,12 @@
  * file. A section of this file names another file, with a line `user: password,role` for each user.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { clientRefused } from '../../registry/permissions.ts';
 import type { Access } from '../../registry/registry-http.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import type { RegistrySettings } from './settings.ts';
 

@@ -6,7 +6,7 @@ import { logFailedHandshakes } from '../../broker/connections/failed-handshakes.
 import { openRegistryServer } from '../../broker/registry/registry-server.ts';
 import { createLogger } from '../../broker/logger.ts';
 import { workerThreads } from '../../broker/storage/worker-threads.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { hostOf, portOf } from '../arguments.ts';

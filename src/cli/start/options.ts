@@ -13,7 +13,7 @@ import { withListeners } from '../../broker/connections/older-listeners.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { hostInAddress } from '../../wire/host-and-port.ts';
+import { hostInAddress } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { argumentsOf, hostOf, portOf } from '../arguments.ts';

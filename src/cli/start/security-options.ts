@@ -1,6 +1,6 @@
 /** Parses `--tls auto` and `--user` for the commands that start brokers. */
 import type { BrokerSources } from '../../broker/broker.ts';
-import { fileText } from '../../config/file-text.ts';
+import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 

@@ -7,7 +7,7 @@ import { isWildcard, listenerConfigs } from '../../broker/connections/listener-c
 import { withKnownHosts } from '../../broker/connections/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';

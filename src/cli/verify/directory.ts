@@ -15,7 +15,7 @@ import { CLEANER_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE 
 import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 /** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
 const CHECKPOINTS: Readonly<Record<string, string>> = {

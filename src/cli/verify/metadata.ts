@@ -12,7 +12,7 @@ import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import type { Findings } from './findings.ts';
 import { verifyPartition } from './partition.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 /** Returns undefined if the metadata cannot be loaded, and reports the reason as a finding. */
 export function verifyMetadata(files: Files, directory: string, isClean: boolean, findings: Findings): MetadataImage | undefined {

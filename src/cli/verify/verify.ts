@@ -8,7 +8,7 @@ import { onePath } from '../arguments.ts';
 import { verifyDirectory } from './directory.ts';
 import { isInUse } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
-import { isError } from '../../wire/thrown.ts';
+import { isError } from '../../basics/thrown.ts';
 
 /** Returns all findings for the directory. Rejects with an Error if it is not a directory, or in use. */
 export async function verifiedDirectory(files: Files, path: string): Promise<Findings> {

@@ -4,8 +4,8 @@
  */
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Connection, Network, TlsCaller } from '../../world/network.ts';
 import { pause } from '../../world/pause.ts';

@@ -1,7 +1,7 @@
 /** Authenticates a connection by SASL, before any other request and again before its session expires (KIP-368). */
 import type { Api } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { BrokerConnection } from './broker-connection.ts';
 import { ConnectionFailure, REJECTED } from './connection-failure.ts';
 import { commonVersion, type Versions } from './versions.ts';

@@ -1,6 +1,6 @@
 /** A member's side of the protocol `consumer`, in which the coordinator assigns the partitions: ConsumerGroupHeartbeat. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { TopicPartition } from '../partition-offsets.ts';

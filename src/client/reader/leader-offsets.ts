@@ -1,6 +1,6 @@
 /** Finds the leaders of partitions, and asks them where to read. Source: Java's OffsetFetcher. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';

@@ -5,8 +5,8 @@
  * fetch only when the caller has begun the last partition of its previous response, which bounds the memory.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';

@@ -7,7 +7,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { recordBytes } from '../../wire/record-batch-builder.ts';
 import { RECORDS_AT } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
 import { missingPartition } from '../metadata.ts';

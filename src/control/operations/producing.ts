@@ -1,7 +1,7 @@
 /** Produces records without a Kafka client. */
 import { Type } from 'typebox';
 import { produce } from '../../admin/producing.ts';
-import { bytesOfBase64 } from '../../wire/base64.ts';
+import { bytesOfBase64 } from '../../basics/base64.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { operationOfKafka } from '../operation.ts';
 

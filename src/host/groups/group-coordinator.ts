@@ -48,7 +48,7 @@ import { type GroupSettings, groupSettingsOf } from './group-settings.ts';
 import { Host, type TransactionalWrite } from '../host.ts';
 import { type CoordinatorAnswer, coordinatorErrorOf, failed } from '../coordinator-answer.ts';
 import { setOfNames } from '../../machine/group/topic-names.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import { javaComputedMapOrder, topicPartitionHash } from '../../wire/java-hash.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';

@@ -17,7 +17,7 @@ import {
 } from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
 import { readQuorumState } from './quorum-state.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 /** No deletion by time or size, and no compaction: only records before a snapshot may be deleted. */
 export const METADATA_LOG_CONFIG: LogConfig = {

@@ -44,7 +44,7 @@ import type { MetadataState } from './metadata-state.ts';
 import { commitGroups, type Pending } from './pending-operations.ts';
 import { type ControllerEndpoint, dynamicQuorum, leaderChange, onlyVoter } from './quorum-records.ts';
 import { writeQuorumState } from './quorum-state.ts';
-import { asError } from '../../wire/thrown.ts';
+import { asError } from '../../basics/thrown.ts';
 
 export interface MetadataLogOptions {
   readonly files: Files;

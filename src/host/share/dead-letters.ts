@@ -18,7 +18,7 @@ import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/
 import { buildBatch, packRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
 import { batchesOf, RECORDS_AT } from '../../wire/record-batch.ts';
 import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Controller } from '../metadata/controller.ts';

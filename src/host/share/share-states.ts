@@ -2,7 +2,7 @@
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { coordinatorKey, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
 import { pausesOf } from '../pauses.ts';
 import type { ShareCoordinator } from './share-coordinator.ts';

@@ -2,7 +2,7 @@
 import type { TransactionEnd } from '../../partition/transaction-end.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { OtherBrokers } from '../other-brokers.ts';
 

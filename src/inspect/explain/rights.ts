@@ -4,7 +4,7 @@
  */
 import { aclsLike } from '../../admin/acls.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { shellCommand } from '../../config/shell-command.ts';
+import { shellCommand } from '../../basics/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, some } from './cause.ts';

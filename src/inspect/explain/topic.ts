@@ -4,7 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { type Cause, countOf, some, SYMPTOMS } from './cause.ts';

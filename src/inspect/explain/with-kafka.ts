@@ -2,9 +2,9 @@
 import { progressOf } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
 import { answerTo, checkQuestion, type Insight, type Question } from './question.ts';
 import { deniedReaders } from './rights.ts';

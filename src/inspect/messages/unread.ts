@@ -2,7 +2,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { groupedBy } from '../../wire/grouped-by.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { ReadablePartition } from './records.ts';
 import { remotePartitions } from './remote-partitions.ts';

@@ -5,7 +5,7 @@ import { topicsOf } from '../../client/metadata.ts';
 import { AclOperation } from '../../wire/acl.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
-import { hostAndPort } from '../../wire/host-and-port.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
 import { textOfPrincipal } from '../../wire/principal.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';

@@ -1,5 +1,5 @@
 /** Rejects faults that can never hit a request. */
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { LATER_ERRORS, SCOPES } from '../../wire/generated/scopes.ts';

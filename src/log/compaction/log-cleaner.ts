@@ -17,7 +17,7 @@ import type { LogDirectory } from '../log-directory.ts';
 import type { Log } from '../log.ts';
 import { SLOT_BYTES } from './offset-map.ts';
 import { Throttle } from './throttle.ts';
-import { asError } from '../../wire/thrown.ts';
+import { asError } from '../../basics/thrown.ts';
 
 export interface CleanerSettings {
   /** log.cleaner.threads; 0 disables the cleaner. */

@@ -6,7 +6,7 @@ import { type Files, StorageFailure } from '../../world/files.ts';
 import type { Port } from '../../world/threads.ts';
 import { type CompactionReport, type CompactionRequest, UNANSWERED_REPORTS } from './thread-messages.ts';
 import { SegmentCompactor } from './segment-compactor.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 class Aborted extends Error {
   override readonly name = 'Aborted';

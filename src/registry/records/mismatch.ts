@@ -1,5 +1,5 @@
 /** Errors for JSON that does not match a schema. Pages show them while users type. */
-import { nearestName } from '../../config/nearest-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
 import { isArray, isObject, type Json, parseJson, printJson } from '../formats/json-text.ts';
 
 const MOST_SHOWN = 40;

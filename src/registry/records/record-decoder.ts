@@ -1,7 +1,7 @@
 /** Decodes records for tests, by the schemas of the registry's topic. */
 import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { replaceLongIntegers } from '../formats/json-text.ts';
 import type { RecordCodec } from './codec.ts';

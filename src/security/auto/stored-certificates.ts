@@ -1,7 +1,7 @@
 /** The certificates of `--tls auto`, as files that later startups reuse, and that users can replace with their own CA. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Files } from '../../world/files.ts';
 import { DAY_MS } from '../tls.ts';
 import { certify, type Identity } from './certificates.ts';

@@ -1,6 +1,6 @@
 /** The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id is unknown. */
 import type { JWK } from 'jose';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Documents } from '../../world/http.ts';
 import type { TlsTerms } from '../../world/network.ts';

@@ -1,6 +1,6 @@
 /** Checks tokens that a token server has signed (KIP-768). Source: Apache Kafka 4.4's BrokerJwtValidator. */
 import { type JWK, type JWTHeaderParameters, type JWTPayload, jwtVerify } from 'jose';
-import { messageOf } from '../../wire/thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { type BearerToken, TokenRefused } from './bearer-token.ts';
 import type { KeySet } from './key-set.ts';
 

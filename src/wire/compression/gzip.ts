@@ -1,7 +1,7 @@
 /** gzip for record batches, with node:zlib. As in Java, concatenated members are one stream. */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
 import { nodeZlib } from './node-zlib.ts';
-import { messageOf } from '../thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 
 /**
  * Sizes of node:zlib's output buffers. With its default of 16 KiB, the output of a decompression bomb stays in the allocator's

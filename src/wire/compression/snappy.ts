@@ -6,7 +6,7 @@
  * to, before native code allocates it.
  */
 import { DecodeError, ExpansionError } from '../decode-error.ts';
-import { messageOf } from '../thrown.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { nativeModule } from './native-module.ts';
 
 interface Native {

@@ -4,7 +4,7 @@
  * every zstd decoder reads.
  */
 import { createRequire } from 'node:module';
-import { isError } from '../thrown.ts';
+import { isError } from '../../basics/thrown.ts';
 import { nodeZlib } from './node-zlib.ts';
 import { FRAME_MAGIC, MAX_BLOCK_BYTES } from './zstd-frames.ts';
 

@@ -5,7 +5,7 @@ import type { Polled } from '../../../src/client/reader/fetched-records.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { messageOf } from '../../../src/wire/thrown.ts';
+import { messageOf } from '../../../src/basics/thrown.ts';
 import { legacyBatch } from '../../support/legacy-batch.ts';
 import { NOW_MS, ScriptedCluster, ScriptedPartition } from './scripted-cluster.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { nearestName } from '../../src/config/nearest-name.ts';
+import { nearestName } from '../../src/basics/nearest-name.ts';
 
 describe('the nearest name', () => {
   const known = ['log.dirs', 'log.retention.bytes', 'num.partitions', 'port', 'like-production'];

@@ -1,7 +1,7 @@
 /** Commands in messages: a shell passes on exactly the words that they consist of. */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { shellCommand } from '../../src/config/shell-command.ts';
+import { shellCommand } from '../../src/basics/shell-command.ts';
 
 describe('commands to copy', () => {
   it('preserve names with any characters', () => {

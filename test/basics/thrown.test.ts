@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
-import { asError, isError, messageOf } from '../../src/wire/thrown.ts';
+import { asError, isError, messageOf } from '../../src/basics/thrown.ts';
 
 describe('thrown values', () => {
   it('are recognized as errors even if they come from another realm', () => {
