@@ -1,4 +1,5 @@
 /** Lists and describes groups of all types, with their members, offsets and lag. */
+import { counted } from '../basics/plural.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { answeredErrorOf, Refusal } from '../wire/refusal.ts';
@@ -89,7 +90,7 @@ export async function groupSummaries(kafka: Kafka, topic?: string) {
       return error === undefined ? `${what}: ${refusal.message}` : refusalFor(what, error).message;
     });
   const { size } = denied;
-  if (size > 0) omitted.push(`${size} ${size === 1 ? 'group' : 'groups'} that the user of this connection may not describe`);
+  if (size > 0) omitted.push(`${counted(size, 'group')} that the user of this connection may not describe`);
   return { groups: answers.flat().sort(byId), ...(omitted.length === 0 ? {} : { omitted }) };
 }
 

@@ -1,4 +1,5 @@
 /** Formats numbers, sizes, durations and times for display. */
+import { plural } from '../basics/plural.ts';
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const TENTHS = new Intl.NumberFormat('en-US', { minimumFractionDigits: 1, maximumFractionDigits: 1 });
@@ -12,9 +13,8 @@ const SPANS: readonly (readonly [number, string])[] = [
 
 export const count = (value: number): string => WHOLE.format(value);
 
-export function counted(value: number, one: string, many = `${one}s`): string {
-  return `${count(value)} ${value === 1 ? one : many}`;
-}
+/** Separates thousands, unlike the messages of the broker. */
+export const counted = (value: number, one: string, many?: string): string => `${count(value)} ${plural(value, one, many)}`;
 
 export function bytes(value: number): string {
   const step = value < 1000 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log10(value) / 3));

@@ -1,4 +1,5 @@
 /** Writes the result of a proof for people, and as one JSON value for each event. */
+import { counted } from '../basics/plural.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
 import type { Outcome } from './proof.ts';
@@ -101,8 +102,6 @@ function sample(name: string, records: readonly OutputRecord[]): string[] {
 
 const MOST_CHARACTERS = 200;
 const short = (text: string): string => (text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}...` : text);
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** `notes`: those of the baseline, so that each value tells everything. */
 export const jsonOf = ({ struck, stuck, printed: _printed, ...one }: Outcome, notes: readonly string[]): string =>

@@ -3,6 +3,7 @@
  * Signals that a terminal sends to this process's group do not reach them.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import type { Environment } from '../basics/environment.ts';
 
 export interface Child {
   readonly pid: number;
@@ -17,11 +18,7 @@ export interface Child {
 }
 
 /** `tell` receives each line that the child writes to standard error once it is ready. */
-export function startChild(
-  args: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
-  tell: (line: string) => void,
-): Child {
+export function startChild(args: readonly string[], environment: Environment, tell: (line: string) => void): Child {
   const child = fork(process.argv[1] ?? '', [...args], {
     env: environment,
     detached: process.platform !== 'win32',

@@ -2,6 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
+import type { Environment } from '../basics/environment.ts';
 
 export interface Program {
   /** The status that a shell would report: the exit code, or 128 plus the number of the signal that ended the program. */
@@ -15,11 +16,7 @@ const NOT_FOUND = 127;
 const NOT_RUNNABLE = 126;
 
 /** `fail` gets the operating system's error code if the program cannot be started. */
-export function runProgram(
-  command: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
-  fail: (code: string) => void,
-): Program {
+export function runProgram(command: readonly string[], environment: Environment, fail: (code: string) => void): Program {
   const child = spawnCommand(command, {
     env: environment,
     stdio: 'inherit',
@@ -52,7 +49,7 @@ function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<nu
  */
 export function runBeside(
   command: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Environment,
   outputPath: string,
   fail: (code: string) => void,
 ): Program {

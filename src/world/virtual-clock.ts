@@ -3,8 +3,8 @@
  * order of their creation. While a timer runs, `now` returns its deadline. `endOfTurn` works as with the system clock, since it
  * does not depend on time.
  */
+import { durationMs, shownDuration } from '../basics/duration.ts';
 import type { Clock, Timer } from './clock.ts';
-import { durationMs, shownDuration } from './duration.ts';
 
 export interface Advanced {
   /** The broker's time, in milliseconds since the Unix epoch. */

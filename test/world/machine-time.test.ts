@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { durationMs, shownDuration } from '../../src/world/duration.ts';
+import { durationMs, shownDuration } from '../../src/basics/duration.ts';
 import { MachineTime } from '../../src/world/machine-time.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 

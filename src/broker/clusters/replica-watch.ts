@@ -1,4 +1,5 @@
 /** Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. */
+import { counted, plural } from '../../basics/plural.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
@@ -101,7 +102,7 @@ function described(partitions: ReadonlyMap<string, readonly number[]>): string {
   const names = [...partitions.keys()];
   const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';
   const brokers = [...new Set([...partitions.values()].flat())].sort((a, b) => a - b);
-  const missing = brokers.length === 0 ? '' : `; missing: ${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.join(', ')}`;
-  const count = names.length === 1 ? '1 partition' : `${names.length} partitions`;
+  const missing = brokers.length === 0 ? '' : `; missing: ${plural(brokers.length, 'broker')} ${brokers.join(', ')}`;
+  const count = counted(names.length, 'partition');
   return `${count} (${names.slice(0, NAMED).join(', ')}${more}${missing})`;
 }

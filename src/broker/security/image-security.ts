@@ -2,6 +2,7 @@
  * Derives security settings from the variables of container images: `KAFKA_OPTS` with a JAAS file, the key stores and passwords
  * in /etc/kafka/secrets (Apache Kafka, Confluent), and the users and certificates of Bitnami's image.
  */
+import type { Environment } from '../../basics/environment.ts';
 import { listOfText } from '../../config/list.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
 import { fileText } from '../../basics/file-text.ts';
@@ -10,8 +11,6 @@ import { jaasSectionsOf } from '../../security/jaas.ts';
 import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions } from '../../security/login-modules.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const SECRETS = '/etc/kafka/secrets';
 const BITNAMI_CERTIFICATES = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs'];

@@ -4,13 +4,12 @@
  * text is kept and a warning is logged.
  */
 import { isAbsolute, normalize } from 'node:path';
+import type { Environment } from '../../basics/environment.ts';
 import { listOfText } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Returns the value of a key; undefined if the key has no value. Throws SettingsError. */
 type Provider = (path: string, key: string) => string | undefined;

@@ -5,6 +5,7 @@
  *
  * Variables that only the images, the JVM or linked services use are ignored. Commands in variables are never run.
  */
+import type { Environment } from '../../basics/environment.ts';
 import type { SettingsSource } from './settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
@@ -72,7 +73,7 @@ export function settingOfVariable(variable: string): string | undefined {
 }
 
 /** Ignores empty variables. As in Bitnami's images, `KAFKA_NUM_PARTITIONS` overrides `KAFKA_CFG_NUM_PARTITIONS`. */
-export function sourceOfEnvironment(environment: Readonly<Record<string, string | undefined>>): SettingsSource {
+export function sourceOfEnvironment(environment: Environment): SettingsSource {
   const values = new Map<string, string>();
   const written = new Map<string, string>();
   const given = Object.keys(environment).filter((variable) => variable.startsWith('KAFKA_') && environment[variable]?.trim());
@@ -89,11 +90,7 @@ export function sourceOfEnvironment(environment: Readonly<Record<string, string 
 }
 
 /** Without `KAFKA_ZOOKEEPER_CONNECT`, `KAFKA_PORT` usually tells an application the address of its broker. */
-function portOfOldImage(
-  variable: string,
-  value: string,
-  environment: Readonly<Record<string, string | undefined>>,
-): string | undefined {
+function portOfOldImage(variable: string, value: string, environment: Environment): string | undefined {
   const isPort = variable === 'KAFKA_PORT' && /^\d+$/.test(value) && environment['KAFKA_ZOOKEEPER_CONNECT'] !== undefined;
   return isPort ? 'port' : undefined;
 }
@@ -103,7 +100,7 @@ function withoutCommands(value: string): string {
   return value.replaceAll('_{HOSTNAME_COMMAND}', '').replaceAll('_{PORT_COMMAND}', '0');
 }
 
-function warningsOf(environment: Readonly<Record<string, string | undefined>>): string[] {
+function warningsOf(environment: Environment): string[] {
   const warnings: string[] = [];
   const commands = Object.keys(environment).filter(
     (name) => environment[name] !== '' && (COMMANDS.includes(name) || /^KAFKA_\w+_COMMAND$/.test(name)),
@@ -116,7 +113,7 @@ function warningsOf(environment: Readonly<Record<string, string | undefined>>): 
  * Parses a list such as `a:1:1,b:3:1:compact`: name, partitions, replicas and cleanup policy of each topic. If the last field
  * contains `=`, it is a list of configs instead, such as `retention.ms=1000`.
  */
-export function topicsOfEnvironment(environment: Readonly<Record<string, string | undefined>>): TopicToCreate[] {
+export function topicsOfEnvironment(environment: Environment): TopicToCreate[] {
   const text = environment['KAFKA_CREATE_TOPICS'];
   // Applications often use a variable of this name as a boolean flag.
   if (text === undefined || /^\s*(?:true|false)?\s*$/i.test(text)) return [];

@@ -1,5 +1,6 @@
 /** Waits for a condition, so that tests need no sleep. */
 import { type Static, Type } from 'typebox';
+import { counted } from '../../basics/plural.ts';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
 import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
 import { Failure, failureOf } from '../failure.ts';
@@ -157,7 +158,7 @@ async function messagesOfAll(
     const messages = lists.flat().sort((a, b) => a.timestamp - b.timestamp);
     if (messages.length >= count) return withMessages(topic ?? '', messages);
     if (isLast) {
-      const wanted = `${count} ${count === 1 ? 'message' : 'messages'} in ${topic}`;
+      const wanted = `${counted(count, 'message')} in ${topic}`;
       throw new Failure('timeout', `waited ${timeoutMs} ms for ${wanted}; there ${amountOf(messages)}`);
     }
     const more = lists.map((list) => ({ ...given, messages: list.length + 1 }));

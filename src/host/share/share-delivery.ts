@@ -1,4 +1,5 @@
 /** Creates the share partitions of this broker, with the effective configs of their groups. */
+import { isoDurationMs } from '../../basics/duration.ts';
 import type { ShareLimits } from '../../partition/share/changes.ts';
 import type { OffsetReset, ShareConfigs } from '../../partition/share/share-partition.ts';
 import { SharePartitions } from '../../partition/share/share-partitions.ts';
@@ -93,12 +94,5 @@ class GroupLimits implements ShareLimits {
 function offsetResetOf(text: string | undefined, nowMs: number): OffsetReset {
   const value = text?.trim() ?? 'latest';
   if (value === 'earliest' || value === 'latest') return value;
-  return { timestamp: nowMs - durationMsOf(value.slice(value.indexOf(':') + 1)) };
-}
-
-const DURATION = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?)?$/;
-
-function durationMsOf(text: string): number {
-  const [, days = 0, hours = 0, minutes = 0, seconds = 0] = DURATION.exec(text) ?? [];
-  return (((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
+  return { timestamp: nowMs - isoDurationMs(value.slice(value.indexOf(':') + 1)) };
 }

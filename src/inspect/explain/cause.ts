@@ -46,8 +46,6 @@ export function some(names: readonly string[]): string {
   return names.length > MOST_NAMED ? `${shown} and ${names.length - MOST_NAMED} more` : shown;
 }
 
-export const countOf = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
-
 /** The most likely cause comes first. `none`: the text without causes. `note`: the end of the text. */
 export function explained(causes: readonly Cause[], none = '', note = ''): Explanation {
   const shown = causes.slice(0, MOST_CAUSES);

@@ -1,6 +1,7 @@
 /** Uses Kafka's protocol to find out why the consumers of a group get no records. */
 import type { Group, GroupType, Member } from '../../admin/group-kinds.ts';
 import { findGroup, type Progress, progressOf } from '../../admin/groups.ts';
+import { counted, plural } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
@@ -8,7 +9,7 @@ import { heldPartitions } from '../../admin/transactions.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { type Unread, unreadIn } from '../messages/unread.ts';
-import { type Action, type Cause, countOf, some, SYMPTOMS } from './cause.ts';
+import { type Action, type Cause, some, SYMPTOMS } from './cause.ts';
 import { undecodable } from './schemas.ts';
 import { type Cleared, emptyTopic, missingTopic } from './topic.ts';
 import { openTransactions } from './transaction.ts';
@@ -59,7 +60,7 @@ export async function causesInGroup(
   if (!isStable) {
     causes.push(...evictions, {
       cause: SYMPTOMS.rebalancing(groupId),
-      evidence: `Its state is ${state}, with ${countOf(members.length, 'member')}`,
+      evidence: `Its state is ${state}, with ${counted(members.length, 'member')}`,
       remedy: 'Wait: the rebalance ends when all members have joined, or after max.poll.interval.ms',
     });
   }
@@ -142,7 +143,7 @@ function readingAgain(group: Pick<Group, 'groupId'>, topic: string, progress: re
   const records = own.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
   return {
     label: `Read ${topic} from the beginning`,
-    effect: `Resets the offsets of ${group.groupId}, which then reads ${countOf(records, 'record')} of ${topic}. ${STOP}`,
+    effect: `Resets the offsets of ${group.groupId}, which then reads ${counted(records, 'record')} of ${topic}. ${STOP}`,
     ...offsetsOf(group),
     body: {
       to: 'earliest',
@@ -174,8 +175,8 @@ function withoutPartitions({ members, state }: Group, topics: readonly Topic[]):
   if (state !== 'Stable' || idle.length === 0 || members.length <= count || count === 0) return [];
   return [
     {
-      cause: `${countOf(idle.length, 'member')} of the group got no partition, because there are more members than partitions`,
-      evidence: `${members.length} members share ${countOf(count, 'partition')} of ${some(subscribed)}; none is left for ${some(idle.map(({ clientId }) => clientId))}`,
+      cause: `${counted(idle.length, 'member')} of the group got no partition, because there are more members than partitions`,
+      evidence: `${members.length} members share ${counted(count, 'partition')} of ${some(subscribed)}; none is left for ${some(idle.map(({ clientId }) => clientId))}`,
       remedy: 'Add partitions to the topic, or run fewer consumers',
       ...(subscribed.length === 1 && { action: addingPartitions(subscribed[0] ?? '', count, members.length) }),
     },
@@ -183,7 +184,7 @@ function withoutPartitions({ members, state }: Group, topics: readonly Topic[]):
 }
 
 const addingPartitions = (topic: string, from: number, to: number): Action => ({
-  label: `Add ${countOf(to - from, 'partition')} to ${topic}`,
+  label: `Add ${counted(to - from, 'partition')} to ${topic}`,
   effect:
     `${topic} then has ${to} partitions instead of ${from}. Partitions cannot be removed later. ` +
     'New records may go to a different partition than older ones with the same key.',
@@ -202,7 +203,7 @@ interface Kind {
 const next = ({ firstUnread, committedOffset, startOffset }: Unread): number =>
   firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
 const lagOf = (one: Progress): string =>
-  `${countOf(one.lag ?? 0, 'record')} of ${placeOf(one)} ${one.lag === 1 ? 'is' : 'are'} unread`;
+  `${counted(one.lag ?? 0, 'record')} of ${placeOf(one)} ${plural(one.lag ?? 0, 'is', 'are')} unread`;
 const commitsOf = (one: Progress): string =>
   one.committedOffset < 0 ? 'no offset was committed' : `the committed offset remained ${one.committedOffset}`;
 const recordAt = (one: Progress): string =>
@@ -236,7 +237,7 @@ const KINDS: Readonly<Record<'repeated' | 'unfetched' | 'stuck' | 'atEnd' | 'unc
   atEnd: {
     ...AT_END,
     evidence: (one, position) =>
-      `${position?.clientId} waits at offset ${position?.fetchOffset}, the end, without a committed offset; the partition already had ${countOf(one.lag ?? 0, 'record')}`,
+      `${position?.clientId} waits at offset ${position?.fetchOffset}, the end, without a committed offset; the partition already had ${counted(one.lag ?? 0, 'record')}`,
     action: (group, { topic }, progress) => readingAgain(group, topic, progress),
   },
   uncommitted: {
@@ -330,5 +331,5 @@ export async function causesOfAbsence(groupId: string, group: Group | undefined,
 function evidenceOfAbsence(group: Group | undefined, committed: number): string {
   if (group === undefined) return 'Its coordinator does not know the group: no client has joined it or committed offsets';
   if (group.type === 'share') return 'It is a share group without members';
-  return `It has committed offsets of ${countOf(committed, 'partition')}, and no members`;
+  return `It has committed offsets of ${counted(committed, 'partition')}, and no members`;
 }

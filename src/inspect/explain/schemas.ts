@@ -1,6 +1,7 @@
 /** Finds records that the consumers of a group cannot decode, because the schema registry does not know their schemas. */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
+import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
@@ -11,7 +12,7 @@ import { type RecordPart, schemaIn } from '../../registry/records/schema-id.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { contentBytesOf } from '../messages/answer-memory.ts';
-import { type Cause, countOf } from './cause.ts';
+import type { Cause } from './cause.ts';
 
 /** Earlier records show whether the records of a topic usually have schemas. */
 const EARLIER_RECORDS = 100;
@@ -88,7 +89,7 @@ function wrongRecord(
   if (wrong === undefined) return undefined;
   const { offset, id } = wrong;
   return id === undefined
-    ? { offset, problem: 'it has no schema', evidence: `${countOf(known, `other ${part}`)} nearby begin with the id of a schema` }
+    ? { offset, problem: 'it has no schema', evidence: `${counted(known, `other ${part}`)} nearby begin with the id of a schema` }
     : {
         offset,
         problem: `its schema ${id} is not registered`,

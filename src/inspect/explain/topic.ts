@@ -1,5 +1,6 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
 import { describedConfigs } from '../../admin/configs.ts';
+import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
@@ -7,7 +8,7 @@ import { heldPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import { type Cause, countOf, some, SYMPTOMS } from './cause.ts';
+import { type Cause, some, SYMPTOMS } from './cause.ts';
 import { openTransactions } from './transaction.ts';
 
 type Named = Pick<Topic, 'name' | 'isInternal'>;
@@ -47,7 +48,7 @@ export async function causesOfTopic(name: string, kafka: Kafka, cleared?: Cleare
   const leaderless = topic.partitions.filter(({ leaderId }) => leaderId < 0);
   if (leaderless.length > 0) {
     causes.push({
-      cause: `${countOf(leaderless.length, 'partition')} of ${name} cannot be read or written`,
+      cause: `${counted(leaderless.length, 'partition')} of ${name} cannot be read or written`,
       evidence: `There is no leader for ${some(leaderless.map(({ partitionIndex }) => `${name}-${partitionIndex}`))}`,
       remedy: `Start broker ${some([...new Set(leaderless.flatMap(({ isrNodes }) => isrNodes.map(String)))])}, which has the records`,
     });
@@ -72,7 +73,7 @@ async function tooFewInSync({ name, partitions }: Topic, kafka: Kafka): Promise<
   return [
     {
       cause: `${some(refusing.map(({ partitionIndex }) => `${name}-${partitionIndex}`))} refuses producers with acks=all`,
-      evidence: `It has ${countOf(first.isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
+      evidence: `It has ${counted(first.isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
       remedy: 'Start the other brokers, or lower min.insync.replicas',
     },
   ];
@@ -95,7 +96,7 @@ export async function emptyTopic(
   if (written > (cleared?.(topic.name) ?? 0)) {
     return {
       cause: `All records of ${topic.name} are deleted`,
-      evidence: `Each partition now starts at its end offset, after ${countOf(written, 'offset')} in total`,
+      evidence: `Each partition now starts at its end offset, after ${counted(written, 'offset')} in total`,
       remedy: 'Check retention.ms and retention.bytes of the topic, the timestamps of the producer, and DeleteRecords requests',
     };
   }

@@ -1,4 +1,5 @@
 /** Explains open transactions that block read_committed consumers. */
+import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
@@ -9,7 +10,7 @@ import {
   transactionOf,
   transactionsHolding,
 } from '../../admin/transactions.ts';
-import { type Action, type Cause, countOf, some } from './cause.ts';
+import { type Action, type Cause, some } from './cause.ts';
 
 const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
 
@@ -29,7 +30,7 @@ async function causeOf({ producerId, transaction, held }: OpenTransaction, kafka
   const ends = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
   return {
     cause: `An open transaction holds back ${some(held.map(placeOf))}`,
-    evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${countOf(offsetsIn(held), 'offset')} from there on`,
+    evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${counted(offsetsIn(held), 'offset')} from there on`,
     remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
       action: aborting(transaction.transactionalId, await heldPartitions(partitionsIn(transaction), kafka)),

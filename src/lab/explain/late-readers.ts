@@ -1,10 +1,11 @@
 /** Finds consumers that skipped the records of a topic, in the recorded requests. These consumers may have ended. */
+import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
-import { type Cause, countOf, some } from '../../inspect/explain/cause.ts';
+import { type Cause, some } from '../../inspect/explain/cause.ts';
 import { AT_END } from '../../inspect/explain/group.ts';
 
 interface FetchRequest {
@@ -66,7 +67,7 @@ export async function lateReaders(topic: string, requests: readonly RecordedRequ
   return [
     {
       cause: AT_END.cause(some(late.map(({ partition }) => placeOf({ topic, partition })))),
-      evidence: `${first.clientId} read from offset ${first.fetchOffset} on; the partition already had ${countOf(first.fetchOffset - startOf(first), 'record')}`,
+      evidence: `${first.clientId} read from offset ${first.fetchOffset} on; the partition already had ${counted(first.fetchOffset - startOf(first), 'record')}`,
       remedy: AT_END.remedy(),
     },
   ];

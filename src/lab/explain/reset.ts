@@ -1,6 +1,7 @@
 /** Finds what the latest reset, restore or clear did to the clients that stayed connected, so that they are not blamed for it. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
+import { plural } from '../../basics/plural.ts';
 import { type Cause, explained, type Explanation, some, SYMPTOMS } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
@@ -84,7 +85,7 @@ const clientOf = (connection: ClientConnection): Client => ({ clientId: connecti
 
 function wereConnected(clients: readonly Client[]): string {
   const names = distinct(clients.map(nameOf));
-  return `${some(names)} ${names.length === 1 ? 'was' : 'were'} connected before the reset`;
+  return `${some(names)} ${plural(names.length, 'was', 'were')} connected before the reset`;
 }
 
 async function aftermathOf(running: RunningBroker): Promise<Aftermath | undefined> {

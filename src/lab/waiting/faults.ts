@@ -1,4 +1,5 @@
 /** Waits until a fault has hit a request. */
+import { counted } from '../../basics/plural.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { FaultCondition, Watched } from './condition.ts';
 
@@ -6,12 +7,11 @@ export function faultCondition({ fault, hits = 1 }: FaultCondition): Watched {
   if (typeof fault?.onHit !== 'function')
     throw new Refusal('invalid', 'waitFor takes the fault that once() and similar functions return, as in { fault: held }');
   let forget: (() => void) | undefined;
-  const count = (number: number): string => `${number} ${number === 1 ? 'request' : 'requests'}`;
   return {
-    wanted: `the fault in ${fault.api} to hit ${count(hits)}`,
+    wanted: `the fault in ${fault.api} to hit ${counted(hits, 'request')}`,
     check: () => {
       const met = fault.hits[hits - 1];
-      return met === undefined ? { instead: `it has hit ${count(fault.hits.length)}` } : { met };
+      return met === undefined ? { instead: `it has hit ${counted(fault.hits.length, 'request')}` } : { met };
     },
     watch: (changes) => {
       forget ??= fault.onHit(() => changes.wake());

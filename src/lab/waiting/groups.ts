@@ -1,6 +1,7 @@
 /** Waits for the state, the members or the lag of a group. */
 import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.ts';
+import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadIn } from '../../inspect/messages/unread.ts';
 import { kafkaOf } from '../own-broker.ts';
@@ -62,7 +63,7 @@ function viewOf({ groupId, type, state, members }: Group, offsets: readonly Prog
 }
 
 function described({ state, members }: Group, progress: readonly Progress[]): string {
-  const count = `${members.length} ${members.length === 1 ? 'member' : 'members'}`;
+  const count = counted(members.length, 'member');
   if (!progress.some(hasOffset)) return `${state} with ${count}, and has committed nothing`;
   const lag = lagIn(progress);
   if (lag === null) {

@@ -1,5 +1,6 @@
 /** Waits for a number of messages in a topic. */
 import type { Services } from '../../api/context.ts';
+import { counted } from '../../basics/plural.ts';
 import { ledPartitions, merged, type Message, messagesOf, partitionsOf } from '../messages.ts';
 import { readable } from '../messages/own-partition.ts';
 import { slices } from '../../inspect/messages/pace.ts';
@@ -18,7 +19,7 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
   const ledBy = (services: Services) => (brokers.length === 1 ? partitionsOf : ledPartitions)(services, topic, partition);
   const knowing = () => brokers.filter(({ image }) => image.topicsByName.has(topic));
   return {
-    wanted: `${count} ${count === 1 ? 'message' : 'messages'} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
+    wanted: `${counted(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
     check: async (isLast) => {
       const known = knowing();
       if (known.length === 0) return { instead: 'there is no such topic' };
