@@ -8,6 +8,8 @@
  * An unhandled rejection would terminate a broker's process, so here it fails the current test. Mocha alone would ignore it.
  */
 import type { Context, RootHookObject } from 'mocha';
+import { FOLDER_VARIABLE, startReports } from './file-report.ts';
+import { SEED } from './property.ts';
 
 const PATIENCE_MS = 30_000;
 const LOOKS_AGAIN_MS = 20;
@@ -53,6 +55,10 @@ export async function nothingIsLeft(own: readonly string[], patienceMs: number):
   }
 }
 
+const reports = RUNS_ALONE ? undefined : process.env[FOLDER_VARIABLE];
+// Programs that tests start import this file too, and their output belongs to these tests.
+Reflect.deleteProperty(process.env, FOLDER_VARIABLE);
+const report = reports === undefined ? undefined : startReports(reports);
 let own: readonly string[] | undefined;
 
 export const mochaHooks: RootHookObject = {
@@ -65,6 +71,8 @@ export const mochaHooks: RootHookObject = {
       return;
     }
     this.timeout(0);
-    await nothingIsLeft(own ?? [], PATIENCE_MS);
+    const file = this.test?.parent?.suites[0]?.file ?? this.test?.parent?.tests[0]?.file ?? '';
+    if (this.test !== undefined) this.test.file = file;
+    await nothingIsLeft(own ?? [], PATIENCE_MS).finally(() => report?.(file, SEED));
   },
 };
