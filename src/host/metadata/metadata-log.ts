@@ -9,8 +9,6 @@
  *   reply.
  * - The leader epoch increases on every startup.
  * - A failed sync is final.
- *
- * There are no NoOp records, and no controller is registered.
  */
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { AppendResult } from '../../log/log-contract.ts';

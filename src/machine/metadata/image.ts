@@ -1,9 +1,7 @@
 /**
  * The cluster's metadata: the state that results from a replay of `__cluster_metadata-0`. Only `apply` changes it, one record at
  * a time, and the same records give the same image on every node. All other code only reads the image.
- *
- * Invariants: topicsByName and topicsById contain the same topics; partition indexes of a topic are 0 to n - 1; configs of a
- * deleted topic are removed; a resource without configs has no entry.
+ * SPEC.md lists the invariants.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { AccessControlEntryRecord } from '../../wire/generated/records/access-control-entry-record.ts';

@@ -11,6 +11,7 @@ import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { type MetadataChange, MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import { stringOfUuid } from '../../../src/wire/uuid.ts';
+import { violations } from './invariants.ts';
 
 const NONE: ReadonlyMap<string, string> = new Map();
 
@@ -77,6 +78,8 @@ export class Cluster {
   ): ControllerOperations[K]['reply'] {
     const { records, reply } = step(operation, request, this.around());
     this.apply(records);
+    const broken = violations(this.image, this.changes);
+    if (broken.length > 0) throw new Error(`after ${operation}: ${broken.join('; ')}`);
     return reply;
   }
 
