@@ -169,7 +169,7 @@ export async function lockFile(path: string, smith: LockFunctions = HERE): Promi
     for (const step of undo.splice(0).reverse()) step();
   };
   try {
-    // Other processes cannot have locked a new file.
+    // Other processes cannot have locked a new file. Reading the kernel's list of locks takes milliseconds.
     const isTaken = systemLock === 'taken' || (systemLock === 'unknown' && !isNew && (await hasRecordLock(file)));
     const release = isTaken ? undefined : await smith.claimName(file);
     if (release !== undefined) {

@@ -1,7 +1,7 @@
 /** Threads through node:worker_threads: each runs one file of this program. */
 import type { Port, Threads } from './threads.ts';
 
-/** The module is loaded when the first thread starts. */
+/** The module is loaded when the first thread starts, because loading it would delay the startup. */
 const workerThreads = () => process.getBuiltinModule('node:worker_threads');
 
 /** Each thread runs the file to which `urlOf` points. */

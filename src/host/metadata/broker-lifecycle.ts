@@ -32,7 +32,7 @@ export interface BrokerLifecycleOptions {
 
 type Phase = 'starting' | 'caughtUp' | 'serving' | 'leaving' | 'gone';
 
-/** The longest delay between heartbeats while the broker starts or shuts down. The first delays are shorter. */
+/** The longest delay between heartbeats while the broker starts or shuts down, since each step waits for a heartbeat. */
 const TRANSITION_HEARTBEAT_MS = 10;
 
 /** A controller election takes less time than this number of heartbeat intervals. */
