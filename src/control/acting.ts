@@ -1,10 +1,7 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
-import type { TProperties, TSchema } from 'typebox';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure, type FailureCode, failureOf } from './failure.ts';
-import type { Input, Operation } from './operation.ts';
-
-export type Checked = Input<TProperties, TSchema>;
+import type { Checked, Operation } from './operation.ts';
 
 /** A broker that the interface controls, in this process or another. */
 export interface Actor {
@@ -28,11 +25,16 @@ export function actorWith(id: number, laboratory: () => Promise<Laboratory> | un
     isElsewhere: false,
     act: async (operation, input) => {
       const found = await laboratory();
-      if (found !== undefined) return operation.run(found, input);
+      if (found !== undefined) return runOnBroker(operation, found, input);
       if (operation.whileDown !== undefined) return operation.whileDown;
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
   };
+}
+
+function runOnBroker(operation: Operation, laboratory: Laboratory, input: Checked): unknown {
+  if (operation.runsOn === 'registry') throw new Error(`${operation.path} needs the schema registry, not a broker`);
+  return operation.runsOn === 'kafka' ? operation.run(laboratory.kafka, input) : operation.run(laboratory, input);
 }
 
 /** Returns the broker with the given id, or all brokers if `named` is undefined. */

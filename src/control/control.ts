@@ -1,14 +1,15 @@
 /** The control interface: an HTTP handler for the operations in the table. */
+import type { Router } from '../basics/router.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
-import { type Actor, actorsOf, actTogether, type Checked } from './acting.ts';
+import { type Actor, actorsOf, actTogether } from './acting.ts';
 import { checkBody, checkedParameters } from './checking.ts';
 import { documentOf } from './document.ts';
 import { Failure, FAILURES, failureOf } from './failure.ts';
 import { type Access, refuseOtherNames, refuseOtherSites, requireToken, welcome } from './guard.ts';
-import type { Act, Operation, Text } from './operation.ts';
+import type { Act, Checked, Operation, Text } from './operation.ts';
 import { type AnyKafka, isPage, pageAt, type PageFiles } from './pages.ts';
-import { routeOf } from './routing.ts';
+import { operationRouter } from './routing.ts';
 import { operationsOf } from './reading.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { streamTogether } from './streaming.ts';
@@ -89,7 +90,7 @@ async function answerTo(request: HttpRequest, options: ControlOptions, served: S
         isSecured: access.isSecured,
       }),
     );
-  const { operation, parameters } = routeOf(served.routed, method, path);
+  const { route: operation, parameters } = served.router(method, path.split('/'));
   if (operation.changes && anyKafka?.allowsChanges === false)
     throw new Failure('conflict', 'this console only reads; start blumfeld console with --allow-changes to change the cluster');
   if (operation.changes) requireToken(request, access);
@@ -97,14 +98,14 @@ async function answerTo(request: HttpRequest, options: ControlOptions, served: S
 }
 
 interface Served {
-  readonly routed: readonly Operation[];
+  readonly router: Router<Operation>;
   readonly documented: readonly Operation[];
 }
 
 function servedBy(anyKafka: AnyKafka | undefined): Served {
-  if (anyKafka === undefined) return { routed: ROUTED, documented: OPERATIONS };
+  if (anyKafka === undefined) return { router: operationRouter(ROUTED), documented: OPERATIONS };
   const routed = operationsOf(anyKafka);
-  return { routed, documented: routed.filter(({ changes }) => anyKafka.allowsChanges || !changes) };
+  return { router: operationRouter(routed), documented: routed.filter(({ changes }) => anyKafka.allowsChanges || !changes) };
 }
 
 interface RoutedRequest {
@@ -127,11 +128,11 @@ async function perform(
     signal: request.signal,
     accept: request.headers['accept'],
   };
-  if (operation.runWithRegistry !== undefined) return json(200, await operation.runWithRegistry(options.registry, input));
-  if (options.cluster !== undefined && operation.runInCluster !== undefined) {
+  if (operation.runsOn === 'registry') return json(200, await operation.run(options.registry, input));
+  if (options.cluster !== undefined && operation.runsOn === 'restorable') {
     if (named !== undefined)
       throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${named}`);
-    return json(200, await operation.runInCluster(options.cluster, input));
+    return json(200, await operation.run(options.cluster, input));
   }
   const actors = actorsOf(options.actors, named);
   const [first] = actors;

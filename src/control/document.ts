@@ -69,7 +69,7 @@ function described(operation: Operation, { isCluster, isSecured }: About): objec
     summary,
     ...(description === undefined ? {} : { description }),
     ...(changes || isSecured ? { security: [{ token: [] }] } : {}),
-    parameters: [...parametersOf(operation), ...(isCluster && operation.runInCluster === undefined ? [OF_BROKER] : [])],
+    parameters: [...parametersOf(operation), ...(isCluster && operation.runsOn !== 'restorable' ? [OF_BROKER] : [])],
     ...(body === undefined ? {} : { requestBody: { required: true, content: { 'application/json': sent } } }),
     responses: {
       200: answer,
@@ -80,10 +80,11 @@ function described(operation: Operation, { isCluster, isSecured }: About): objec
 }
 
 /** The schema of the response. A cluster lists the responses of its brokers, unless the operation merges them. */
-function answerOf({ answer, format, merge, actsOnce, runInCluster, together }: Operation, isCluster: boolean): TSchema {
+function answerOf({ answer, format, merge, actsOnce, runsOn, together }: Operation, isCluster: boolean): TSchema {
   if (
     !isCluster ||
-    (runInCluster ?? together) !== undefined ||
+    runsOn === 'restorable' ||
+    together !== undefined ||
     merge !== undefined ||
     (actsOnce ?? false) !== false ||
     format === 'text'

@@ -58,13 +58,19 @@ export interface Example<P extends TProperties, B extends TSchema> {
   readonly body?: Static<B>;
 }
 
-export interface Input<P extends TProperties, B extends TSchema> {
-  readonly parameters: Static<TObject<P>>;
-  readonly body: Static<B>;
+/** The input of any operation. It has been checked against the schemas of that operation. */
+export interface Checked {
+  readonly parameters: object;
+  readonly body: unknown;
   /** Aborted when the client has closed its connection. */
   readonly signal: AbortSignal;
   /** The Accept header of the request. */
   readonly accept: string | undefined;
+}
+
+export interface Input<P extends TProperties, B extends TSchema> extends Checked {
+  readonly parameters: Static<TObject<P>>;
+  readonly body: Static<B>;
 }
 
 /** A response in a format other than JSON. It is sent in pieces, so that other requests can be processed in between. */
@@ -81,7 +87,7 @@ export type Sent<T> = T extends readonly (infer E)[]
     : T;
 
 /** Runs an operation on one broker of a cluster. */
-export type Act<G = Readonly<Record<string, unknown>>> = (parameters: G, signal: AbortSignal) => Promise<unknown>;
+export type Act<G = object> = (parameters: G, signal: AbortSignal) => Promise<unknown>;
 
 interface Answered<P extends TProperties, B extends TSchema, A extends TSchema> extends Described<P, B> {
   readonly answer: A;
@@ -121,8 +127,24 @@ interface Streaming<P extends TProperties, B extends TSchema, A extends TSchema>
   runOnKafka?(kafka: Kafka, input: Input<P, B>): AsyncIterable<Sent<Static<A>>>;
 }
 
-/** Any operation in the table. Its input is valid when a `run` function is called. */
-export interface Operation extends Described<TProperties, TSchema> {
+/** What an operation runs on. */
+type Runner =
+  /** A broker of Blumfeld. */
+  | { readonly runsOn: 'broker'; run(laboratory: Laboratory, input: Checked): unknown }
+  /** Any Kafka cluster, only with Kafka's protocol. */
+  | { readonly runsOn: 'kafka'; run(kafka: Kafka, input: Checked): unknown }
+  /** A broker of Blumfeld, or any Kafka cluster in another way. */
+  | {
+      readonly runsOn: 'broker or kafka';
+      run(laboratory: Laboratory, input: Checked): unknown;
+      runOnKafka(kafka: Kafka, input: Checked): unknown;
+    }
+  /** A single broker or a whole cluster, but not one broker of a cluster. */
+  | { readonly runsOn: 'restorable'; run(target: Restorable, input: Checked): unknown }
+  /** The schema registry, without a broker. */
+  | { readonly runsOn: 'registry'; run(registry: SchemaRegistry | undefined, input: Checked): unknown };
+
+interface Responding extends Described<TProperties, TSchema> {
   readonly answer: TSchema;
   /**
    * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side ends it. `text`: any other
@@ -131,30 +153,30 @@ export interface Operation extends Described<TProperties, TSchema> {
   readonly format: 'json' | 'lines' | 'text';
   readonly contentType: string;
   readonly whileDown?: unknown;
-  /** Runs the operation with the schema registry, without a broker. */
-  runWithRegistry?(registry: SchemaRegistry | undefined, input: Input<TProperties, TSchema>): unknown;
-  /** Runs the operation on a whole cluster. It cannot run on a single broker of the cluster. */
-  runInCluster?(cluster: Restorable, input: Input<TProperties, TSchema>): unknown;
-  /** Runs the operation on any Kafka cluster, only with Kafka's protocol. */
-  runOnKafka?(kafka: Kafka, input: Input<TProperties, TSchema>): unknown;
-  run(laboratory: Laboratory, input: Input<TProperties, TSchema>): unknown;
   merge?(answers: readonly unknown[], brokers: readonly number[]): unknown;
-  together?(brokers: readonly Act[], input: Input<TProperties, TSchema>): Promise<unknown>;
+  together?(brokers: readonly Act[], input: Checked): Promise<unknown>;
   isUnavailable?(answer: unknown): boolean;
 }
+
+/** Any operation in the table. */
+export type Operation = Responding & Runner;
+
+const AS_JSON = { format: 'json', contentType: 'application/json' } as const;
+
+const brokerOrKafka = <F>(runOnKafka: F | undefined) =>
+  runOnKafka === undefined ? ({ runsOn: 'broker' } as const) : ({ runsOn: 'broker or kafka', runOnKafka } as const);
 
 export function operation<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
   one: Answering<P, B, A>,
 ): Operation {
-  return { ...one, format: 'json', contentType: 'application/json' } as Operation;
+  return { ...one, ...AS_JSON, ...brokerOrKafka(one.runOnKafka) };
 }
 
 /** An operation that only uses Kafka's protocol. */
 export function operationOfKafka<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
   one: Administering<P, B, A>,
 ): Operation {
-  const run: Answering<P, B, A>['run'] = ({ kafka }, input) => one.run(kafka, input);
-  return { ...operation({ ...one, run }), runOnKafka: one.run } as Operation;
+  return { ...one, ...AS_JSON, runsOn: 'kafka' };
 }
 
 /** An operation that applies to a single broker or to a whole cluster, such as a reset. */
@@ -164,7 +186,7 @@ export function operationOfRestorable<A extends TSchema, P extends TProperties =
     run(target: Restorable, input: Input<P, B>): Promise<Sent<Static<A>>>;
   },
 ): Operation {
-  return { ...operation(one), runInCluster: one.run } as Operation;
+  return { ...one, ...AS_JSON, runsOn: 'restorable' };
 }
 
 /** An operation that uses only the schema registry, and no broker. */
@@ -176,23 +198,22 @@ export function operationOfRegistry<A extends TSchema, P extends TProperties = T
     readonly withoutRegistry?: Sent<Static<A>>;
   },
 ): Operation {
-  const { run, withoutRegistry, ...described } = one;
-  const runWithRegistry = async (registry: SchemaRegistry | undefined, input: Input<P, B>): Promise<Sent<Static<A>>> => {
-    if (registry !== undefined) return run(registry, input);
-    if (withoutRegistry !== undefined) return withoutRegistry;
+  const run = async (registry: SchemaRegistry | undefined, input: Input<P, B>): Promise<Sent<Static<A>>> => {
+    if (registry !== undefined) return one.run(registry, input);
+    if (one.withoutRegistry !== undefined) return one.withoutRegistry;
     throw new Failure('missing', 'there is no schema registry; start the broker with --schema-registry 8081');
   };
-  return { ...operation({ ...described, run: () => ({}) as Sent<Static<A>> }), runWithRegistry } as Operation;
+  return { ...one, ...AS_JSON, runsOn: 'registry', run };
 }
 
 /** A stream: each value that `run` yields is sent as a line of JSON. */
 export function stream<A extends TSchema, P extends TProperties = TProperties, B extends TSchema = TSchema>(
   one: Streaming<P, B, A>,
 ): Operation {
-  return { ...one, format: 'lines', contentType: 'application/x-ndjson' } as Operation;
+  return { ...one, format: 'lines', contentType: 'application/x-ndjson', ...brokerOrKafka(one.runOnKafka) };
 }
 
 /** An operation whose response has a format other than JSON. */
 export function text<P extends TProperties = TProperties, B extends TSchema = TSchema>(one: Writing<P, B>): Operation {
-  return { ...one, format: 'text', answer: Type.String() } as Operation;
+  return { ...one, format: 'text', answer: Type.String(), runsOn: 'broker' };
 }

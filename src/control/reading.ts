@@ -90,8 +90,8 @@ const ClusterNames = Type.Object({
 export const operationsOf = ({ clusters = [] }: AnyKafka): readonly Operation[] => [
   ...OF_CLUSTER,
   ...OPERATIONS.filter(
-    ({ method, path, runOnKafka, runWithRegistry }) =>
-      (runOnKafka ?? runWithRegistry) !== undefined && !OF_CLUSTER.some((own) => own.method === method && own.path === path),
+    ({ method, path, runsOn }) =>
+      runsOn !== 'broker' && runsOn !== 'restorable' && !OF_CLUSTER.some((own) => own.method === method && own.path === path),
   ),
   operationOfKafka({
     method: 'GET',
@@ -112,8 +112,10 @@ export function actorOfKafka(kafka: Kafka, byteRate: number): Actor {
     isElsewhere: true,
     act: async (operation, input) => {
       if (operation.changes) forget();
-      if (operation.runOnKafka === undefined) throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);
-      return operation.runOnKafka(operation.changes ? kafka : careful, input);
+      const cluster = operation.changes ? kafka : careful;
+      if (operation.runsOn === 'kafka') return operation.run(cluster, input);
+      if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
+      throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);
     },
   };
 }

@@ -4,12 +4,14 @@ import type { PartitionEnd } from '../lab/clearing/clearing.ts';
 import type { Former, Places, SnapshotNode } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
-import { routeOf } from './routing.ts';
+import { operationRouter } from './routing.ts';
+
+const routeOf = operationRouter(NODE_OPERATIONS);
 
 /** Its functions reject with a Failure. */
 export function nodeElsewhere(actor: Actor): SnapshotNode {
   const ask = async <T = undefined>(step: string, body: object = {}): Promise<T> => {
-    const { operation, parameters } = routeOf(NODE_OPERATIONS, 'POST', `/api/node/${step}`);
+    const { route: operation, parameters } = routeOf('POST', `/api/node/${step}`.split('/'));
     const signal = new AbortController().signal;
     return (await actor.act(operation, { parameters, body, signal, accept: undefined })) as T;
   };

@@ -1,8 +1,8 @@
 /** A broker in another process: sends operations to its own control interface. */
 import type { HttpCaller } from '../world/http.ts';
-import type { Actor, Checked } from './acting.ts';
+import type { Actor } from './acting.ts';
 import { Failure, type FailureCode, FAILURES } from './failure.ts';
-import type { Operation, Text } from './operation.ts';
+import type { Checked, Operation, Text } from './operation.ts';
 import { fullPathOf } from './routing.ts';
 
 export interface RemoteInterface {
@@ -48,7 +48,7 @@ async function send(
   }
 }
 
-function targetOf(operation: Operation, parameters: Readonly<Record<string, unknown>>): string {
+function targetOf(operation: Operation, parameters: object): string {
   const query = new URLSearchParams();
   let path = fullPathOf(operation);
   for (const [name, value] of Object.entries(parameters)) {

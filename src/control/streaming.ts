@@ -1,7 +1,7 @@
 /** Merges the streams of all brokers of a cluster. Each value names its broker in `broker`. */
-import type { Actor, Checked } from './acting.ts';
+import type { Actor } from './acting.ts';
 import { Failure, failureOf } from './failure.ts';
-import type { Operation } from './operation.ts';
+import type { Checked, Operation } from './operation.ts';
 
 interface Arrival {
   readonly broker: number;

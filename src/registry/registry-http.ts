@@ -2,6 +2,7 @@
  * The HTTP interface of the registry, which is that of Confluent's registry. Every response, including an error, has a media type
  * that the client accepts.
  */
+import type { Found } from '../basics/router.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -9,8 +10,8 @@ import { RegistryError, storeFailed, tooLarge } from './errors.ts';
 import { isObject, type Json, parsed } from './json.ts';
 import type { Registry } from './registry.ts';
 import { forbidden, isPermitted, mayRead, type Permits } from './permissions.ts';
-import { BareText, Query } from './routes/route.ts';
-import { type Found, partsOf, routeFor } from './routes/table.ts';
+import { BareText, Query, type Route } from './routes/route.ts';
+import { partsOf, routeFor } from './routes/table.ts';
 import { RegistryState } from './state/registry-state.ts';
 import { contextNamed, normalizedSubject, prefixOf, relativeTo } from './subject.ts';
 
@@ -105,7 +106,7 @@ async function answerTo(request: HttpRequest, { registry, access }: RegistryHttp
 }
 
 /** A path may begin with a context, which then applies to the subject in the path and to the subjects in the query. */
-function routeIn(method: string, parts: readonly string[], query: URLSearchParams): Found {
+function routeIn(method: string, parts: readonly string[], query: URLSearchParams): Found<Route> {
   const [first, named, ...rest] = parts;
   if (first !== 'contexts' || named === undefined || rest.length === 0) return routeFor(method, parts);
   const context = contextNamed(named);

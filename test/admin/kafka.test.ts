@@ -5,19 +5,16 @@ import type { Kafka } from '../../src/client/kafka.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
-import type { Operation } from '../../src/control/operation.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
 
-const ADMINISTRATION = OPERATIONS.filter(({ runOnKafka }) => runOnKafka !== undefined);
+const ADMINISTRATION = OPERATIONS.filter((one) => one.runsOn === 'kafka' || one.runsOn === 'broker or kafka');
 const CHANGES = ADMINISTRATION.filter(({ changes, path }) => changes && path !== 'acls');
 
-const run = (kafka: Kafka, { runOnKafka, example }: Operation): unknown =>
-  runOnKafka?.(kafka, {
-    parameters: { ...example?.parameters },
-    body: example?.body,
-    signal: new AbortController().signal,
-    accept: undefined,
-  });
+function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown {
+  const { parameters = {}, body } = operation.example ?? {};
+  const input = { parameters, body, signal: new AbortController().signal, accept: undefined };
+  return operation.runsOn === 'kafka' ? operation.run(kafka, input) : operation.runOnKafka(kafka, input);
+}
 
 describe('administrative operations', function () {
   this.timeout(30_000);

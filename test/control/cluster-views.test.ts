@@ -7,7 +7,7 @@ import type { GroupDescription, GroupList } from '../../src/control/operations/g
 import type { SettingsList } from '../../src/control/operations/settings.ts';
 import type { TopicDescription, TopicList } from '../../src/control/operations/topics.ts';
 import type { OpenTransactions } from '../../src/control/operations/transactions.ts';
-import { routeOf } from '../../src/control/routing.ts';
+import { operationRouter } from '../../src/control/routing.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
 import { controlOf } from '../support/control.ts';
 import { client } from '../support/kafkajs.ts';
@@ -23,7 +23,7 @@ describe('operations on a cluster', () => {
     given: Readonly<Record<string, string>> = {},
     body?: unknown,
   ): Promise<T> => {
-    const { operation, parameters } = routeOf(OPERATIONS, method, `/api/${path}`);
+    const { route: operation, parameters } = operationRouter(OPERATIONS)(method, `/api/${path}`.split('/'));
     const actors = [...cluster.brokers].map(([id, broker]) => actorWith(id, () => broker.laboratory));
     const input = { parameters: { ...parameters, ...given }, body, signal: new AbortController().signal, accept: undefined };
     return (await actTogether(actors, operation, input)) as T;

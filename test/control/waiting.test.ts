@@ -75,10 +75,10 @@ it('waiting for messages of a cluster times out, even if messages keep arriving'
   const begin = performance.now();
   const messages: object[] = [];
   // Adds a message each time the operation asks for messages.
-  const leader: Act = async ({ messages: wanted }) => {
+  const leader: Act = async (parameters) => {
     await new Promise((resolve) => setImmediate(resolve));
     if (performance.now() - begin > 2000) throw new Failure('timeout', 'waited 2000 ms for more');
-    if (wanted !== 0) messages.push({ timestamp: messages.length });
+    if ('messages' in parameters && parameters.messages !== 0) messages.push({ timestamp: messages.length });
     return { messages };
   };
   const parameters = { topic: 'orders', messages: 1e9, timeoutMs: 20 };

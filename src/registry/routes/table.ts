@@ -1,4 +1,5 @@
 /** All routes, and the search for the route of a request. */
+import { decodedPart, routerOf } from '../../basics/router.ts';
 import { RegistryError } from '../errors.ts';
 import { COMPATIBILITY_ROUTES } from './compatibility.ts';
 import type { Route } from './route.ts';
@@ -15,56 +16,16 @@ const ROUTES: readonly Route[] = [
   ...SERVER_ROUTES,
 ];
 
-interface Way {
-  readonly route: Route;
-  readonly steps: readonly string[];
-}
-
-/** The routes by the number of segments in their path and the first segment, which is never a parameter. */
-const WAYS = new Map<string, Way[]>();
-for (const route of ROUTES) {
-  const steps = partsOf(route.path);
-  const place = placeOf(steps);
-  WAYS.set(place, [...(WAYS.get(place) ?? []), { route, steps }]);
-}
-
-function placeOf(parts: readonly string[]): string {
-  return `${parts.length} ${parts[0] ?? ''}`;
-}
-
-const isParameter = (step: string): boolean => step.startsWith('{');
-
 /** The decoded parts of a path, without empty ones at its end. */
 export function partsOf(path: string): readonly string[] {
   const parts = path.split('/').slice(1);
   while (parts.at(-1) === '') parts.pop();
-  return parts.map(decoded);
+  return parts.map((part) => decodedPart(part, (message) => new RegistryError(400, message)));
 }
 
-function decoded(part: string): string {
-  if (!part.includes('%')) return part;
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    throw new RegistryError(400, `${part} is not valid in a URL: each % must be followed by two hexadecimal digits`);
-  }
-}
-
-export interface Found {
-  readonly route: Route;
-  readonly parameters: Readonly<Record<string, string>>;
-}
-
-export function routeFor(method: string, parts: readonly string[]): Found {
-  const wanted = method === 'HEAD' ? 'GET' : method;
-  let isKnown = false;
-  for (const { route, steps } of WAYS.get(placeOf(parts)) ?? []) {
-    if (!steps.every((step, at) => step === parts[at] || isParameter(step))) continue;
-    isKnown = true;
-    if (route.method !== wanted) continue;
-    const parameters: Record<string, string> = {};
-    for (const [at, step] of steps.entries()) if (isParameter(step)) parameters[step.slice(1, -1)] = parts[at] ?? '';
-    return { route, parameters };
-  }
-  throw isKnown ? new RegistryError(405, 'HTTP 405 Method Not Allowed') : new RegistryError(404, 'HTTP 404 Not Found');
-}
+export const routeFor = routerOf(ROUTES, {
+  templateOf: ({ path }) => partsOf(path),
+  parameterOf: (part) => part,
+  errorOf: (allowed) =>
+    allowed.length === 0 ? new RegistryError(404, 'HTTP 404 Not Found') : new RegistryError(405, 'HTTP 405 Method Not Allowed'),
+});
