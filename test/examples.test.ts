@@ -18,7 +18,7 @@ import { ask } from './support/one-question.ts';
 
 const documents = ['README.md', ...readdirSync('docs').map((name) => `docs/${name}`)].filter((path) => path.endsWith('.md'));
 const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go', 'yaml']);
-const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn|kafka-configs|kafka-features\.sh|kafka-client-metrics) /m;
+const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn|kafka-client-metrics) /m;
 
 /** Programs that run until Ctrl-C, with their expected output. */
 const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
@@ -122,6 +122,7 @@ describe('examples', function () {
     // `--port 0` selects free ports. By default, the cluster uses consecutive ports, and some of them may be in use.
     there = there.replace('blumfeld cluster', 'blumfeld cluster --port 0');
     const ports = new Map<string, number>();
+    if (text.includes('--bootstrap-server localhost:9092')) ports.set('9092', Number(broker.bootstrapServers.split(':')[1]));
     for (const port of there.match(PORT) ?? []) ports.set(port, ports.get(port) ?? (await freePort()));
     there = there.replaceAll(PORT, (port) => String(ports.get(port)));
     await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));

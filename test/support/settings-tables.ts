@@ -1,5 +1,6 @@
 /** Generates the tables in docs/settings.md from the configs that the broker supports. */
-import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
+import { effectOf } from '../../src/config/documentation.ts';
+import { BROKER_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
 import { withPart } from './generated-part.ts';
 
 const escaped = (text: string): string => text.replaceAll('|', '\\|').replaceAll('*', '\\*').replaceAll('_', '\\_');
@@ -30,7 +31,19 @@ function topicTable(): string {
   return ['| config | default | for all topics | what it does |', '|---|---|---|---|', ...rows].join('\n');
 }
 
+function groupTable(): string {
+  const rows = GROUP_CONFIGS.flatMap((fact) => {
+    const effect = effectOf(fact);
+    if (effect === undefined || fact.internal === true) return [];
+    const fallback = typeof fact.broker === 'string' ? `the broker's ${code(fact.broker)}` : defaultOf(fact);
+    return [`| ${code(fact.name)} | ${fallback} | ${escaped(effect)} |`];
+  });
+  return ['| config | default | what it does |', '|---|---|---|', ...rows].join('\n');
+}
+
 /** Returns the text of docs/settings.md with updated tables. */
 export function withSettings(document: string): string {
-  return withPart(withPart(document, 'broker', brokerTable()), 'topic', topicTable());
+  const withBroker = withPart(document, 'broker', brokerTable());
+  const withTopic = withPart(withBroker, 'topic', topicTable());
+  return withPart(withTopic, 'group', groupTable());
 }
