@@ -1,8 +1,7 @@
 /**
- * Runs client programs against a broker and evaluates their results, or prints a report of all results.
+ * Runs a client's program against a broker and evaluates its results, or prints a report of all results.
  *
- *   node build/compat/clients.js run CLIENT COMMAND ... [-- CLIENT COMMAND ...]
- *       each with a separate broker; BOOTSTRAP=HOST:PORT uses an existing one, ONLY=CLIENT skips the others
+ *   node build/compat/clients.js run CLIENT COMMAND ...     with a new broker; BOOTSTRAP=HOST:PORT uses an existing one
  *   node build/compat/clients.js report
  *
  * A program gets the address of the broker in BOOTSTRAP, and a prefix for its topics and groups in PREFIX. It prints one line for
@@ -17,7 +16,6 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { removeFolder, temporaryFolder } from './temporary-folder.ts';
 import { startBlumfeld } from './brokers.ts';
 import { endsWithThis } from '../test/support/own-children.ts';
@@ -29,21 +27,14 @@ interface Outcome {
   readonly why: string;
 }
 
-/** The root folder of the repository. This file runs in build/compat, or in build/NAME/compat. */
-const ROOT = (() => {
-  let folder = fileURLToPath(new URL('.', import.meta.url));
-  while (!existsSync(join(folder, 'package.json'))) folder = join(folder, '..');
-  return folder;
-})();
-const COMPAT = join(ROOT, 'compat');
-const REPORT = join(ROOT, 'build', 'compat-report');
-const PASSES = join(COMPAT, 'passes.json');
+const REPORT = 'build/compat-report';
+const PASSES = 'compat/passes.json';
 /** Several times as long as the slowest client takes. */
 const LONGEST_SECONDS = 480;
 /** Without this setting, the broker looks for timed-out transactions only every ten seconds. */
 const OVERRIDES = ['transaction.abort.timed.out.transaction.cleanup.interval.ms=500'];
 
-const scenarios = Object.keys(JSON.parse(readFileSync(join(COMPAT, 'scenarios.json'), 'utf8')) as Record<string, string>);
+const scenarios = Object.keys(JSON.parse(readFileSync('compat/scenarios.json', 'utf8')) as Record<string, string>);
 const passes = JSON.parse(readFileSync(PASSES, 'utf8')) as Record<string, string[]>;
 
 /** Runs the program, and reads the result of each scenario from its output. All other lines are only printed. */
@@ -103,7 +94,6 @@ function judge(client: string, outcomes: ReadonlyMap<string, Outcome>): { passed
 }
 
 async function run(client: string, command: readonly string[]): Promise<{ passed: number; failed: number }> {
-  console.log(`-- ${client}`);
   const given = process.env['BOOTSTRAP'];
   const folder = temporaryFolder('compat');
   const broker = given === undefined ? await startBlumfeld(folder, OVERRIDES) : undefined;
@@ -147,23 +137,10 @@ function report(): void {
   }
 }
 
-async function runAll(args: readonly string[]): Promise<void> {
-  let [passed, failed] = [0, 0];
-  for (let rest = args; rest.length > 0; ) {
-    const end = rest.includes('--') ? rest.indexOf('--') : rest.length;
-    const [client = '', ...command] = rest.slice(0, end);
-    rest = rest.slice(end + 1);
-    const only = process.env['ONLY'];
-    if (only !== undefined && only !== client) continue;
-    const counts = await run(client, command);
-    passed += counts.passed;
-    failed += counts.failed;
-  }
+const [verb, client, ...command] = process.argv.slice(2);
+if (verb === 'run' && client !== undefined) {
+  const { passed, failed } = await run(client, command);
   console.log(`${passed} passed, ${failed} failed`);
   process.exitCode = failed > 0 ? 1 : 0;
-}
-
-const [verb, ...args] = process.argv.slice(2);
-if (verb === 'run' && args.length > 1) await runAll(args);
-else if (verb === 'report') report();
-else throw new Error('usage: clients.js run CLIENT COMMAND ... [-- CLIENT COMMAND ...] | clients.js report');
+} else if (verb === 'report') report();
+else throw new Error('usage: clients.js run CLIENT COMMAND ... | clients.js report');

@@ -72,7 +72,7 @@ async function startAll(processes: Processes, start: (id: number) => Promise<Bro
 }
 
 async function startWithZooKeeper(processes: Processes, folder: string, version: string): Promise<void> {
-  const jars = execFileSync('compat/older-releases/jars', [version], { encoding: 'utf8' }).trim();
+  const jars = execFileSync('compat/get', ['kafka', 'broker', version], { encoding: 'utf8' }).trim();
   const zooKeeper = { port: await freePort(), isRunning: true };
   processes.controllers.push(startZooKeeper(folder, jars, zooKeeper.port));
   await startAll(processes, async (id) =>

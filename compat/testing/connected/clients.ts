@@ -6,7 +6,7 @@ import { COMPILED_CLIENTS } from './compiled-clients.ts';
 const FOLDER = 'compat/testing/connected';
 
 const python = (requirements: string, program: string) => (): string[] => [
-  printedBy('compat/python/venv', requirements),
+  printedBy('compat/get', 'python', requirements),
   '-B',
   join(FOLDER, program),
 ];
@@ -15,7 +15,7 @@ const python = (requirements: string, program: string) => (): string[] => [
 const kafkajs = (): string[] => [
   process.execPath,
   join(FOLDER, 'kafkajs.mjs'),
-  printedBy('compat/node/modules', 'compat/schemas'),
+  printedBy('compat/get', 'npm', 'compat/schemas'),
 ];
 
 export const CLIENTS: readonly Client[] = [

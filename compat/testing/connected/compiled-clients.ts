@@ -1,9 +1,8 @@
 /** The clients for Java and Go. */
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../../temporary-folder.ts';
 import { CLASSIC_ROLES, type Client, CONSUMER_ROLES, printedBy, type Role } from './client.ts';
 
+const FOLDER = 'compat/testing/connected/java';
 const JVM = ['java', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'];
 const CONSUMERS_AND_PRODUCERS: readonly Role[] = [...CLASSIC_ROLES, ...CONSUMER_ROLES, 'producer', 'transactional'];
 const STREAMS_ROLES: readonly Role[] = ['stream', 'stream-store'];
@@ -14,16 +13,12 @@ const java =
     // A killed JVM leaves its native libraries and state stores behind.
     const folder = temporaryFolder('connected');
     process.once('exit', () => removeFolder(folder));
-    const classPath = printedBy('compat/testing/connected/java/classes', program);
+    const jars = printedBy('compat/get', 'jars', `${FOLDER}/pom.xml`, '-P', program);
+    const classPath = printedBy('compat/get', 'classes', `${jars}/*`, `${FOLDER}/Application.java`, `${FOLDER}/${program}.java`);
     return [...JVM, `-Djava.io.tmpdir=${folder}`, ...properties, '-cp', classPath, program];
   };
 
-const go = (program: string) => (): string[] => {
-  const built = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'blumfeld/go/connected', program);
-  printedBy('compat/need', 'go', 'golang-go');
-  printedBy('go', 'build', '-C', 'compat/go', '-o', built, `./connected/${program}`);
-  return [built];
-};
+const go = (program: string) => (): string[] => [printedBy('compat/get', 'go', 'compat/go', `./connected/${program}`)];
 
 export const COMPILED_CLIENTS: Client[] = [
   { name: 'java', roles: [...CONSUMERS_AND_PRODUCERS, 'schemas'], command: java('JavaClient') },
