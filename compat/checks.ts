@@ -1,4 +1,4 @@
-/** Prints the result of each check. The last line is `N passed, M failed`, from which `run` computes the totals. */
+/** Prints the result of each check. The last line is `N passed, M failed`, from which `compat/run` computes the totals. */
 
 const MOST_LINES = 20;
 

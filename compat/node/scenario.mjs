@@ -48,8 +48,8 @@ function same(read, sent) {
 }
 
 /**
- * Waits until `condition` holds, by default for at most 40 seconds. Does not use `compat/until.ts`, because `run` copies only the files of this
- * folder to the clients' packages.
+ * Waits until `condition` holds, by default for at most 40 seconds. Does not use `compat/until.ts`, because
+ * `compat/get` copies only the files of this folder to the clients' packages.
  */
 async function until(what, condition, patienceMs = 40_000) {
   const deadline = Date.now() + patienceMs;

@@ -3,7 +3,7 @@
  *
  *   node build/compat/schemas/main.js PROGRAMS
  *
- * PROGRAMS is the output of `compat/schemas/programs`. Each program gets the URL of the registry in REGISTRY, and a prefix for
+ * `suites` builds PROGRAMS. Each program gets the URL of the registry in REGISTRY, and a prefix for
  * its subjects in PREFIX. It prints `ok NAME`, `FAIL NAME: why` or `n/a NAME: why` for each scenario. The last line of the output
  * is `N passed, N failed`.
  */

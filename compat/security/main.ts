@@ -4,7 +4,7 @@
  *
  *   node build/compat/security/main.js PROGRAMS JARS [apache-kafka]
  *
- * PROGRAMS is the output of `compat/security/programs`. With `apache-kafka`, runs only that broker. There is a check for each
+ * `suites` builds PROGRAMS. With `apache-kafka`, runs only that broker. There is a check for each
  * client and case. The last line is `N passed, N failed`.
  */
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Runs the parts that `run` describes. `node build/compat/tools/main.js TOOL-JARS BROKER-JARS [PART...]` */
+/** Runs the parts that the README describes. `node build/compat/tools/main.js TOOL-JARS BROKER-JARS [PART...]` */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';

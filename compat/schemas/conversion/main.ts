@@ -1,4 +1,4 @@
-/** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `run`. */
+/** Compares the conversion of records with the records that Apache Avro for Java and Python's protobuf print. See `suites`. */
 import { execFileSync } from 'node:child_process';
 import { isLikeText } from '../../../src/registry/records/avro-reader.ts';
 import { isArray, isObject, type Json, JsonNumber, parseJson } from '../../../src/registry/formats/json-text.ts';
