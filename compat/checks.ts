@@ -1,4 +1,5 @@
 /** Prints the result of each check. The last line is `N passed, M failed`, from which `compat/run` computes the totals. */
+import { removeFolder, temporaryFolder } from './temporary-folder.ts';
 
 const MOST_LINES = 20;
 
@@ -16,6 +17,18 @@ export class Checks {
   /** Reports a check that failed because of an unexpected error. */
   readonly broke = (name: string, error: unknown): void =>
     this.check(name, error instanceof Error ? (error.stack ?? error.message) : String(error));
+
+  /** Runs `work` in a temporary folder. If it throws, the check `name` has failed. */
+  async inFolder(name: string, work: (folder: string) => void | Promise<void>): Promise<void> {
+    const folder = temporaryFolder('checks');
+    try {
+      await work(folder);
+    } catch (error) {
+      this.broke(name, error);
+    } finally {
+      removeFolder(folder);
+    }
+  }
 
   /** Prints the totals, and sets the exit code. */
   end(): void {

@@ -1,7 +1,6 @@
 /**
  * Runs Apache Kafka's tools against Apache Kafka and against Blumfeld, both with an authorizer, and compares exit codes and
  * output. The runs include the tools for ACLs and users, and other tools that are run by users with few permissions.
- * `node build/compat/apache-kafka/access-beside.js TOOLS-JARS BROKER-JARS`
  */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +13,7 @@ import { makeKeyStores, STORE_PASSWORD } from './key-stores.ts';
 import { loginFile, PLAIN_MODULE, SCRAM_MODULE, securedDirectory } from './secured-directory.ts';
 import { compareSteps } from './step-comparison.ts';
 import { startToolServer } from './tool-server.ts';
+import { jarsOf } from './java.ts';
 
 const SETTINGS = [
   ...FEW_INTERNAL_PARTITIONS,
@@ -61,7 +61,4 @@ async function compare(toolJars: string, brokerJars: string): Promise<Checks> {
   return checks;
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
-(await compare(toolJars, brokerJars)).end();
+(await compare(jarsOf('tools'), jarsOf('broker'))).end();

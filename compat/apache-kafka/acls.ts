@@ -1,7 +1,7 @@
 /**
  * Sends random requests of users with random ACLs to Apache Kafka and Blumfeld, and compares the responses. The ACLs change
  * during the run.
- * `node build/compat/apache-kafka/acls.js JARS [REQUESTS]`
+ * `node build/compat/apache-kafka/acls.js [REQUESTS]`
  * The output contains the seed, and SEED replays the run. The last line is `N passed, N failed`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -13,6 +13,7 @@ import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { playStreams } from './differential/stream/streams.ts';
 import { PASSWORD, USERS } from './differential/stream/user-client.ts';
 import { warmUp } from './differential/warm-up.ts';
+import { jarsOf } from './java.ts';
 
 const users = Array.from({ length: USERS }, (_, i) => `user_u${i}="${PASSWORD}"`).join(' ');
 const SETTINGS = [
@@ -51,6 +52,6 @@ async function main(jars: string, requests: number): Promise<number> {
   }
 }
 
-const [jars, requests = '1500'] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const [requests = '1500'] = process.argv.slice(2);
 process.exitCode = await main(jars, Number(requests));

@@ -6,7 +6,7 @@
  * members subscribe to the same topics, the result of `uniform` depends on the order of a hash table. Only the number of
  * partitions of each member and the number of moved partitions must then be equal.
  *
- * `node build/compat/apache-kafka/assignors.js BROKER-JARS [GROUPS]`
+ * `node build/compat/apache-kafka/assignors.js [GROUPS]`
  * The output contains the seed, and SEED replays the run.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -17,7 +17,7 @@ import { ReplicaStripes } from '../../src/machine/metadata/replica-stripes.ts';
 import { numbersFrom, randomOf, SEED } from '../../test/support/property.ts';
 import { movedPartitions, RandomGroup, sizeOf } from '../../test/support/random-group.ts';
 import { Checks } from '../checks.ts';
-import { java } from './java.ts';
+import { jarsOf, java } from './java.ts';
 
 const SOURCE = 'compat/apache-kafka/GroupAnswers.java';
 const CHANGES_OF_GROUP = 8;
@@ -137,8 +137,8 @@ function* questions(groups: number): Generator<Question> {
   }
 }
 
-const [jars, groups = '8000'] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const [groups = '8000'] = process.argv.slice(2);
 console.log(`SEED=${SEED}`);
 const checks = new Checks();
 const all = [...questions(Number(groups))];

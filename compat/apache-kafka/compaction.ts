@@ -1,7 +1,6 @@
 /**
  * Lets Apache Kafka and Blumfeld each compact a copy of the same data directory twice. Then compares every field of every batch
  * and record, every index entry, the aborted transactions and the cleaner's checkpoint.
- * `node build/compat/apache-kafka/compaction.js BROKER-JARS`
  *
  * These values are not compared:
  * - The time of a delete horizon. Only its presence must be equal.
@@ -12,7 +11,6 @@
  */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
 import { difference, factsOfPartition } from './compaction/facts.ts';
@@ -20,6 +18,7 @@ import { addMore, compactLater, compactNow, load, moveTimesAway, TOPICS } from '
 import { newDirectory, type BrokerName, withBroker } from '../brokers.ts';
 import { LASTING } from './graduation/settings.ts';
 import { pause, until } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const checks = new Checks();
 const { check } = checks;
@@ -34,11 +33,10 @@ const PATIENCE_MS = 120_000;
 /** Longer than several runs of the cleaner, because it may clean the log again after it has written the checkpoint. */
 const SETTLED_MS = 2000;
 
-const jars = process.argv[2];
-if (jars === undefined) throw new Error('name the folder of the jars of Apache Kafka');
+const jars = jarsOf('broker');
 
 async function run(owner: BrokerName, folder: string, work: (client: PlainClient) => Promise<void>): Promise<void> {
-  await withBroker(await newDirectory(folder, SETTINGS), owner, jars as string, work);
+  await withBroker(await newDirectory(folder, SETTINGS), owner, jars, work);
 }
 
 /** Waits until the checkpoint shows that each topic is clean up to its active segment, and then a little longer. */
@@ -75,8 +73,7 @@ async function compacted(owner: BrokerName, base: string, folder: string): Promi
   });
 }
 
-const folder = temporaryFolder('compaction');
-try {
+await checks.inFolder('compaction beside Apache Kafka', async (folder) => {
   const base = join(folder, 'base');
   mkdirSync(base);
   await run('Blumfeld', base, load);
@@ -99,9 +96,5 @@ try {
     );
     check(`the cleaner's checkpoint, cleaned ${cleaning}`, difference(kafka ?? [], blumfeld ?? []));
   }
-} catch (error) {
-  checks.broke('compaction beside Apache Kafka', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

@@ -2,17 +2,16 @@
  * Sets every config of brokers, topics, groups and client metrics to systematic values (`config-values/values.ts`), with every
  * API that can do so, using `validateOnly`. Compares the error codes and messages. Then compares which settings prevent the
  * broker from starting. The messages for these may differ.
- * `node build/compat/apache-kafka/config-values.js BROKER-JARS`
  * The run takes half a minute.
  */
 import { join } from 'node:path';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { Checks } from '../checks.ts';
 import { withoutAccepted } from './accepted.ts';
 import { answersOf, makeTopic, probes } from './config-values/probes.ts';
 import { starts } from './config-values/starts.ts';
 import { newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
+import { jarsOf } from './java.ts';
 
 const checks = new Checks();
 
@@ -48,15 +47,9 @@ async function beginnings(jars: string): Promise<void> {
   checks.check(`${tried.length} settings to start with`, lines.length === 0 ? undefined : lines.join('\n'));
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
-const folder = temporaryFolder('config-values');
-try {
+const jars = jarsOf('broker');
+await checks.inFolder('the comparison', async (folder) => {
   await alterations(jars, folder);
   await beginnings(jars);
-} catch (error) {
-  checks.broke('the comparison', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

@@ -2,7 +2,6 @@
  * Compares consumer groups (KIP-848) on Apache Kafka and Blumfeld: the responses to random requests, the output of the tools
  * while a group has members, and the stored records. Then each broker takes over the other's data directory, and the members
  * continue with their epochs.
- * `node build/compat/apache-kafka/consumer-groups.js BROKER-JARS TOOLS-JARS`
  */
 import { join } from 'node:path';
 import { type Address, address, PlainClient } from '../../test/support/plain-client.ts';
@@ -33,6 +32,8 @@ import { commit, settled } from './graduation/calls.ts';
 import { LASTING } from './graduation/settings.ts';
 import { compareSteps, type Side } from './step-comparison.ts';
 import { startToolServer } from './tool-server.ts';
+import { jarsOf } from './java.ts';
+import { type Both, onBoth } from './both.ts';
 
 const REQUESTS = 2000;
 
@@ -71,14 +72,10 @@ async function switchOffOthers(broker: Address): Promise<void> {
 
 const checks = new Checks();
 const { check } = checks;
-const [jars, toolJars] = process.argv.slice(2);
-if (jars === undefined || toolJars === undefined)
-  throw new Error('name the folders of the jars of Apache Kafka and of its tools');
+const jars = jarsOf('broker');
+const toolJars = jarsOf('tools');
 
 const NAMES = ['Apache Kafka', 'Blumfeld'] as const;
-type Both<T> = readonly [T, T];
-const onBoth = async <T, U>(of: Both<T>, work: (one: T, index: 0 | 1) => Promise<U>): Promise<Both<U>> =>
-  Promise.all([work(of[0], 0), work(of[1], 1)]);
 
 const startedWith = (directories: Both<Directory>, names: Both<BrokerName>): Promise<Both<Broker>> =>
   onBoth(directories, (directory, index) => startBroker(directory, names[index], jars));

@@ -1,7 +1,6 @@
 /**
  * Starts Apache Kafka and Blumfeld on copies of the same damaged data directory. Compares the log start and end offsets, and the
  * response to a fetch at each batch.
- * `node build/compat/apache-kafka/damage.js BROKER-JARS`
  * `ONLY=words` selects the cases whose titles contain these words.
  */
 import { execFileSync } from 'node:child_process';
@@ -16,6 +15,7 @@ import { reasonToDiffer } from './accepted.ts';
 import { CLIENT, settled } from './graduation/calls.ts';
 import { newDirectory, type BrokerName, withBroker } from '../brokers.ts';
 import { LASTING } from './graduation/settings.ts';
+import { jarsOf } from './java.ts';
 
 const SETTINGS = [
   ...LASTING,
@@ -260,8 +260,7 @@ async function viewOf(owner: BrokerName, jars: string, { archive, path, damage, 
   }
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error('name the folder of the jars of Apache Kafka');
+const jars = jarsOf('broker');
 let passed = 0;
 let failed = 0;
 for (const one of CASES) {

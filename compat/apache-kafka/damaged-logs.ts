@@ -2,7 +2,6 @@
  * Compares how Apache Kafka and Blumfeld open hundreds of damaged logs. Each partition in the data directory is a copy of a small
  * log in which one file has random damage. Both brokers start on a copy of this directory, and everything that clients can read
  * of each log is compared.
- * `node build/compat/apache-kafka/damaged-logs.js BROKER-JARS`
  *
  * The directory was written by Blumfeld, which was shut down cleanly. KILLED=1 also tests a directory of Apache Kafka after a
  * kill. SEED replays a run. LOGS=n sets the number of logs of each kind. ONLY=plain-3 shows a single log. DIFFERENCES=1 shows all
@@ -22,6 +21,7 @@ import type { Seen } from './damaged-logs/conditions.ts';
 import { viewsOfApacheKafka } from './damaged-logs/survivors.ts';
 import { type Case, newPlace, viewsOf, withData } from './damaged-logs/views.ts';
 import { type BrokerName, type End, withBroker } from '../brokers.ts';
+import { jarsOf } from './java.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1) | 0;
 const COPIES = Number(process.env['LOGS'] ?? 36);
@@ -94,8 +94,7 @@ async function write(owner: BrokerName, jars: string, data: string, round: numbe
   await withBroker(directory, owner, jars, work, end);
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error('name the folder of the jars of Apache Kafka');
+const jars = jarsOf('broker');
 const folder = temporaryFolder('damaged-logs');
 const place = await newPlace(join(folder, 'place'));
 try {

@@ -2,7 +2,6 @@
  * Starts Apache Kafka and Blumfeld on copies of a data directory whose newest metadata snapshot is damaged. Compares whether they
  * start, and which topics exist. In one test there are older snapshots and the whole metadata log. In another test there is only
  * the damaged snapshot, and the log begins after it.
- * `node build/compat/apache-kafka/damaged-snapshots.js BROKER-JARS`
  * `ONLY=words` selects the cases whose titles contain these words.
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,6 +17,7 @@ import { reasonToDiffer } from './accepted.ts';
 import { CLIENT, settled } from './graduation/calls.ts';
 import { SOON_BACK, TRIMMING } from './graduation/settings.ts';
 import { trimMetadata } from './graduation/workload.ts';
+import { jarsOf } from './java.ts';
 
 interface Case {
   readonly title: string;
@@ -89,15 +89,14 @@ async function outcomeOf(directory: Directory, owner: BrokerName, jars: string):
   }
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error('name the folder of the jars of Apache Kafka');
+const jars = jarsOf('broker');
 const folder = temporaryFolder('damaged-snapshots');
 let passed = 0;
 let failed = 0;
 
 async function compare(isAlone: boolean): Promise<void> {
   const cases = CASES.filter((one) => one.isAlone === isAlone && one.title.includes(process.env['ONLY'] ?? ''));
-  if (cases.length === 0 || jars === undefined) return;
+  if (cases.length === 0) return;
   const settings = isAlone ? TRIMMING : ['metadata.log.max.record.bytes.between.snapshots=1500'];
   const place = await newDirectory(join(folder, isAlone ? 'alone' : 'among-others'), [
     ...FEW_INTERNAL_PARTITIONS,

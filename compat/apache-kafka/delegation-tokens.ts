@@ -1,7 +1,6 @@
 /**
  * Compares delegation tokens on Apache Kafka and Blumfeld: the responses to several SASL users in every version of every API,
  * authentication with tokens, and the exit codes and output of the tool.
- * `node build/compat/apache-kafka/delegation-tokens.js TOOLS-JARS BROKER-JARS`
  */
 import { join } from 'node:path';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
@@ -14,6 +13,7 @@ import { loginFile, passwordOf, SCRAM_MODULE, securedDirectory } from './secured
 import { comparableLines } from './tool-output.ts';
 import { startToolServer, type ToolServer } from './tool-server.ts';
 import { lastAnswer } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const TOOL = 'org.apache.kafka.tools.DelegationTokenCommand';
 const USERS = ['alice', 'bob', 'carol'] as const;
@@ -315,8 +315,5 @@ async function compare(toolJars: string, brokerJars: string): Promise<void> {
   }
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
-await compare(toolJars, brokerJars);
+await compare(jarsOf('tools'), jarsOf('broker'));
 checks.end();

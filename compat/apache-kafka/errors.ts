@@ -1,16 +1,12 @@
-/**
- * Compares the tables that are generated from `protocol/errors.json` with the errors of Apache Kafka's client.
- * `node build/compat/apache-kafka/errors.js BROKER-JARS`
- */
+/** Compares the tables that are generated from `protocol/errors.json` with the errors of Apache Kafka's client. */
 import { ERROR_TEXTS } from '../../src/wire/generated/error-texts.ts';
 import { ERROR_NAMES, ErrorCode } from '../../src/wire/generated/errors.ts';
 import { JAVA_EXCEPTIONS } from '../../src/wire/generated/java-exceptions.ts';
 import { RETRIABLE_ERRORS } from '../../src/wire/generated/retriable-errors.ts';
 import { Checks } from '../checks.ts';
-import { java } from './java.ts';
+import { jarsOf, java } from './java.ts';
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
 const { code: exitCode, stdout, stderr } = await java(jars, 'compat/apache-kafka/ErrorTable.java', []);
 if (exitCode !== 0) throw new Error(stderr);
 

@@ -5,7 +5,6 @@
  * stored records must be equal. Then each broker takes over the other's directory, and must advertise the same levels. Finally,
  * Java producers run at every level of transaction.version, and their records and those of the coordinators are compared.
  *
- * `node build/compat/apache-kafka/features.js TOOLS-JARS BROKER-JARS`
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,6 +23,7 @@ import {
 } from '../brokers.ts';
 import { startToolServer, type ToolServer } from './tool-server.ts';
 import { lastAnswer } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const PATIENCE_MS = 30_000;
 const DUMP = 'org.apache.kafka.tools.DumpLogSegments';
@@ -354,11 +354,8 @@ async function main(toolJars: string, brokerJars: string): Promise<void> {
   }
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
 try {
-  await main(toolJars, brokerJars);
+  await main(jarsOf('tools'), jarsOf('broker'));
 } catch (error) {
   checks.broke('the features run', error);
 }

@@ -1,7 +1,6 @@
 /**
  * Compares the files that Apache Kafka and Blumfeld store for the same requests: their names, batches, index entries, aborted
  * transactions, producer snapshots and checkpoints, all after a clean shutdown.
- * `node build/compat/apache-kafka/files.js BROKER-JARS`
  *
  * Logs and indexes must be equal byte by byte if clients set the timestamps and the broker does not recompress the batches. In
  * other logs, these values are not compared:
@@ -23,6 +22,7 @@ import { load, TOPICS } from './compaction/load.ts';
 import { CLIENT, produce, settled } from './graduation/calls.ts';
 import { newDirectory, type BrokerName, withBroker } from '../brokers.ts';
 import { LASTING } from './graduation/settings.ts';
+import { jarsOf } from './java.ts';
 
 const checks = new Checks();
 const { check } = checks;
@@ -38,8 +38,7 @@ const CUT_AT = 7;
 const EXACT: readonly string[] = ['plain', 'packed', 'idempotent', 'cut'];
 const FIRST_TIMESTAMP = Date.now() - 600_000;
 
-const jars = process.argv[2];
-if (jars === undefined) throw new Error('name the folder of the jars of Apache Kafka');
+const jars = jarsOf('broker');
 
 async function create(client: PlainClient, name: string, configs: Readonly<Record<string, string>>): Promise<void> {
   const pairs = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
@@ -81,8 +80,8 @@ async function everything(client: PlainClient): Promise<void> {
 /** Writes the data. Apache Kafka needs a formatted directory, so Blumfeld first starts briefly on both directories. */
 async function run(owner: BrokerName, folder: string): Promise<void> {
   const directory = await newDirectory(folder, SETTINGS);
-  await withBroker(directory, 'Blumfeld', jars as string, () => Promise.resolve());
-  await withBroker(directory, owner, jars as string, everything);
+  await withBroker(directory, 'Blumfeld', jars, () => Promise.resolve());
+  await withBroker(directory, owner, jars, everything);
 }
 
 /** Returns the file names of a partition, except for the file that only Apache Kafka writes for an epoch without records. */

@@ -6,10 +6,8 @@
  * Then the same test runs on directories that Apache Kafka created (`graduation/golden.ts`). Finally, the dump tool reads every
  * file.
  *
- * `node build/compat/apache-kafka/graduation.js BROKER-JARS TOOLS-JARS`
  */
 import { join } from 'node:path';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import { dumpEveryFile } from './dumped-files.ts';
 import { move } from './graduation/calls.ts';
@@ -20,6 +18,7 @@ import type { PlainClient } from '../../test/support/plain-client.ts';
 import { LASTING, TRIMMING } from './graduation/settings.ts';
 import { add, goOn, known, type Left, startIsKept, trimMetadata } from './graduation/workload.ts';
 import { startToolServer } from './tool-server.ts';
+import { jarsOf } from './java.ts';
 
 const checks = new Checks();
 const { check } = checks;
@@ -65,24 +64,12 @@ async function graduate(jars: string, folder: string, dataDirs: readonly string[
   }
 }
 
-async function inFolder(title: string, work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder('graduation');
-  try {
-    await work(folder);
-  } catch (error) {
-    checks.broke(title, error);
-  } finally {
-    removeFolder(folder);
-  }
-}
-
-const [jars, toolJars] = process.argv.slice(2);
-if (jars === undefined || toolJars === undefined)
-  throw new Error('name the folders of the jars of Apache Kafka and of its tools');
+const jars = jarsOf('broker');
+const toolJars = jarsOf('tools');
 const tools = startToolServer(toolJars);
 const only = process.env['ONLY'];
 if (only === undefined || only === 'rounds') {
-  await inFolder('the rounds', async (folder) => {
+  await checks.inFolder('the rounds', async (folder) => {
     const dataDirs = ['one', 'two'].map((name) => join(folder, name));
     await graduate(jars, folder, dataDirs);
     for (const dataDir of dataDirs) await dumpEveryFile(tools, dataDir, check);
@@ -90,7 +77,7 @@ if (only === undefined || only === 'rounds') {
 }
 for (const name of GOLDEN) {
   if (only !== undefined && only !== name) continue;
-  await inFolder(`the directory ${name}`, async (folder) => {
+  await checks.inFolder(`the directory ${name}`, async (folder) => {
     const dataDir = await graduateGolden(jars, folder, name, check);
     await dumpEveryFile(tools, dataDir, check);
   });

@@ -1,5 +1,5 @@
 /** Runs Java programs. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 
@@ -17,6 +17,10 @@ const FOR_SECONDS = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', 
  * output.
  */
 const SILENT = '-Xlog:disable';
+
+/** Returns the folder with the jars of Apache Kafka, which are downloaded if necessary. */
+export const jarsOf = (part: 'broker' | 'tools', release = ''): string =>
+  execFileSync('compat/get', ['kafka', part, release], { encoding: 'utf8' }).trim();
 
 /** Returns the path of the class data archive for a folder of jars. `class-archive.ts` writes this archive. */
 export const archiveOf = (jars: string): string => `${jars}.jsa`;

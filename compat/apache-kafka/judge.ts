@@ -1,6 +1,6 @@
 /**
  * Starts Apache Kafka and Blumfeld, and compares their responses.
- * `node build/compat/apache-kafka/judge.js JARS [ARGUMENTS OF differential/main]`
+ * `node build/compat/apache-kafka/judge.js [ARGUMENTS OF differential/main]`
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { startApacheKafka, startBlumfeld } from '../brokers.ts';
+import { jarsOf } from './java.ts';
 
 const COMPARE = fileURLToPath(new URL('differential/main.js', import.meta.url));
 
@@ -29,6 +30,6 @@ async function judge(jars: string, more: readonly string[]): Promise<number> {
   }
 }
 
-const [jars, ...more] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const more = process.argv.slice(2);
 process.exitCode = await judge(jars, more);

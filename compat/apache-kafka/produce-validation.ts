@@ -1,11 +1,9 @@
 /**
  * Sends record batches to Apache Kafka and to Blumfeld's validator. Most of the batches have a single error. Compares the error
  * code, the message and the record errors, and for accepted batches the stored bytes.
- * `node build/compat/apache-kafka/produce-validation.js BROKER-JARS`
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { ERROR_NAMES } from '../../src/wire/generated/errors.ts';
@@ -17,6 +15,7 @@ import { Checks } from '../checks.ts';
 import { newDirectory, withBroker } from '../brokers.ts';
 import { withoutAccepted } from './accepted.ts';
 import { produced, record, type Scenario, scenarios, TOPICS } from './produce-validation/scenarios.ts';
+import { jarsOf } from './java.ts';
 
 const CLIENT = 'produce-validation';
 const checks = new Checks();
@@ -134,15 +133,9 @@ async function compared(client: PlainClient, logDir: string): Promise<void> {
   }
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
-const folder = temporaryFolder('validation');
-try {
+const jars = jarsOf('broker');
+await checks.inFolder('batches are validated', async (folder) => {
   const directory = await newDirectory(folder);
   await withBroker(directory, 'Apache Kafka', jars, (client) => compared(client, join(folder, 'data')));
-} catch (error) {
-  checks.broke('batches are validated', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

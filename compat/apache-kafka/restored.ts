@@ -1,7 +1,6 @@
 /**
  * Restores a snapshot with Blumfeld, and then starts Apache Kafka on the data directory. Clients must read the same data from
  * both. Apache Kafka adds more data, and its dump tool reads every file.
- * `node build/compat/apache-kafka/restored.js BROKER-JARS TOOLS-JARS`
  */
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
@@ -15,6 +14,7 @@ import { difference, type Facts, factsOf } from './graduation/facts.ts';
 import { LASTING } from './graduation/settings.ts';
 import { add, known } from './graduation/workload.ts';
 import { startToolServer } from './tool-server.ts';
+import { jarsOf } from './java.ts';
 
 const checks = new Checks();
 const { check } = checks;
@@ -40,9 +40,8 @@ async function restored(directory: Directory): Promise<Facts> {
   return await asked((client) => factsOf(client, known(1)));
 }
 
-const [jars, toolJars] = process.argv.slice(2);
-if (jars === undefined || toolJars === undefined)
-  throw new Error('name the folders of the jars of Apache Kafka and of its tools');
+const jars = jarsOf('broker');
+const toolJars = jarsOf('tools');
 const tools = startToolServer(toolJars);
 const folder = temporaryFolder('restored');
 try {

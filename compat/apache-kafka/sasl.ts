@@ -1,7 +1,6 @@
 /**
  * Clients authenticate to Apache Kafka and to Blumfeld, with valid and invalid messages. Compares the bytes of all responses,
  * whether the broker closes the connection, and when.
- * `node build/compat/apache-kafka/sasl.js JARS`
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { pbkdf2Sync } from 'node:crypto';
@@ -18,6 +17,7 @@ import { reasonToDiffer } from './accepted.ts';
 import { AUDIENCE, bearerMessage, ISSUER, signedTokens } from './sasl/bearer-tokens.ts';
 import { startKeyServer } from './sasl/key-server.ts';
 import { type Scenario, SCENARIOS, SCRAM_USER, SESSION_MS, USERS } from './sasl/scenarios.ts';
+import { jarsOf } from './java.ts';
 
 const DELAY_MS = 1200;
 const ABREAST = 6;
@@ -264,4 +264,4 @@ async function main(jars: string): Promise<void> {
   checks.end();
 }
 
-await main(process.argv[2] ?? '');
+await main(jarsOf('broker'));

@@ -2,7 +2,6 @@
  * Lets Blumfeld and Apache Kafka take over a data directory with users, ACLs and delegation tokens from each other several times,
  * after clean shutdowns and after kills. In each round, the broker must enforce everything that earlier rounds created. It
  * deletes the entries that the previous broker has marked, and adds its own.
- * `node build/compat/apache-kafka/security-graduation.js JARS`
  */
 import { pbkdf2Sync } from 'node:crypto';
 import { readdirSync } from 'node:fs';
@@ -12,11 +11,11 @@ import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { ScramClient } from '../../test/support/sasl-tokens.ts';
 import { type BrokerName, type End, FEW_INTERNAL_PARTITIONS, withBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { CLIENT, settled } from './graduation/calls.ts';
 import { LASTING } from './graduation/settings.ts';
 import { type SecuredDirectory, securedDirectory } from './secured-directory.ts';
 import { lastAnswer, until } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 /** In the second round, Blumfeld restarts on its own data. */
 const ROUNDS: readonly (readonly [owner: BrokerName, end: End])[] = [
@@ -235,14 +234,8 @@ async function graduate(jars: string, directory: SecuredDirectory): Promise<void
   checks.check('there were metadata snapshots', snapshots > 1 ? undefined : `there are ${snapshots}`);
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
-const folder = temporaryFolder('security');
-try {
+const jars = jarsOf('broker');
+await checks.inFolder('the directory is handed over', async (folder) => {
   await graduate(jars, await securedDirectory(folder, [], SETTINGS));
-} catch (error) {
-  checks.broke('the directory is handed over', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

@@ -1,6 +1,5 @@
 /**
  * Members of a share group fetch and acknowledge records on Apache Kafka and on Blumfeld. Compares every response field by field.
- * `node build/compat/apache-kafka/share-delivery.js BROKER-JARS`
  */
 import { join } from 'node:path';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
@@ -12,9 +11,9 @@ import { recordsOf } from '../../src/wire/record.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { type BrokerName, newDirectory, startBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { coordinated, produce, settled } from './graduation/calls.ts';
 import { type MemberName, type ShareStep, STEPS } from './share-delivery/steps.ts';
+import { jarsOf } from './java.ts';
 
 const CLIENT = 'share-delivery';
 const GROUP = 'workers';
@@ -143,11 +142,9 @@ function shown(this: Readonly<Record<string, unknown>>, name: string, value: unk
   return typeof value === 'bigint' ? Number(value) : value;
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
 const checks = new Checks();
-const folder = temporaryFolder(CLIENT);
-try {
+await checks.inFolder('share groups beside Apache Kafka', async (folder) => {
   const answersOf = async (name: BrokerName): Promise<Map<string, string>> => {
     const broker = await startBroker(
       await newDirectory(join(folder, name.toLowerCase().replace(' ', '-')), SETTINGS),
@@ -168,9 +165,5 @@ try {
     // Stops at the first difference in the random steps, because all later responses would differ too.
     if (answer !== expected && name.includes('random')) break;
   }
-} catch (error) {
-  checks.broke('share groups beside Apache Kafka', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

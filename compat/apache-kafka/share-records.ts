@@ -1,7 +1,6 @@
 /**
  * Performs the same actions in share groups on Apache Kafka and on Blumfeld. Compares all stored records field by field: those of
  * the group coordinator, those of the share coordinator, and those in dead-letter queues.
- * `node build/compat/apache-kafka/share-records.js BROKER-JARS`
  */
 import { join } from 'node:path';
 import { address } from '../../test/support/plain-client.ts';
@@ -15,6 +14,7 @@ import { loseRecords, QUEUES } from './share-records/dead-letters.ts';
 import { liveAndDie } from './share-records/life.ts';
 import { coordinatorRecords, deadLetters, type Places } from './share-records/records.ts';
 import { WATCHER } from './share-records/requests.ts';
+import { jarsOf } from './java.ts';
 
 const SUITE = 'share-records';
 const SETTINGS = [
@@ -39,8 +39,7 @@ async function played(name: BrokerName, jars: string, folder: string): Promise<s
   return directory.dataDirs[0] ?? '';
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
 const checks = new Checks();
 const folder = temporaryFolder(SUITE);
 

@@ -1,7 +1,6 @@
 /**
  * Runs the same tools against Apache Kafka and against Blumfeld. The exit codes and the output must be equal, except for accepted
  * differences.
- * `node build/compat/apache-kafka/tools-beside.js TOOLS-JARS BROKER-JARS`
  * `ONLY=share` selects the steps with this word in their titles.
  */
 import { join } from 'node:path';
@@ -12,6 +11,7 @@ import { compareSteps } from './step-comparison.ts';
 import { startToolServer } from './tool-server.ts';
 import { SHARE_STEPS } from './share-steps.ts';
 import { STEPS } from './tool-steps.ts';
+import { jarsOf } from './java.ts';
 
 async function compare(toolJars: string, brokerJars: string): Promise<Checks> {
   const checks = new Checks();
@@ -37,7 +37,4 @@ async function compare(toolJars: string, brokerJars: string): Promise<Checks> {
   return checks;
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
-(await compare(toolJars, brokerJars)).end();
+(await compare(jarsOf('tools'), jarsOf('broker'))).end();

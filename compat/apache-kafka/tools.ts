@@ -4,13 +4,12 @@
  * - Other tools describe topics, configs, offsets and groups.
  * - The dump tool reads every file.
  *
- * `node build/compat/apache-kafka/tools.js JARS`
  */
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import { dumpEveryFile } from './dumped-files.ts';
 import { startBlumfeld } from '../brokers.ts';
-import { java, type Output } from './java.ts';
+import { jarsOf, java, type Output } from './java.ts';
 import { startToolServer } from './tool-server.ts';
 
 const RECORDS = 10_000;
@@ -199,6 +198,4 @@ async function main(jars: string): Promise<void> {
   checks.end();
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of the jars of Apache Kafka's tools");
-await main(jars);
+await main(jarsOf('tools'));

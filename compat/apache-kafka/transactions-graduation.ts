@@ -2,15 +2,14 @@
  * Lets Blumfeld and Apache Kafka take over a data directory from each other several times, after clean shutdowns and after kills.
  * The directory contains transactions in every state. Each broker must know all transactions, and must be able to continue and
  * end the open ones. Both brokers must return the same committed records and group offsets.
- * `node build/compat/apache-kafka/transactions-graduation.js JARS`
  */
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import { Connection } from '../consistency/connection.ts';
 import { committedOffset, fetchCommitted } from '../consistency/reader.ts';
 import { TransactionalProducer, type Partition, type Style } from '../consistency/transactional-producer.ts';
 import { type Directory, FEW_INTERNAL_PARTITIONS, newDirectory, type BrokerName, type End, startBroker } from '../brokers.ts';
 import { lastAnswer } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const PATIENCE_MS = 60_000;
 const PARTITIONS = 2;
@@ -225,14 +224,8 @@ async function graduate(jars: string, directory: Directory): Promise<void> {
   }
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
-const folder = temporaryFolder('transactions');
-try {
+const jars = jarsOf('broker');
+await checks.inFolder('the directory is handed over', async (folder) => {
   await graduate(jars, await newDirectory(folder, FEW_INTERNAL_PARTITIONS));
-} catch (error) {
-  checks.broke('the directory is handed over', error);
-} finally {
-  removeFolder(folder);
-}
+});
 checks.end();

@@ -2,7 +2,6 @@
  * Runs Apache Kafka's tool for transactions against Blumfeld and against Apache Kafka. Both brokers have the same open, completed
  * and hanging transactions. The output and the resulting aborts must be equal. Then runs the transactional message copier, and
  * the dump tool on every file.
- * `node build/compat/apache-kafka/transactions.js TOOLS-JARS BROKER-JARS`
  */
 import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
@@ -16,6 +15,7 @@ import { dumpEveryFile } from './dumped-files.ts';
 import { comparableLines } from './tool-output.ts';
 import { startToolServer, type ToolServer } from './tool-server.ts';
 import { until } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const TOOL = 'org.apache.kafka.tools.TransactionsCommand';
 const COPIER = 'org.apache.kafka.tools.TransactionalMessageCopier';
@@ -279,11 +279,8 @@ async function main(toolJars: string, brokerJars: string): Promise<void> {
   }
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
 try {
-  await main(toolJars, brokerJars);
+  await main(jarsOf('tools'), jarsOf('broker'));
 } catch (error) {
   checks.broke('the tools run', error);
 }

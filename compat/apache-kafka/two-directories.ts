@@ -5,7 +5,6 @@
  * missing on startup and returns, and a running broker is unregistered. Then, the two brokers take over the same pair of
  * directories from each other while partitions are moving.
  *
- * `node build/compat/apache-kafka/two-directories.js JARS`
  */
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,6 +19,7 @@ import { batchesOf } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { type Directory, newDirectory, type BrokerName, type End, type Broker, startBroker } from '../brokers.ts';
 import { until } from '../until.ts';
+import { jarsOf } from './java.ts';
 
 const SUITE = 'two-directories';
 const AWAY = 'one is away at the start';
@@ -374,8 +374,7 @@ async function handedOver(jars: string, folder: string): Promise<void> {
   }
 }
 
-const [jars] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
 const folder = temporaryFolder('two-directories');
 try {
   await sideBySide(jars, folder);

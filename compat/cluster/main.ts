@@ -1,7 +1,6 @@
 /**
  * Runs the same steps on a cluster of Apache Kafka and then on a cluster of Blumfeld, and compares the output. The steps run
  * tools, stop and start nodes, and send requests.
- * `node build/compat/cluster/main.js TOOLS-JARS BROKER-JARS`
  * SAID=FOLDER stores the output of Apache Kafka's cluster in this folder. Later runs use the stored output instead of starting
  * Apache Kafka.
  */
@@ -16,6 +15,7 @@ import { Nodes } from './nodes.ts';
 import type { Known, RequestStep, Step, ToolStep } from './step.ts';
 import { STEPS } from './steps.ts';
 import { lastAnswer } from '../until.ts';
+import { jarsOf } from '../apache-kafka/java.ts';
 
 const PATIENCE_MS = 40_000;
 
@@ -131,9 +131,8 @@ function difference(theirs: readonly string[], ours: readonly string[]): string 
   return `line ${at + 1}\n    Apache Kafka: ${theirs[at] ?? '(none)'}\n    Blumfeld:     ${ours[at] ?? '(none)'}`;
 }
 
-const [toolJars, brokerJars] = process.argv.slice(2);
-if (toolJars === undefined || brokerJars === undefined)
-  throw new Error("name the folders of the jars of Apache Kafka's tools and of its broker");
+const toolJars = jarsOf('tools');
+const brokerJars = jarsOf('broker');
 const kept = process.env['SAID'] === undefined ? undefined : join(process.env['SAID'], 'apache-kafka.json');
 let theirs: Record<string, string[]>;
 if (kept !== undefined && existsSync(kept)) theirs = JSON.parse(readFileSync(kept, 'utf8')) as Record<string, string[]>;

@@ -5,6 +5,7 @@
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import type { Fate, Way } from './network.ts';
 import type { Nodes } from './nodes.ts';
+import { pause } from '../until.ts';
 
 export interface Battlefield {
   readonly nodes: Nodes;
@@ -17,11 +18,9 @@ export interface Battlefield {
   readonly leadingController: (chance: Chance) => Promise<number>;
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 /** Waits for the duration of a fault. This is usually long enough for an election. */
 const hold = ({ sessionMs }: Nodes, chance: Chance): Promise<void> =>
-  sleep(chance.often(0.3) ? chance.below(sessionMs) : sessionMs + chance.below(sessionMs * (chance.often(0.2) ? 4 : 1)));
+  pause(chance.often(0.3) ? chance.below(sessionMs) : sessionMs + chance.below(sessionMs * (chance.often(0.2) ? 4 : 1)));
 
 interface Targets extends Battlefield {
   /** Returns the controller that may fail now. */
@@ -77,7 +76,7 @@ const TO_NODES: Readonly<Record<string, Fault>> = {
   async 'restart leader'({ nodes, pair }, chance) {
     const { leader } = await pair(chance);
     await nodes.stop(leader);
-    await sleep(chance.below(500));
+    await pause(chance.below(500));
     await nodes.start(leader);
   },
   async 'fill disk'({ nodes, pair }, chance) {
@@ -87,7 +86,7 @@ const TO_NODES: Readonly<Record<string, Fault>> = {
     await hold(nodes, chance);
     // Restarts the broker, because a failed log directory stays offline until then.
     await nodes.kill(id);
-    await sleep(chance.below(500));
+    await pause(chance.below(500));
     await nodes.start(id);
   },
 };
@@ -119,9 +118,9 @@ const BETWEEN_NODES: Readonly<Record<string, Fault>> = {
     for (let left = 3 + chance.below(5); left > 0; left--) {
       const cut = [...nodes.controllerIds, ...others(nodes, leader)].filter(() => chance.often(0.5));
       await nodes.network.part(cut.map((other): Way => ({ from: leader, to: other, fate: 'cut' })));
-      await sleep(chance.below(600));
+      await pause(chance.below(600));
       await nodes.network.heal();
-      await sleep(chance.below(600));
+      await pause(chance.below(600));
     }
   },
 };
@@ -196,7 +195,7 @@ export class ClusterFaults {
   ): Promise<void> {
     for (;;) {
       const end = Date.now() + restMs / 2 + chance.below(restMs);
-      while (Date.now() < end && !isOver()) await sleep(50);
+      while (Date.now() < end && !isOver()) await pause(50);
       const drawn = isOver() ? undefined : deck.draw(chance);
       if (drawn === undefined) return;
       const [name, fault] = drawn;

@@ -3,6 +3,7 @@ import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import type { Broker } from '../brokers.ts';
 import type { Connection } from './connection.ts';
 import type { Field } from './round.ts';
+import { pause } from '../until.ts';
 
 export interface Victims {
   /** The broker to kill, suspend or restart. If undefined, only connections are closed. */
@@ -11,12 +12,10 @@ export interface Victims {
   readonly connections: () => readonly Connection[];
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 const FAULTS: { readonly [name: string]: (victims: Victims, chance: Chance) => Promise<void> } = {
   async kill({ broker }, chance) {
     await broker?.kill();
-    await sleep(chance.below(500));
+    await pause(chance.below(500));
     await broker?.start();
   },
   async restart({ broker }) {
@@ -25,17 +24,17 @@ const FAULTS: { readonly [name: string]: (victims: Victims, chance: Chance) => P
   },
   async pause({ broker }, chance) {
     broker?.signal('SIGSTOP');
-    await sleep(200 + chance.below(chance.often(0.3) ? 7000 : 1500));
+    await pause(200 + chance.below(chance.often(0.3) ? 7000 : 1500));
     broker?.signal('SIGCONT');
   },
   async cutAll({ connections }) {
     for (const connection of connections()) connection.cut();
-    await sleep(10);
+    await pause(10);
   },
   async cutSome({ connections }, chance) {
     for (let left = 20; left > 0; left--) {
       for (const connection of connections()) if (chance.often(0.15)) connection.cut();
-      await sleep(chance.below(50));
+      await pause(chance.below(50));
     }
   },
 };
@@ -57,7 +56,7 @@ export async function harm(
   if (restMs === Infinity) return counts;
   for (;;) {
     const end = Date.now() + restMs / 2 + chance.below(restMs);
-    while (Date.now() < end && !isOver()) await sleep(50);
+    while (Date.now() < end && !isOver()) await pause(50);
     if (isOver()) return counts;
     const name = chance.one(broker === undefined ? CUTS : WEIGHTED);
     await FAULTS[name]?.(victims, chance);

@@ -8,7 +8,6 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { examplesIn } from '../../test/support/examples.ts';
 import { Checks } from '../checks.ts';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 
 const LONGEST_MS = 900_000;
 const JAVA_PAGE = 'clients/java/README.md';
@@ -152,15 +151,10 @@ func TestTopics(t *testing.T) {
 const PARTS: Readonly<Record<string, (place: Place) => void>> = { prerequisites, node, python, java, other };
 
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS)) {
-  const folder = temporaryFolder(`install-${name}`);
-  try {
+  await checks.inFolder(name, (folder) => {
     const part = PARTS[name];
     if (part === undefined) throw new Error(`${name} is not one of ${Object.keys(PARTS).join(', ')}`);
     part(placeIn(folder));
-  } catch (error) {
-    checks.broke(name, error);
-  } finally {
-    removeFolder(folder);
-  }
+  });
 }
 checks.end();

@@ -5,7 +5,6 @@
  */
 import { join } from 'node:path';
 import { Checks } from '../checks.ts';
-import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { behind } from './behind.ts';
 import { combined } from './combined.ts';
 import { threeControllers } from './controllers.ts';
@@ -63,14 +62,8 @@ const checks = new Checks();
 for (const name of chosen.length > 0 ? chosen : Object.keys(PLAYS)) {
   const play = PLAYS[name];
   if (play === undefined) throw new Error(`unknown scenario ${name}; choose from ${Object.keys(PLAYS).join()}`);
-  const folder = temporaryFolder(`quorum-${name}`);
   const begun = Date.now();
-  try {
-    await play(checks, folder);
-  } catch (error) {
-    checks.broke(`${name} came to its end`, error);
-  }
+  await checks.inFolder(`${name} came to its end`, (folder) => play(checks, folder));
   console.log(`${name} took ${((Date.now() - begun) / 1000).toFixed(0)} s`);
-  removeFolder(folder);
 }
 checks.end();

@@ -1,10 +1,11 @@
 /** Starts the clusters with which the console consumers and producers are compared. */
-import { type ChildProcess, execFileSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { OLDER_RELEASES } from '../../src/wire/generated/older/releases.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
+import { jarsOf } from '../apache-kafka/java.ts';
 import { type Broker, format, newDirectory, newNode, startApacheKafka, startBlumfeld, THREE_BROKERS } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
 import { startOlderKafka, startZooKeeper } from '../older-releases/kafka.ts';
@@ -72,7 +73,7 @@ async function startAll(processes: Processes, start: (id: number) => Promise<Bro
 }
 
 async function startWithZooKeeper(processes: Processes, folder: string, version: string): Promise<void> {
-  const jars = execFileSync('compat/get', ['kafka', 'broker', version], { encoding: 'utf8' }).trim();
+  const jars = jarsOf('broker', version);
   const zooKeeper = { port: await freePort(), isRunning: true };
   processes.controllers.push(startZooKeeper(folder, jars, zooKeeper.port));
   await startAll(processes, async (id) =>

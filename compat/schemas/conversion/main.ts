@@ -59,6 +59,6 @@ for (const [schemaType, command, options] of PEERS) {
       process.exitCode = 1;
     }
   }
-  const note = withDecimals === 0 ? '' : `; ${withDecimals} have a decimal that is printed as a number`;
-  console.log(`${schemaType}: ${lines.length - failed} passed, ${failed} failed${note}`);
+  const note = withDecimals === 0 ? '' : ` (${withDecimals} have a decimal that is printed as a number)`;
+  console.log(`${schemaType}${note}:\n${lines.length - failed} passed, ${failed} failed`);
 }

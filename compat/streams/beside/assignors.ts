@@ -1,7 +1,7 @@
 /**
  * Compares Blumfeld's sticky assignor for streams groups with Apache Kafka's (`TaskAnswers.java`), using thousands of random
  * groups. Each member must get the same tasks from both.
- * `node build/compat/streams/beside/assignors.js BROKER-JARS [GROUPS]`
+ * `node build/compat/streams/beside/assignors.js [GROUPS]`
  * The output contains the seed, and SEED replays the run.
  */
 import { type AssignorMember, type AssignorStreamsGroup, sticky } from '../../../src/machine/group/streams/assignor/sticky.ts';
@@ -9,6 +9,7 @@ import { type TaskSet, taskIdsOf } from '../../../src/machine/group/streams/task
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
+import { jarsOf } from '../../apache-kafka/java.ts';
 
 const SOURCE = 'compat/streams/beside/TaskAnswers.java';
 const CHANGES_OF_GROUP = 8;
@@ -88,8 +89,8 @@ class ChangingGroup {
   }
 }
 
-const [jars, groups = '8000'] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const [groups = '8000'] = process.argv.slice(2);
 console.log(`SEED=${SEED}`);
 const random = randomOf(SEED);
 const questions = Array.from({ length: Number(groups) / CHANGES_OF_GROUP }, () => new ChangingGroup(random)).flatMap((group) =>

@@ -2,7 +2,6 @@
  * Compares streams groups (KIP-1071) on Apache Kafka and Blumfeld. The same application threads join a group on each broker, and
  * send valid and invalid requests. The responses, the output of the tool with and without members, and the stored records must be
  * equal. Then each broker takes over the other's data directory.
- * `node build/compat/streams/beside/main.js BROKER-JARS TOOLS-JARS`
  */
 import { join } from 'node:path';
 import { address, PlainClient } from '../../../test/support/plain-client.ts';
@@ -23,7 +22,9 @@ import {
 import { Checks } from '../../checks.ts';
 import { removeFolder, temporaryFolder } from '../../temporary-folder.ts';
 import { playHistories, SOURCES } from './random.ts';
-import { Beside, BesideThread, type Both } from './threads.ts';
+import { Beside, BesideThread } from './threads.ts';
+import { jarsOf } from '../../apache-kafka/java.ts';
+import { type Both, onBoth } from '../../apache-kafka/both.ts';
 
 const SETTINGS = [
   ...FEW_INTERNAL_PARTITIONS,
@@ -92,13 +93,10 @@ const EMPTY_STEPS: readonly Step[] = [
   groups('streams-groups: list after it', '--list'),
 ];
 
-const [jars, toolJars] = process.argv.slice(2);
-if (jars === undefined || toolJars === undefined)
-  throw new Error('name the folders of the jars of Apache Kafka and of its tools');
+const jars = jarsOf('broker');
+const toolJars = jarsOf('tools');
 
 const checks = new Checks();
-const onBoth = async <T, U>(of: Both<T>, work: (one: T, index: 0 | 1) => Promise<U>): Promise<Both<U>> =>
-  Promise.all([work(of[0], 0), work(of[1], 1)]);
 const startedWith = (directories: Both<Directory>, names: Both<BrokerName>): Promise<Both<Broker>> =>
   onBoth(directories, (directory, index) => startBroker(directory, names[index], jars));
 const connected = (brokers: Both<Broker>): Promise<Both<PlainClient>> =>

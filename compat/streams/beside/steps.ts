@@ -1,7 +1,7 @@
 /**
  * Compares how members of streams groups approach their target assignment. Thousands of random members take their next step with
  * Apache Kafka's CurrentAssignmentBuilder (`StepAnswers.java`) and with Blumfeld's implementation.
- * `node build/compat/streams/beside/steps.js BROKER-JARS [MEMBERS]`
+ * `node build/compat/streams/beside/steps.js [MEMBERS]`
  * The output contains the seed, and SEED replays the run.
  */
 import { MemberState } from '../../../src/machine/group/epoch-group.ts';
@@ -13,6 +13,7 @@ import { type OwnedTasks, type Tasks, type TaskSet, taskIdsOf } from '../../../s
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
+import { jarsOf } from '../../apache-kafka/java.ts';
 
 const SOURCE = 'compat/streams/beside/StepAnswers.java';
 const ROLES = ['active', 'standby', 'warmup'] as const;
@@ -21,8 +22,8 @@ const SUBTOPOLOGIES = ['0', '1'];
 const TASKS = 3;
 const EPOCH = 7;
 
-const [jars, count = '20000'] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const [count = '20000'] = process.argv.slice(2);
 console.log(`SEED=${SEED}`);
 const random = randomOf(SEED);
 const below = (bound: number): number => Math.floor(random() * bound);

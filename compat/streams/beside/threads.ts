@@ -11,8 +11,7 @@ import type {
 } from '../../../src/wire/generated/streams-group-heartbeat.ts';
 import { plain, type Plain } from '../../apache-kafka/differential/plain.ts';
 import type { Checks } from '../../checks.ts';
-
-export type Both<T> = readonly [T, T];
+import type { Both } from '../../apache-kafka/both.ts';
 
 /** Sorts all arrays, because some of them are in the order of a hash table. */
 function comparable(value: Plain): Plain {

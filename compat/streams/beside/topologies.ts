@@ -1,7 +1,7 @@
 /**
  * Compares how Apache Kafka's InternalTopicManager (`TopologyAnswers.java`) and Blumfeld process thousands of random topologies
  * with random topics. The tasks, the internal topics to create, and the errors must be equal.
- * `node build/compat/streams/beside/topologies.js BROKER-JARS [TOPOLOGIES]`
+ * `node build/compat/streams/beside/topologies.js [TOPOLOGIES]`
  * The output contains the seed, and SEED replays the run.
  */
 import { configuredTopology } from '../../../src/machine/group/streams/configured-topology.ts';
@@ -10,14 +10,15 @@ import { type Subtopology, topologyOf } from '../../../src/machine/group/streams
 import { randomOf, SEED } from '../../../test/support/property.ts';
 import { Checks } from '../../checks.ts';
 import { compareAnswers, type Question } from './questions.ts';
+import { jarsOf } from '../../apache-kafka/java.ts';
 
 const SOURCE = 'compat/streams/beside/TopologyAnswers.java';
 const MOST_PARTITIONS = 4;
 const MOST_SUBTOPOLOGIES = 5;
 const NAMES = ['a', 'b', 'c', 'orders', 'payments'];
 
-const [jars, count = '20000'] = process.argv.slice(2);
-if (jars === undefined) throw new Error("name the folder of Apache Kafka's jars");
+const jars = jarsOf('broker');
+const [count = '20000'] = process.argv.slice(2);
 console.log(`SEED=${SEED}`);
 const random = randomOf(SEED);
 const below = (bound: number): number => Math.floor(random() * bound);

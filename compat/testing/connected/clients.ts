@@ -12,11 +12,7 @@ const python = (requirements: string, program: string) => (): string[] => [
 ];
 
 /** kafkajs itself is a dependency of the project. Its serializer is among the packages of compat/schemas. */
-const kafkajs = (): string[] => [
-  process.execPath,
-  join(FOLDER, 'kafkajs.mjs'),
-  printedBy('compat/get', 'npm', 'compat/schemas'),
-];
+const kafkajs = (): string[] => [process.execPath, join(FOLDER, 'kafkajs.mjs'), printedBy('compat/get', 'npm', 'compat/schemas')];
 
 export const CLIENTS: readonly Client[] = [
   {

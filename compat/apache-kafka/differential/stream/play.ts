@@ -6,7 +6,8 @@ import type { Plain } from '../plain.ts';
 import { isOlder, isServed } from '../versions.ts';
 import { unexplained } from './differences.ts';
 import type { StreamRequest } from './request.ts';
-import { pause, type Sent, Side } from './side.ts';
+import { type Sent, Side } from './side.ts';
+import { pause } from '../../../until.ts';
 
 export interface Brokers {
   readonly kafka: Address;

@@ -12,6 +12,7 @@ import { plain, type Plain } from '../plain.ts';
 import { atMost, clientOf } from '../versions.ts';
 import { GroupMembers } from './group-members.ts';
 import type { BatchPlan, Json, StreamRequest } from './request.ts';
+import { pause } from '../../../until.ts';
 
 /** The timeout for a response. No request in a stream should take longer. */
 const PATIENCE_MS = 8000;
@@ -25,8 +26,6 @@ const NOT_DONE = /"(?:partitionErrorCode|errorCode)":(?:51|19)\b/;
 const CONCURRENT_TRIES = 40;
 const CONCURRENT_PAUSE_MS = 25;
 const SYMBOL = /^\$(t|id|g|m|gen|s|e|ts|n|i|c|p|pe|q|u|me|pme|own):(.*)$/;
-
-export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 export interface Sent {
   readonly answer: Promise<Plain>;
