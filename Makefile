@@ -49,11 +49,11 @@ compat: $(built) ## tests with clients in many languages and Apache Kafka's own 
 	@compat/run
 
 consistency: $(built) ## checks transactions during faults, for an hour each with one broker and with a cluster (SECONDS=, SEED=)
-	@CONSISTENCY_SECONDS=$(SECONDS) compat/consistency/run
+	@CONSISTENCY_SECONDS=$(SECONDS) compat/run consistency
 
 fuzz: $(built) ## tests random and damaged requests, handshakes and files for ten minutes, and disk errors at every operation
 	@THOROUGH=1 npx --no-install mocha --no-config build/test/hostile/disk-errors.test.js
-	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/fuzz/run
+	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/run fuzz
 
 bench: $(built) ## compares the performance with Apache Kafka
 	@compat/bench/run
