@@ -18,7 +18,7 @@ import { ask } from './support/one-question.ts';
 
 const documents = ['README.md', ...readdirSync('docs').map((name) => `docs/${name}`)].filter((path) => path.endsWith('.md'));
 const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go', 'yaml']);
-const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn|kafka-client-metrics) /m;
+const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn) /m;
 
 /** Programs that run until Ctrl-C, with their expected output. */
 const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
