@@ -7,6 +7,7 @@ DATA ?= ./data
 SECONDS ?= 3600
 
 installed := node_modules/.package-lock.json
+wasm := build/lz4-block.wasm build/zstd-block.wasm
 codecs := build/.codecs
 compiled := build/.compiled
 built := build/.built
@@ -17,6 +18,11 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
+# Most steps before the tests use one core, so two of them run at a time.
+ifeq ($(MAKECMDGOALS),test)
+MAKEFLAGS += --jobs=2
+endif
+
 .PHONY: help run test quick build check compat consistency fuzz bench image binary clients release clean
 
 help: ## lists the targets
@@ -25,25 +31,19 @@ help: ## lists the targets
 run: $(built) ## runs the broker on localhost:9092 with its data in ./data, after a build if necessary (PORT=, DATA=)
 	@node build/bin/main.cjs start --port $(PORT) --data-dir $(DATA)
 
-test: $(built) check ## checks format, lint and types, then runs all tests
-	@npx --no-install mocha --ignore build/test/house.test.js
+test: $(built) check ## runs `make check`, then the tests in test/, except those that need a browser
+	@MAKEFLAGS= $(path) mocha --ignore build/test/house.test.js
 
-# `make quick` skips test files that contain one of these words: `starts` matches tests that start a broker or another process,
-# and `searches` matches randomized tests.
-starts := child_process|child-broker|broker-under-test|Broker\.start
-searches := THOROUGH|someOf
-quick: $(built) ## runs only the tests that need no broker process, in a few seconds
-	@npx --no-install mocha --no-config --parallel --jobs 2 --timeout 20000 --reporter dot \
-		--require build/test/support/end-of-run.js build/test/house.test.js \
-		$$(grep -rLE '$(starts)|$(searches)' test/{wire,machine,log,partition,host,api} --include='*.test.ts' \
-			| sed 's#^#build/#; s#ts$$#js#')
+quick: $(compiled) $(wasm) ## runs the tests that use no broker, process, socket or random input
+	@$(path) mocha --no-config --parallel --jobs 2 --timeout 60000 --reporter build/test/support/reporter.js \
+		--require build/test/support/end-of-run.js $$(node build/test/support/quick.js)
 
 build: $(built) ## generates the codecs and compiles everything into build/
 
-check: $(built)
-	@npx --no-install biome format .
-	@npx --no-install oxlint --type-aware --deny-warnings src protocol packaging test compat
-	@npx --no-install mocha --no-config --timeout 20000 --reporter dot build/test/house.test.js
+check: $(built) ## checks types, format, lint and the rules in test/house.test.ts
+	@$(path) biome format .
+	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
+	@$(path) mocha --no-config --timeout 60000 --reporter dot build/test/house.test.js
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka
 	@compat/run
@@ -52,7 +52,7 @@ consistency: $(built) ## checks transactions during faults, for an hour each wit
 	@CONSISTENCY_SECONDS=$(SECONDS) compat/run consistency
 
 fuzz: $(built) ## tests random and damaged requests, handshakes and files for ten minutes, and disk errors at every operation
-	@THOROUGH=1 npx --no-install mocha --no-config build/test/hostile/disk-errors.test.js
+	@THOROUGH=1 $(path) mocha --no-config build/test/hostile/disk-errors.test.js
 	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/run fuzz
 
 bench: $(built) ## compares the performance with Apache Kafka
@@ -82,7 +82,7 @@ $(installed): package-lock.json
 build/%.wasm: src/wire/compression/%.as.ts src/wire/compression/match.as.ts asconfig.json $(installed)
 	@$(path) asc $< --outFile $@
 
-$(codecs): build/lz4-block.wasm build/zstd-block.wasm $(contract)
+$(codecs): $(installed) $(contract)
 	@echo "Generating the codecs for Kafka's protocol" >&2
 	@$(path) npm run --silent codecs
 	@touch $@
@@ -91,14 +91,14 @@ $(codecs): build/lz4-block.wasm build/zstd-block.wasm $(contract)
 $(compiled): $(codecs) $(sources) tsconfig.json
 	@echo "Compiling (about a minute the first time, later a few seconds)" >&2
 	@$(path) tsc -p tsconfig.json
+	@$(path) tsc -p src/console
 	@comm -23 <(cd build && find $(rooms) -name '*.js' | sed 's/\.js$$//' | sort) \
 		<(find $(rooms) -name '*.ts' | sed 's/\.ts$$//' | sort) \
 		| while read -r gone; do rm -f "build/$$gone".{js,js.map,d.ts}; done
 	@touch $@
 
 # The bundles do not depend on the tests, so a change of tests does not rebuild them.
-$(built): $(codecs) $(shipped) tsconfig.json | $(compiled)
+$(built): $(codecs) $(wasm) $(shipped) tsconfig.json | $(compiled)
 	@echo "Bundling the command line, the library and the console" >&2
-	@$(path) tsc -p src/console
 	@npm run --silent bundle
 	@touch $@

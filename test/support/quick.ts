@@ -1,0 +1,38 @@
+/**
+ * Selects the tests of `make quick`, and prints their paths if it runs as a program. The rule depends on what a file uses, so it
+ * covers new rooms and new helpers without a list.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** Modules that start brokers or processes, open sockets, or generate random input. */
+const SLOW_MODULE = /^(?:node:(?:child_process|net|tls|https?)|fast-check|build\/src\/broker\/(?:broker|cluster)\.js)$/;
+/** A test that sets its own time limit or seed does a lot of work. */
+const SLOW_TEST = /\.timeout\(|withinCpuTime|SEED/;
+
+/** Reads the compiled file, in which the imports of types are gone. */
+function importsOf(path: string): string[] {
+  const found = readFileSync(path, 'utf8').matchAll(/(?:^import [^;'"]*|\bimport\()['"]([^'"]+)['"]/gm);
+  return [...found].map(([, name = '']) => (name.startsWith('.') ? join(dirname(path), name) : name));
+}
+
+const known = new Map<string, boolean>();
+
+/** Follows the helpers of tests, but not the product, which loads much that it does not use. */
+function isSlow(module: string): boolean {
+  const isHelper = /^build\/(?:test|compat)\//.test(module);
+  const answer = known.get(module) ?? (isHelper ? importsOf(module).some(isSlow) : SLOW_MODULE.test(module));
+  known.set(module, answer);
+  return answer;
+}
+
+export function quickTests(): string[] {
+  return readdirSync('test', { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.test.ts'))
+    .map((name) => join('build/test', name.replace(/ts$/, 'js')))
+    .filter((path) => !isSlow(path) && !SLOW_TEST.test(readFileSync(path, 'utf8')))
+    .sort();
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(quickTests().join('\n'));
