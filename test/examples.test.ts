@@ -5,12 +5,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { expect } from 'chai';
 import { transformSync } from 'esbuild';
+import { freePort } from '../compat/free-port.ts';
 import { Broker } from '../src/broker/broker.ts';
 import { type Example, examplesIn } from './support/examples.ts';
 import { endsWithThis } from './support/own-children.ts';
@@ -29,14 +29,6 @@ const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
 const PORT = /(?<=:|--port |--schema-registry )\d{4,5}\b/g;
 /** Replaces `make`, because these tests are themselves run by make. The replacement only prints the commands of the target. */
 const MAKE = `make() { command make -n -C '${resolve('.')}' "$@" > make.txt; }`;
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  server.close();
-  return port;
-}
 
 /**
  * Runs the command until it exits. If `said` is set, waits until the output matches it, runs `meanwhile`, and then sends Ctrl-C.

@@ -10,8 +10,7 @@ import { expect } from 'chai';
 /** Each character is one byte. The bytes are not valid UTF-8. */
 const BYTES = '\u00ff\u0000\u0080a\r\n\u00e9 b';
 
-describe("the image's curl", function () {
-  this.timeout(30_000);
+describe("the image's curl", () => {
   let server: Server;
   let address = '';
   let attempts = 0;

@@ -16,8 +16,7 @@ function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown 
   return operation.runsOn === 'kafka' ? operation.run(kafka, input) : operation.runOnKafka(kafka, input);
 }
 
-describe('administrative operations', function () {
-  this.timeout(30_000);
+describe('administrative operations', () => {
   let broker: Broker;
   let client: KafkaClient;
   let own: Kafka;

@@ -36,8 +36,7 @@ const BROKERS = [1, 2] as const;
 const LITERAL = 3;
 const [ANY, ALLOW] = [1, 3];
 
-describe('ACLs in a cluster', function () {
-  this.timeout(30_000);
+describe('ACLs in a cluster', () => {
   let cluster: SmallCluster;
   before(async () => {
     cluster = await SmallCluster.start(0, SECURED);

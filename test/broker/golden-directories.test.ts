@@ -96,8 +96,7 @@ async function listed(ask: Ask, partition: string, timestamp: bigint, isolationL
 }
 
 for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
-  describe(`A broker on the golden data directory ${name}`, function () {
-    this.timeout(30_000);
+  describe(`A broker on the golden data directory ${name}`, () => {
     const { view } = JSON.parse(readFileSync(join(FACTS, 'disk', `${name}.json`), 'utf8')) as Golden;
     let dataDir: string;
     let broker: Broker;

@@ -12,8 +12,7 @@ import { eventually } from '../support/kafkajs.ts';
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-describe("A broker's scheduled work", function () {
-  this.timeout(30_000);
+describe("A broker's scheduled work", () => {
   let dataDir: string;
   let brokers: Broker[] = [];
 

@@ -1,7 +1,6 @@
 /** The schema registry of a running broker, over HTTP. */
 import { expect } from 'chai';
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { address } from '../support/plain-client.ts';
 import { openRegistryServer } from '../../src/broker/registry/registry-server.ts';
@@ -74,11 +73,7 @@ describe('the schema registry of a broker', () => {
   });
 
   it('does not prevent the error of a broker that cannot start, while a client waits', async () => {
-    const probe = createServer().listen(0, '127.0.0.1');
-    await once(probe, 'listening');
-    const { port } = probe.address() as AddressInfo;
-    probe.close();
-    await once(probe, 'close');
+    const port = await freePort();
     const starting = Broker.start({ port: address(broker.bootstrapServers).port, schemaRegistry: port });
     const failure = starting.then(
       () => 'started',

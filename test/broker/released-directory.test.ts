@@ -53,8 +53,7 @@ describe('A data directory of an earlier release', () => {
     ['released-b212504', 'data'],
     ['released-98233ab', 'data'],
   ] as const) {
-    it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async function () {
-      this.timeout(30_000);
+    it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);
       for (let start = 0; start < 2; start++) {
         const broker = await Broker.start({ port: 0, dataDir, logLevel: 'error' });
@@ -66,8 +65,7 @@ describe('A data directory of an earlier release', () => {
   }
 
   for (const archive of ['released-b212504', 'released-98233ab'])
-    it(`still has its snapshots: ${archive}`, async function () {
-      this.timeout(30_000);
+    it(`still has its snapshots: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       const broker = await Broker.start({ port: 0, dataDir, topics: { later: 1 }, logLevel: 'error' });
       await broker.restore('seeded');
@@ -78,8 +76,7 @@ describe('A data directory of an earlier release', () => {
       await broker.stop();
     });
 
-  it('still has its schemas, also in the snapshot', async function () {
-    this.timeout(30_000);
+  it('still has its schemas, also in the snapshot', async () => {
     const dataDir = join(unpacked('released-98233ab'), 'data');
     await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
     const get = async (path: string): Promise<unknown> => (await fetch(`${broker.schemaRegistryUrl}${path}`)).json();

@@ -33,9 +33,7 @@ async function withAdmin<T>(address: string, ssl: ConnectionOptions, use: (admin
   }
 }
 
-describe('TLS listeners', function () {
-  this.timeout(30_000);
-
+describe('TLS listeners', () => {
   it('identify clients by their certificates, and advertise the host name that each client requested', async () => {
     await using broker = await Broker.start({
       settings: {

@@ -14,8 +14,7 @@ const PLAIN = `${MODULES}.plain.PlainLoginModule required`;
 const SCRAM = `${MODULES}.scram.ScramLoginModule required`;
 const BEARER = `${MODULES}.oauthbearer.OAuthBearerLoginModule required`;
 
-describe('a client with SASL', function () {
-  this.timeout(30_000);
+describe('a client with SASL', () => {
   let folder: string;
   let broker: Broker;
 

@@ -11,8 +11,7 @@ import { isTransient } from '../../src/client/retries.ts';
 const stored = (name: string): string => `test/fixtures/stores/${name}`;
 const PASSWORDS = { 'ssl.keystore.password': 'secret1', 'ssl.truststore.password': 'secret1' };
 
-describe('a client with Java keystores and truststores', function () {
-  this.timeout(30_000);
+describe('a client with Java keystores and truststores', () => {
   let folder: string;
   let broker: Broker;
   const warnings: string[] = [];

@@ -14,9 +14,7 @@ COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _blumfeld; echo "\${COMPREPLY[*]}"`;
     .split(' ');
 }
 
-describe('blumfeld completion', function () {
-  this.timeout(20_000);
-
+describe('blumfeld completion', () => {
   it('completes commands, subcommands and flags', () => {
     expect(offered('')).to.include.members(['start', 'cluster', 'run', 'dump', 'verify', ...CLIENT_COMMANDS]);
     expect(offered('topic', 'd')).to.deep.equal(['describe', 'delete']);

@@ -1,10 +1,9 @@
 /** `blumfeld console` with a cluster that it reaches only over TCP. */
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { GroupDescription } from '../../src/control/operations/groups.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
@@ -128,10 +127,7 @@ describe('blumfeld console', function () {
   });
 
   it('reads at a bounded rate, and only while somebody waits for it', async () => {
-    const free = createServer().listen(0, '127.0.0.1');
-    await once(free, 'listening');
-    const { port } = free.address() as { port: number };
-    free.close();
+    const port = await freePort();
     const settings = { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${port}` };
     const behind = await Broker.start({ port: 0, settings, topics: { large: 1 } });
     const counts = { fetch: 0, other: 0 };

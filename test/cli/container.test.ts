@@ -7,8 +7,7 @@ import { publishedOf } from '../../src/cli/start/container.ts';
 import { startOptions } from '../../src/cli/start/options.ts';
 import { runCommand } from '../support/child-broker.ts';
 
-describe('blumfeld start --in-container', function () {
-  this.timeout(30_000);
+describe('blumfeld start --in-container', () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-container-'));

@@ -1,6 +1,5 @@
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { explain } from '../../src/cli/explain.ts';
 import { controlOf } from '../support/control.ts';
@@ -102,10 +101,7 @@ describe('blumfeld explain', () => {
   });
 
   it('reports an advertised address that clients cannot reach', async () => {
-    const elsewhere = createServer().listen(0, '127.0.0.1');
-    await once(elsewhere, 'listening');
-    const { port } = elsewhere.address() as { port: number };
-    elsewhere.close();
+    const port = await freePort();
     const settings = { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${port}` };
     await using broker = await Broker.start({ port: 0, settings });
     expect(await said('group', 'billing', '--bootstrap-server', broker.bootstrapServers)).to.match(

@@ -3,10 +3,10 @@
  * expected port.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { PlainClient } from '../support/plain-client.ts';
 
@@ -83,24 +83,12 @@ const SETS: Record<string, Found> = {
   },
 };
 
-async function freePorts(): Promise<readonly [number, number]> {
-  const servers = [createServer(), createServer()] as const;
-  const ports = servers.map(async (server) => {
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    return (server.address() as { readonly port: number }).port;
-  });
-  const [one = 0, other = 0] = await Promise.all(ports);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return [one, other];
-}
-
-describe('environment variables', function () {
-  this.timeout(30_000);
-
+describe('environment variables', () => {
   for (const [whose, { variables, said, topics = [] }] of Object.entries(SETS)) {
     it(`${whose} start the broker`, async () => {
       const folder = mkdtempSync(join(tmpdir(), 'blumfeld-variables-'));
-      const [port, other] = await freePorts();
+      const port = await freePort();
+      const other = await freePort();
       const moved = (value: string): string =>
         value.replaceAll(/\b(?:PORT|OTHER)\b/g, (which) => String(which === 'PORT' ? port : other));
       const child = runCommand(

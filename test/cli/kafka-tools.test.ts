@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { withToolName } from '../../src/cli/client-commands.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -136,9 +137,7 @@ describe('the Kafka tools', function () {
   });
 
   it('wait for a broker that is still starting', async () => {
-    const free = await Broker.start({ port: 0 });
-    const [, port = ''] = free.bootstrapServers.split(':');
-    await free.stop();
+    const port = await freePort();
     const waiting = runClient('nowhere:1', ['kafka-topics', '--bootstrap-server', `127.0.0.1:${port}`, '--list']);
     await new Promise((done) => setTimeout(done, 1000));
     const late = await Broker.start({ port, topics: { late: 1 } });

@@ -7,8 +7,7 @@ import { proveOptions } from '../../src/cli/prove/options.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 
-describe('blumfeld prove', function () {
-  this.timeout(30_000);
+describe('blumfeld prove', () => {
   let folder: string;
   let input: string;
 

@@ -6,8 +6,6 @@ import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
 
-const SECONDS = 1000;
-
 /** A program that connects to the broker whose address is in ORDERS_KAFKA, and prints its topics. */
 const TOPICS = `
 const { Kafka } = require('kafkajs');
@@ -18,8 +16,7 @@ admin.connect().then(async () => {
   await admin.disconnect();
 });`;
 
-describe('blumfeld run', function () {
-  this.timeout(30 * SECONDS);
+describe('blumfeld run', () => {
   let folder: string;
 
   beforeEach(() => {

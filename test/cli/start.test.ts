@@ -9,8 +9,7 @@ import { PlainClient } from '../support/plain-client.ts';
 import { requestFrame } from '../support/requests.ts';
 import { writeUnknownMetadata } from '../support/unknown-metadata.ts';
 
-describe('blumfeld start', function () {
-  this.timeout(30_000);
+describe('blumfeld start', () => {
   let folder: string;
 
   beforeEach(() => {

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { type Done, runClient } from '../support/client-command.ts';
 
-describe('blumfeld topic', function () {
-  this.timeout(30_000);
+describe('blumfeld topic', () => {
   let broker: Broker;
 
   before(async () => {

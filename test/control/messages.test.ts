@@ -220,10 +220,11 @@ describe('the control interface for messages and time', () => {
   });
 
   it('advances the clock, and resets it', async () => {
+    const beforeMs = Date.now();
     const { now, note } = await ask<{ now: number; note: string }>('POST', 'time/advance', { by: '1h' });
-    expect(now - Date.now()).to.be.within(3_599_000, 3_600_000);
+    expect(now - 3_600_000).to.be.within(beforeMs, Date.now());
     expect(note).to.include('1h old');
-    expect((await ask<{ now: number }>('POST', 'time/reset')).now - Date.now()).to.be.within(-1000, 0);
+    expect((await ask<{ now: number }>('POST', 'time/reset')).now).to.be.within(beforeMs, Date.now());
     expect(await refused('POST', 'time/advance', { by: 'a week' })).to.include(`400 a duration is a number of milliseconds`);
   });
 });

@@ -19,8 +19,7 @@ async function typeOf(call: Promise<unknown>): Promise<unknown> {
   return undefined;
 }
 
-describe('the admin client of kafkajs', function () {
-  this.timeout(30_000);
+describe('the admin client of kafkajs', () => {
   let broker: BrokerUnderTest;
   let kafka: Kafka;
   let admin: Admin;

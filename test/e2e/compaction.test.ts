@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type ChildBroker, runCommand } from '../support/child-broker.ts';
-import { client, latch } from '../support/kafkajs.ts';
+import { client, eventually, latch } from '../support/kafkajs.ts';
 import { PlainClient } from '../support/plain-client.ts';
 
 const SETTINGS = ['log.cleaner.backoff.ms=100', 'log.cleaner.min.cleanable.ratio=0.01', 'offsets.topic.num.partitions=1'];
@@ -24,14 +24,11 @@ async function commit(plain: PlainClient, groupId: string, offset: number): Prom
     groupInstanceId: null,
     topics: [{ name: 'keyed', partitions }],
   };
-  for (let tries = 0; ; tries++) {
+  const attempt = async (): Promise<number | undefined> => {
     await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: [groupId] }, 4, 'test');
-    const answer = await plain.call('offsetCommit', request, 8, 'test');
-    const error = answer.topics[0]?.partitions[0]?.errorCode;
-    if (error === 0) return;
-    if (tries === 100) throw new Error(`offsetCommit of ${groupId}: error ${error}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+    return (await plain.call('offsetCommit', request, 8, 'test')).topics[0]?.partitions[0]?.errorCode;
+  };
+  await eventually(attempt, (error) => error === 0);
 }
 
 describe('compaction', () => {

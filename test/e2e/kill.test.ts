@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../src/wire/record.ts';
@@ -133,10 +134,10 @@ describe('kill -9 under load', function () {
 
   it(`loses no acknowledged record in ${ROUNDS} rounds, SEED=${seed}`, async () => {
     const ledgers: Ledger[] = PARTITIONS.map((partition) => ({ partition, acknowledged: [], nextSequence: 0 }));
-    let port = 0;
+    const port = await freePort();
     for (let round = 0; round <= ROUNDS; round++) {
       const broker = runCommand(['start', '--port', String(port), '--data-dir', dataDir]);
-      port = await broker.port();
+      await broker.ready;
       const address: Address = { host: '127.0.0.1', port };
       const client = new PlainClient(address);
       if (round === 0) {

@@ -24,8 +24,7 @@ const ACKS = [
   ['all', -1],
 ] as const;
 
-describe('a kafkajs producer', function () {
-  this.timeout(30_000);
+describe('a kafkajs producer', () => {
   let broker: BrokerUnderTest;
   let kafka: Kafka;
   let producer: Producer;

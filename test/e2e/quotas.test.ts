@@ -11,8 +11,7 @@ const RECORDS = 25;
 /** The minimum duration of the test. A client can use one second of its quota at once, before it is throttled. */
 const FASTEST_MS = ((RECORDS - 1) * RECORD_BYTES * 1000) / BYTES_PER_SECOND - 1000;
 
-describe('kafkajs with client quotas', function () {
-  this.timeout(30_000);
+describe('kafkajs with client quotas', () => {
   let broker: Broker;
   let kafka: Kafka;
 

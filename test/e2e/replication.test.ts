@@ -1,6 +1,7 @@
 /** kafkajs with a cluster of three brokers and a controller. When a leader restarts, no record is lost or reordered. */
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
 
@@ -8,7 +9,7 @@ const PARTITIONS = 2;
 const ROUNDS = 3;
 const RECORDS_PER_ROUND = 20;
 
-const TIMES = { 'broker.heartbeat.interval.ms': '100', 'broker.session.timeout.ms': '1000' };
+const TIMES = { 'broker.heartbeat.interval.ms': '100' };
 const INTERNAL = {
   'offsets.topic.num.partitions': '3',
   'offsets.topic.replication.factor': '3',
@@ -23,13 +24,13 @@ function startController(): Promise<Broker> {
 }
 
 /** Uses a free port for the first start, and the same port after a restart, so that clients find the broker again. */
-function startMember(controller: Broker, id: number, address = '127.0.0.1:0'): Promise<Broker> {
+async function startMember(controller: Broker, id: number, address?: string): Promise<Broker> {
   return Broker.start({
     clusterId: controller.services.clusterId,
     settings: {
       'process.roles': 'broker',
       'node.id': `${id}`,
-      listeners: `PLAINTEXT://${address}`,
+      listeners: `PLAINTEXT://${address ?? `127.0.0.1:${await freePort()}`}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': controller.bootstrapServers,
       'min.insync.replicas': '2',

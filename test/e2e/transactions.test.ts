@@ -4,8 +4,7 @@ import type { Kafka, Producer } from 'kafkajs';
 import { startBroker, type BrokerUnderTest } from '../support/broker-under-test.ts';
 import { byValue, client, createTopic, eventually, readAll, unique } from '../support/kafkajs.ts';
 
-describe('a transactional kafkajs producer', function () {
-  this.timeout(30_000);
+describe('a transactional kafkajs producer', () => {
   let broker: BrokerUnderTest;
   let kafka: Kafka;
   const producers: Producer[] = [];

@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../compat/free-port.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
@@ -65,20 +66,21 @@ export class Victim {
   readonly dataDir: string;
   readonly #clients = new Set<PlainClient>();
   #broker: ChildBroker;
-  #port = 0;
+  readonly #port: number;
   #kept: Buffer = Buffer.alloc(0);
   #alive = 0;
   #rssBefore = 0;
 
-  private constructor(options: VictimOptions, dataDir: string) {
+  private constructor(options: VictimOptions, dataDir: string, port: number) {
     this.#o = options;
+    this.#port = port;
     this.dataDir = dataDir;
     this.#broker = this.#run();
   }
 
   static async start(options: VictimOptions = {}): Promise<Victim> {
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'blumfeld-hostile-'));
-    const victim = new Victim(options, dataDir);
+    const victim = new Victim(options, dataDir, await freePort());
     await victim.#isUp();
     await victim.#keep();
     await victim.serves();
@@ -95,7 +97,7 @@ export class Victim {
   }
 
   async #isUp(): Promise<void> {
-    this.#port = await this.#broker.port();
+    await this.#broker.ready;
   }
 
   get address(): Address {

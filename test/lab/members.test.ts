@@ -11,9 +11,7 @@ import { handlersOf } from '../support/handlers.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
-describe('members of groups', function () {
-  this.timeout(30_000);
-
+describe('members of groups', () => {
   let broker: Broker;
   before(async () => {
     broker = await Broker.start({ port: 0, topics: { orders: 2 } });

@@ -45,7 +45,7 @@ describe('tail after a reset', function () {
     });
 
   it('continues over HTTP', async () => {
-    const { body } = await fetch(`${broker.controlUrl}/api/topics/orders/messages/live`, { signal: AbortSignal.timeout(15_000) });
+    const { body } = await fetch(`${broker.controlUrl}/api/topics/orders/messages/live`);
     let text = '';
     for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
       if (text === '') await broker.reset().then(() => send('orders', 'later'));

@@ -7,8 +7,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, join } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
 
-describe('waitFor', function () {
-  this.timeout(30_000);
+describe('waitFor', () => {
   let broker: Broker;
   let kafka: Kafka;
   beforeEach(async () => {

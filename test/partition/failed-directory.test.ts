@@ -38,8 +38,7 @@ describe("The failure of a broker's only log directory", () => {
   });
 });
 
-describe('The failure of one of several log directories', function () {
-  this.timeout(20_000);
+describe('The failure of one of several log directories', () => {
   let cluster: SmallCluster;
   let hasFailed = false;
 

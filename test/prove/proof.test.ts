@@ -70,9 +70,7 @@ async function outcomeOf(name: string, setup: Setup, isExactlyOnce = false): Pro
   return strike(setup, eventNamed(name), await baselineOf(setup, isExactlyOnce));
 }
 
-describe('Proving an application', function () {
-  this.timeout(30_000);
-
+describe('Proving an application', () => {
   it('finds that a lost answer costs an idempotent producer nothing, and others a second copy', async () => {
     const [right, wrong] = await Promise.all([
       outcomeOf('lost-answer', setupFor(bill, { idempotent: true }), true),

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '../../compat/free-port.ts';
 import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 
 export interface BrokerUnderTest {
@@ -23,9 +24,10 @@ export async function startBroker(): Promise<BrokerUnderTest> {
   const { Broker } = await import('../../src/broker/broker.ts');
   spoilReleased(true);
   const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-e2e-'));
-  let broker = await Broker.start({ port: 0, dataDir });
+  // The system could give a port from `port: 0` to another test during a restart.
+  const port = await freePort();
+  let broker = await Broker.start({ port, dataDir });
   const bootstrapServers = broker.bootstrapServers;
-  const port = Number(bootstrapServers.slice(bootstrapServers.lastIndexOf(':') + 1));
   return {
     bootstrapServers,
     async restart() {

@@ -9,11 +9,16 @@
  */
 import type { Context, RootHookObject } from 'mocha';
 import { FOLDER_VARIABLE, startReports } from './file-report.ts';
+import { endChildren } from './own-children.ts';
 import { SEED } from './property.ts';
 
 const PATIENCE_MS = 30_000;
 const LOOKS_AGAIN_MS = 20;
 const RUNS_ALONE = process.env['MOCHA_WORKER_ID'] === undefined;
+
+// Tests connect only to their own servers. With this variable, Node.js 20 parses all certificates of the machine at every start,
+// which doubles the CPU time of the many short commands that tests run.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 
 process.on('unhandledRejection', (reason) => {
   throw reason;
@@ -73,6 +78,15 @@ export const mochaHooks: RootHookObject = {
     this.timeout(0);
     const file = this.test?.parent?.suites[0]?.file ?? this.test?.parent?.tests[0]?.file ?? '';
     if (this.test !== undefined) this.test.file = file;
-    await nothingIsLeft(own ?? [], PATIENCE_MS).finally(() => report?.(file, SEED));
+    try {
+      await nothingIsLeft(own ?? [], PATIENCE_MS);
+    } catch (error) {
+      // Otherwise every later file of this worker would fail because of the same handles.
+      endChildren();
+      own = undefined;
+      throw error;
+    } finally {
+      report?.(file, SEED);
+    }
   },
 };

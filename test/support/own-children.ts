@@ -6,9 +6,11 @@ import type { ChildProcess } from 'node:child_process';
 
 const children = new Set<ChildProcess>();
 
-process.on('exit', () => {
+export function endChildren(): void {
   for (const child of children) child.kill('SIGKILL');
-});
+}
+
+process.on('exit', endChildren);
 
 export function endsWithThis<C extends ChildProcess>(child: C): C {
   children.add(child);

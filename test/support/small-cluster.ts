@@ -2,6 +2,7 @@
  * A small cluster for tests: a controller and brokers in this process. They use the loopback interface, and have no data
  * directories.
  */
+import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
@@ -9,7 +10,8 @@ import { address, PlainClient } from './plain-client.ts';
 
 export const CONTROLLER_ID = 100;
 
-const QUICK = { 'broker.session.timeout.ms': '1500', 'broker.heartbeat.interval.ms': '100', 'replica.lag.time.max.ms': '1500' };
+/** Sessions keep their default length, because a busy machine can delay heartbeats for more than a second. */
+const QUICK = { 'broker.heartbeat.interval.ms': '100' };
 
 const silent = { error: () => undefined, warn: () => undefined, info: () => undefined, debug: () => undefined };
 
@@ -47,7 +49,7 @@ export class SmallCluster {
       const listeners = `PLAINTEXT://127.0.0.1:0,CONTROLLER://${controllerAddress}`;
       return Broker.start({ log: silent, dataDir, settings: { ...QUICK, ...own, listeners, ...settings } });
     };
-    const cluster = new SmallCluster(await start('127.0.0.1:0'));
+    const cluster = new SmallCluster(await start(`127.0.0.1:${await freePort()}`));
     cluster.brokers.set(1, cluster.controller);
     cluster.#startCombined = start;
     return cluster;

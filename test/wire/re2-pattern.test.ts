@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { patternError, re2Pattern } from '../../src/wire/re2-pattern.ts';
+import { withinCpuTime } from '../support/cpu-time.ts';
 
 describe('RE2 patterns', () => {
   it('match entire texts', () => {
@@ -23,9 +24,12 @@ describe('RE2 patterns', () => {
     expect(re2Pattern('\\Q\\é\\E')?.matches('\\é')).to.equal(true);
   });
 
-  it('are parsed in linear time', () => {
-    expect(patternError(`\\é${'['.repeat(200_000)}`)).to.equal('missing closing ]');
-  }).timeout(2000);
+  it(
+    'are parsed in linear time',
+    withinCpuTime(2000, () => {
+      expect(patternError(`\\é${'['.repeat(200_000)}`)).to.equal('missing closing ]');
+    }),
+  );
 
   it('match in linear time, even if they would make a backtracking engine hang', () => {
     expect(re2Pattern('(a*)*b')?.matches('a'.repeat(50_000))).to.equal(false);

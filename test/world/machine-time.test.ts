@@ -19,10 +19,11 @@ describe('MachineTime', () => {
     clock.after(DAY_MS, note('a'));
     clock.after(3 * DAY_MS, note('never')).cancel();
     const later = clock.after(8 * DAY_MS, note('late'));
+    const beforeMs = Date.now();
     const { advancedMs, now } = await time.advance('7d');
     expect(fired).to.deep.equal(['a', 'b']);
     expect(advancedMs).to.equal(7 * DAY_MS);
-    expect(now - Date.now()).to.be.within(7 * DAY_MS - 100, 7 * DAY_MS);
+    expect(now - 7 * DAY_MS).to.be.within(beforeMs, Date.now());
     expect(later.atMs - clock.monotonic()).to.be.within(DAY_MS - 10_000, DAY_MS);
     expect(time.nextAt()).to.equal(later.atMs);
     await time.advance(DAY_MS);
@@ -31,6 +32,8 @@ describe('MachineTime', () => {
 
   it('fires timers that other timers create, each late by at most half a percent of the skipped time', async () => {
     const { clock, time } = start();
+    // Only skipped time counts here. Otherwise a pause of this process would make a timer late.
+    clock.monotonic = () => clock.leadMs;
     const startMs = clock.monotonic();
     const lateBy: number[] = [];
     const again = (dueMs: number): void => {
@@ -64,9 +67,10 @@ describe('MachineTime', () => {
     const { clock, time } = start();
     const before = clock.monotonic();
     await Promise.all([time.advance('1h'), time.advance('1h')]);
-    expect(time.now() - Date.now()).to.be.within(2 * 3_600_000 - 100, 2 * 3_600_000);
+    const advancedAtMs = Date.now();
+    expect(time.now() - 2 * 3_600_000).to.be.within(advancedAtMs, Date.now());
     time.reset();
-    expect(time.now() - Date.now()).to.be.within(-100, 0);
+    expect(time.now()).to.be.within(advancedAtMs, Date.now());
     expect(clock.monotonic() - before).to.be.at.least(2 * 3_600_000);
   });
 });

@@ -1,11 +1,14 @@
 /** Clients get all responses when the server closes the connection. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import type { Connection, ListeningSocket } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const ANSWER_BYTES = 300_000;
+const PATIENCE_MS = 500;
+const QUIET_MS = 200;
 
 describe('A connection that the server closes', () => {
   let listening: ListeningSocket;
@@ -16,6 +19,8 @@ describe('A connection that the server closes', () => {
   let closed: Promise<void>;
 
   beforeEach(async () => {
+    // The server's patience ends only when a test says so, and not while a busy machine delays the client.
+    mock.timers.enable({ apis: ['setTimeout'] });
     const accepted = new Promise<Connection>((resolve, reject) => {
       new NodeNetwork().listen('127.0.0.1', 0, resolve).then((socket) => {
         listening = socket;
@@ -35,6 +40,7 @@ describe('A connection that the server closes', () => {
     });
   });
   afterEach(async () => {
+    mock.timers.reset();
     client.destroy();
     await closed;
     await listening.close();
@@ -74,32 +80,36 @@ describe('A connection that the server closes', () => {
 
   it('detects that a client is quiet, and stops waiting for a client that never becomes quiet', async () => {
     const quiet = (): Promise<void> => new Promise((resolve) => connection.whenQuiet?.(resolve));
-    await quiet();
+    const first = quiet();
+    mock.timers.tick(QUIET_MS);
+    await first;
     let isOver = false;
     void quiet().then(() => void (isOver = true));
-    const from = performance.now();
-    let longestPauseMs = 0;
-    for (let last = from; !isOver; last = performance.now()) {
-      await sent(10);
-      await new Promise(setImmediate);
-      longestPauseMs = Math.max(longestPauseMs, performance.now() - last);
+    let periods = 0;
+    for (; !isOver; periods++) {
+      await Promise.all([new Promise<void>((resolve) => (arrived = resolve)), sent(10)]);
+      mock.timers.tick(QUIET_MS);
+      for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
     }
-    // A busy machine may have delayed the client.
-    expect(performance.now() - from > 100 || longestPauseMs > 10).to.equal(true);
+    expect(periods).to.equal(3);
   });
 
   it('waits only a short time for a client that does not close its side', async () => {
     connection.write([Buffer.alloc(10)]);
-    const from = performance.now();
+    let isClosed = false;
+    void closed.then(() => void (isClosed = true));
     connection.end();
+    mock.timers.tick(PATIENCE_MS - 1);
     expect(await read()).to.equal(10);
+    expect(isClosed).to.equal(false);
+    mock.timers.tick(1);
     await closed;
-    expect(performance.now() - from).to.be.within(100, 3000);
   });
 
   it('closes even if the client never reads', async () => {
     while (connection.write([Buffer.alloc(ANSWER_BYTES)]));
     connection.end();
+    mock.timers.tick(PATIENCE_MS);
     await closed;
   });
 

@@ -95,10 +95,10 @@ describe('NodeFiles', () => {
     // This runs in a child process, because an endless loop in this process would never end the test.
     const module = new URL('../../src/world/node-files.js', import.meta.url).href;
     const script = `import(${JSON.stringify(module)}).then(({ NodeFiles }) => new NodeFiles().makeDirectory('/proc/x/y'))`;
-    const { signal, stderr } = spawnSync(process.execPath, ['-e', script], { timeout: 10_000, killSignal: 'SIGKILL' });
+    const { signal, stderr } = spawnSync(process.execPath, ['-e', script], { timeout: 50_000, killSignal: 'SIGKILL' });
     expect(signal).to.equal(null);
     expect(stderr.toString()).to.match(/make directory of \/proc\/x\/y failed: E/);
-  }).timeout(15_000);
+  });
 
   it('removes large files asynchronously', async () => {
     for (const path of [`${directory}/a/b/f`, `${directory}/a`]) {

@@ -4,7 +4,7 @@ import { listenHttp } from '../../src/world/node-http.ts';
 describe('HTTP server', () => {
   it('returns an error that names the code which cannot be loaded', async () => {
     const listening = await listenHttp('localhost', 0, () => Promise.reject(new Error("Cannot find module 'x'")));
-    const response = await fetch(`http://localhost:${listening.port}/`, { signal: AbortSignal.timeout(10_000) });
+    const response = await fetch(`http://localhost:${listening.port}/`);
     expect([response.status, await response.text()]).to.deep.equal([500, "This cannot be loaded: Cannot find module 'x'\n"]);
     await listening.close();
   });
@@ -24,7 +24,7 @@ describe('HTTP server', () => {
       });
     const listening = await listenHttp('localhost', 0, load, { tls });
     for (let request = 0; request < 2; request++) {
-      const response = await fetch(`http://localhost:${listening.port}/`, { signal: AbortSignal.timeout(10_000) });
+      const response = await fetch(`http://localhost:${listening.port}/`);
       expect(await response.text()).to.equal('This cannot be loaded: no broker runs\n');
     }
     expect(loaded).to.equal(1);

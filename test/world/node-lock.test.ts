@@ -29,8 +29,7 @@ const machine = (boot: string, more: Partial<LockFunctions> = {}): LockFunctions
   ...more,
 });
 
-describe('The lock of a data directory', function () {
-  this.timeout(20_000);
+describe('The lock of a data directory', () => {
   let directory: string;
   let path: string;
   const held: (() => void)[] = [];

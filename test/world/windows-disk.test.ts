@@ -16,8 +16,7 @@ const REFUSALS: readonly Refusal[] = [
   { operation: 'open', code: 'EACCES' },
 ];
 
-describe('A Windows file system', function () {
-  this.timeout(30_000);
+describe('A Windows file system', () => {
   let dataDir: string;
   let restore = (): void => undefined;
 

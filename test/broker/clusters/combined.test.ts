@@ -28,8 +28,7 @@ async function logsOf(broker: Broker | undefined): Promise<Record<string, string
   return logs;
 }
 
-describe('A broker on data of the first release, with a controller listener', function () {
-  this.timeout(30_000);
+describe('A broker on data of the first release, with a controller listener', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-grown-'));
   let cluster: SmallCluster;
 
@@ -84,9 +83,7 @@ describe('A broker on data of the first release, with a controller listener', fu
   });
 });
 
-describe('A combined controller and broker', function () {
-  this.timeout(30_000);
-
+describe('A combined controller and broker', () => {
   it('can continue as a dedicated controller once its partitions have moved', async () => {
     const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-alone-'));
     const cluster = await SmallCluster.around(dataDir);

@@ -86,7 +86,8 @@ describe('Requests that a broker forwards', () => {
 
 describe('A broker whose controller has stopped', () => {
   it('returns an error after request.timeout.ms', async () => {
-    const cluster = await SmallCluster.start(1, { 'request.timeout.ms': '400' });
+    // Without a controller, the shutdown of the broker takes as long as its session.
+    const cluster = await SmallCluster.start(1, { 'request.timeout.ms': '400', 'broker.session.timeout.ms': '1500' });
     try {
       await cluster.controller.stop();
       const topic = { name: 'late', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };

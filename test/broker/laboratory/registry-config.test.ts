@@ -13,8 +13,7 @@ import { startRegistry, type TestRegistry } from '../../support/schema-registry.
 const DAY_MS = 86_400_000;
 const validity = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
 
-describe('A schema registry with TLS', function () {
-  this.timeout(30_000);
+describe('A schema registry with TLS', () => {
   let registry: TestRegistry;
   let folder: string;
   let schemaRegistry: string;

@@ -1,6 +1,7 @@
 /** Advances the time of a broker that uses the machine's clock. The time of its clients does not change. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
+import { withinCpuTime } from '../../support/cpu-time.ts';
 import { client, eventually, join, latch, readAll } from '../../support/kafkajs.ts';
 
 const WEEK_MS = 604_800_000;
@@ -20,9 +21,10 @@ describe("Advancing a broker's time", function () {
     const producer = client(broker.bootstrapServers).producer();
     await producer.connect();
     await producer.send({ topic: 'orders', messages: [{ value: 'old' }] });
+    const beforeMs = Date.now();
     const { advancedMs, now, note } = await broker.time.advance('8d');
     expect(advancedMs).to.equal((8 * WEEK_MS) / 7);
-    expect(now).to.be.within(Date.now() + advancedMs - 1000, Date.now() + advancedMs);
+    expect(now).to.be.within(beforeMs + advancedMs, Date.now() + advancedMs);
     expect(note).to.include('8d old');
     const log = broker.services.partitions.find('orders', 0)?.log;
     expect([log?.logStartOffset, log?.logEndOffset]).to.deep.equal([1, 1]);
@@ -84,9 +86,7 @@ describe("Advancing a broker's time", function () {
     await using broker = await Broker.start({ port: 0, topics: { orders: 2 } });
     const kafka = client(broker.bootstrapServers);
     const members = await Promise.all(['a', 'b', 'c'].map((group) => join(kafka, group, { topics: ['orders'] })));
-    const startedMs = performance.now();
-    await broker.time.advance('7d');
-    expect(performance.now() - startedMs).to.be.below(20_000);
+    await withinCpuTime(20_000, () => broker.time.advance('7d'))();
     // The sessions have expired. If kafkajs is disconnected while it rejoins, it continues to try forever.
     await Promise.all(members.map(({ consumer }) => new Promise((resolve) => consumer.on(consumer.events.HEARTBEAT, resolve))));
     await Promise.all(members.map((member) => member.stop()));
@@ -96,7 +96,8 @@ describe("Advancing a broker's time", function () {
     await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
     await broker.time.advance('8d');
     await broker.reset();
-    expect(broker.time.now()).to.be.within(Date.now() - 100, Date.now());
+    const resetMs = Date.now();
+    expect(broker.time.now()).to.be.within(resetMs, Date.now());
     await send(broker, 'orders', 'one');
     await broker.time.advance('10m');
     expect(await readAll(client(broker.bootstrapServers), ['orders'], 1)).to.have.length(1);

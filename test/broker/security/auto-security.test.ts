@@ -26,9 +26,7 @@ async function topicsOf(options: Omit<kafkajs.KafkaConfig, 'brokers'>, broker: B
   }
 }
 
-describe('The options tls and users of a broker', function () {
-  this.timeout(30_000);
-
+describe('The options tls and users of a broker', () => {
   it('encrypt connections, and authenticate users with each mechanism', async () => {
     await using broker = await Broker.start({
       port: 0,

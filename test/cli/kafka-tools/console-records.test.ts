@@ -18,8 +18,7 @@ import { batchesOf } from '../../../src/wire/record-batch.ts';
 import { pause } from '../../../src/world/pause.ts';
 import { runClient, startClient } from '../../support/client-command.ts';
 
-describe('the console tools of Kafka', function () {
-  this.timeout(30_000);
+describe('the console tools of Kafka', () => {
   let broker: Broker;
   let client: KafkaClient;
   let topics = 0;

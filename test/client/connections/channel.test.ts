@@ -31,8 +31,7 @@ const refusalOf = (answer: Promise<unknown>): Promise<Refusal> =>
     (error: unknown) => error as Refusal,
   );
 
-describe('the connections of a client', function () {
-  this.timeout(30_000);
+describe('the connections of a client', () => {
   let broker: Broker;
   let client: KafkaClient;
   const clientTo = (servers: string, properties: Record<string, string> = {}): KafkaClient =>

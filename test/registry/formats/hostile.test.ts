@@ -4,6 +4,7 @@ import { avro } from '../../../src/registry/formats/avro/avro.ts';
 import { InvalidSchema, type SchemaFormat } from '../../../src/registry/formats/format.ts';
 import { jsonSchema } from '../../../src/registry/formats/json/json-schema.ts';
 import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { withinCpuTime } from '../../support/cpu-time.ts';
 import { differencesOf, parsed } from './compared.ts';
 
 const list = <T>(length: number, of: (index: number) => T): T[] => Array.from({ length }, (_, index) => of(index));
@@ -13,10 +14,10 @@ const record = (name: string, fields: readonly object[] = []): object => ({ type
 
 const TOO_COMPLEX = 'Unexpected exception during compatibility check: the schemas are too complex to be compared';
 
-describe('The registry quickly compares', function () {
-  // Far below the time of any algorithm that is not about linear.
-  this.timeout(20_000);
+/** The limit is far below the time of any algorithm that is not about linear. */
+const quickly = (title: string, test: () => void): void => void it(title, withinCpuTime(20_000, test));
 
+describe('The registry quickly compares', () => {
   const pairs: readonly (readonly [
     what: string,
     format: SchemaFormat,
@@ -96,18 +97,18 @@ describe('The registry quickly compares', function () {
     ],
   ];
   for (const [what, format, older, newer, difference] of pairs) {
-    it(what, () => {
+    quickly(what, () => {
       expect(differencesOf(format, older, newer)[0]).to.equal(difference);
     });
   }
 
-  it('and refuses deep schemas', () => {
+  quickly('and refuses deep schemas', () => {
     const chain = list(5000, (i) => record(`r${i}`, [{ name: 'a', type: `r${(i + 1) % 5000}` }]));
     expect(() => parsed(avro, chain)).to.throw(InvalidSchema, 'more than 1000 levels deep');
     expect(() => parsed(jsonSchema, `${'{"not":'.repeat(100_000)}{}`)).to.throw(InvalidSchema, 'nesting depth (1001)');
   });
 
-  it('and refuses long names of Protobuf types', () => {
+  quickly('and refuses long names of Protobuf types', () => {
     const dotted = (parts: number, part = 'a'): string => list(parts, () => part).join('.');
     const fields = list(400, (i) => `google.type.Date f${i} = ${i + 1};`).join('');
     const schema = (name: string, message = 'M'): string =>
@@ -130,7 +131,7 @@ describe('The registry quickly compares', function () {
     expect(parsed(protobuf, schema(dotted(99))).text).to.include(dotted(99));
   });
 
-  it('and refuses long base URIs of JSON schemas', () => {
+  quickly('and refuses long base URIs of JSON schemas', () => {
     const schema = (length: number): object => ({
       $id: `http://example.com/${'a'.repeat(length)}/`,
       definitions: members(20_000, (i) => [`d${i}`, { $id: `d${i}` }]),
@@ -145,7 +146,7 @@ describe('The registry quickly compares', function () {
     expect(parsed(jsonSchema, schema(1900)).text).to.include('d19999');
   });
 
-  it('and refuses default values that contain themselves', () => {
+  quickly('and refuses default values that contain themselves', () => {
     const schema = JSON.stringify(record('A', [{ name: 'a', type: 'A', default: {} }]));
     expect(() => avro.parse(schema, new Map(), { isNew: true })).to.throw(InvalidSchema, 'Invalid default for field a');
   });

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { InvalidSchema, type ParsedSchema } from '../../../src/registry/formats/format.ts';
 import { protobuf } from '../../../src/registry/formats/protobuf/protobuf.ts';
+import { withinCpuTime } from '../../support/cpu-time.ts';
 
 const parse = (text: string, referenced: Readonly<Record<string, string>> = {}): ParsedSchema =>
   protobuf.parse(text, new Map(Object.entries(referenced)));
@@ -195,12 +196,14 @@ local message A {
     expect(() => parse(message.toString('base64'))).to.throw(InvalidSchema, 'messages are nested more than 100 levels deep');
   });
 
-  it('of a megabyte are parsed and compared quickly', function () {
-    this.timeout(10_000);
-    const fields = Array.from({ length: 20 }, (_, index) => `string field_${index} = ${index + 1};`).join(' ');
-    const large = proto3(Array.from({ length: 2150 }, (_, index) => `message Message${index} { ${fields} }`).join('\n'));
-    expect(large.length).to.be.greaterThan(900_000);
-    const schema = parse(large);
-    expect(protobuf.incompatibilities(schema, schema, { reader: 'new', writer: 'old', policy: 'STRICT' })).to.deep.equal([]);
-  });
+  it(
+    'of a megabyte are parsed and compared quickly',
+    withinCpuTime(10_000, () => {
+      const fields = Array.from({ length: 20 }, (_, index) => `string field_${index} = ${index + 1};`).join(' ');
+      const large = proto3(Array.from({ length: 2150 }, (_, index) => `message Message${index} { ${fields} }`).join('\n'));
+      expect(large.length).to.be.greaterThan(900_000);
+      const schema = parse(large);
+      expect(protobuf.incompatibilities(schema, schema, { reader: 'new', writer: 'old', policy: 'STRICT' })).to.deep.equal([]);
+    }),
+  );
 });

@@ -5,6 +5,7 @@ import protobuf from 'protobufjs';
 import { avroCodec } from '../../../src/registry/records/avro.ts';
 import { jsonCodec } from '../../../src/registry/records/json-schema.ts';
 import { protobufCodec } from '../../../src/registry/records/protobuf.ts';
+import { withinCpuTime } from '../../support/cpu-time.ts';
 
 const avroSchema = (schema: unknown, ...references: readonly object[]) =>
   ({
@@ -179,12 +180,15 @@ describe('records with an Avro schema', () => {
     expect(() => read(avroSchema('int'), Uint8Array.of(0xfe, 0xff, 0xff, 0xff, 0xff, 1))).to.throw('32 bits');
   });
 
-  it('take little time if a few bytes describe many items, or a decimal is long', () => {
-    const fields = Array.from({ length: 50 }, (_unused, index) => ({ name: `field_${index}`, type: 'null' }));
-    const empty = avroSchema({ type: 'array', items: { type: 'record', name: 'Empty', fields } });
-    expect(() => read(empty, Uint8Array.of(0x80, 0x89, 0x7a, 0))).to.throw('10000 empty items');
-    expect(read(avroSchema(AMOUNT), Buffer.alloc(200_000, 7))).to.have.length(481_650);
-  }).timeout(5000);
+  it(
+    'take little time if a few bytes describe many items, or a decimal is long',
+    withinCpuTime(5000, () => {
+      const fields = Array.from({ length: 50 }, (_unused, index) => ({ name: `field_${index}`, type: 'null' }));
+      const empty = avroSchema({ type: 'array', items: { type: 'record', name: 'Empty', fields } });
+      expect(() => read(empty, Uint8Array.of(0x80, 0x89, 0x7a, 0))).to.throw('10000 empty items');
+      expect(read(avroSchema(AMOUNT), Buffer.alloc(200_000, 7))).to.have.length(481_650);
+    }),
+  );
 
   it('are rejected when truncated', () => {
     expect(() => read(avroSchema('string'), Uint8Array.of(20, 0x61))).to.throw('truncated');

@@ -104,9 +104,7 @@ function textFor(schema: unknown, isExtreme: boolean): fc.Arbitrary<string> {
 const { Long } = protobuf.util as unknown as { Long: new (low: number, high: number, isUnsigned: boolean) => object };
 const SCALARS = 'int32 int64 uint32 uint64 bool sint32 sint64 fixed32 sfixed64 string bytes float double State Root'.split(' ');
 
-describe('random records', function () {
-  this.timeout(20_000);
-
+describe('random records', () => {
   it('with Avro schemas survive the conversion, and have the same bytes as in another library', () => {
     const records = fc
       .tuple(shape, fc.boolean())
