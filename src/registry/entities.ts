@@ -1,6 +1,9 @@
 /** The values that the registry stores and returns, with the names of Confluent's registry. */
 import type { SchemaType } from './formats/format.ts';
 
+/** The largest number of schemas that a schema may refer to, directly or indirectly. */
+export const MAX_REFERENCES = 500;
+
 export interface Reference {
   readonly name: string;
   readonly subject: string;

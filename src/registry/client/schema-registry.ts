@@ -3,7 +3,7 @@
  * only ids and subjects, never the address, and the client does not follow redirects. So the broker cannot be used to send
  * requests to other servers.
  */
-import type { Content, Level, Reference } from '../entities.ts';
+import { type Content, type Level, MAX_REFERENCES, type Reference } from '../entities.ts';
 import type { WholeSchema } from '../records/codec.ts';
 import { relativeTo } from '../subject.ts';
 import type { HttpCaller } from '../../world/http.ts';
@@ -60,7 +60,6 @@ interface SubjectLevel {
   readonly isDefault: boolean;
 }
 
-const MOST_REFERENCES = 200;
 /** Number of requests that are sent to the registry at the same time. */
 const AT_ONCE = 8;
 
@@ -250,8 +249,8 @@ export class SchemaRegistry {
     const add = async (parent: string, { name, subject: given, version }: Reference): Promise<void> => {
       const subject = relativeTo(parent, given);
       if (seen.has(name)) return;
-      if (seen.add(name).size > MOST_REFERENCES)
-        throw new RegistryRefusal('conflict', `${what} has more than ${MOST_REFERENCES} references, which is too many to show`);
+      if (seen.add(name).size > MAX_REFERENCES)
+        throw new RegistryRefusal('conflict', `${what} has more than ${MAX_REFERENCES} references, which is too many to show`);
       const one = await this.version(subject, version, signal);
       for (const inner of one.references) await add(subject, inner);
       found.set(name, one.schema);

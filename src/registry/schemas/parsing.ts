@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Clock } from '../../world/clock.ts';
 import type { Threads } from '../../world/threads.ts';
 import { WorkThread } from '../../world/work-thread.ts';
-import type { Content, SchemaVersion } from '../entities.ts';
+import { type Content, MAX_REFERENCES, type SchemaVersion } from '../entities.ts';
 import { invalidSchema, RegistryError, tooLarge } from '../errors.ts';
 import type { ComparedAs, ParseOptions, SchemaFormat } from '../formats/format.ts';
 import type { RegistryState } from '../state/registry-state.ts';
@@ -13,8 +13,6 @@ import { SCHEMA_WORK } from './thread.ts';
 
 /** Kafka's default limit for a record is 1 MiB, so a larger schema could not be stored. */
 const MAX_SCHEMA_LENGTH = 1024 * 1024;
-/** The largest number of schemas that a schema may refer to, directly or indirectly. */
-const MAX_REFERENCES = 500;
 /** The total length of these schemas. */
 const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
 /** Work on schemas of this total length takes some milliseconds, so a thread does it. */

@@ -57,6 +57,21 @@ describe('the client for a schema registry', () => {
     });
   });
 
+  it('loads as many references as the registry accepts, and refuses more', async () => {
+    const references = Array.from({ length: 501 }, (_unused, at) => ({ name: `T${at}`, subject: 'part', version: 1 }));
+    const large = await startRegistry({
+      '/schemas/ids/1': { schema: 'most', references: references.slice(1) },
+      '/schemas/ids/2': { schema: 'more', references },
+      '/subjects/part/versions/1?deleted=true': { schema: 'part' },
+    });
+    try {
+      expect((await schemaFrom(1, '', large.port)).references).to.have.length(500);
+      expect(await refusal(schemaFrom(2, '', large.port))).to.include('has more than 500 references');
+    } finally {
+      await large.stop();
+    }
+  });
+
   it('reports errors without the password', async () => {
     expect(await refusal(schemaFrom(17, 'alice:se%3Acret@')))
       .to.include('has no schema 17')
