@@ -9,6 +9,7 @@
  * - Paths must be equal to those in DescribeLogDirs. Other paths get LOG_DIR_NOT_FOUND. If a partition is repeated, its last
  *   directory applies.
  */
+import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 
@@ -30,10 +31,7 @@ function pathsByTopic({ dirs }: Request<'alterReplicaLogDirs'>): Map<string, Map
   const topics = new Map<string, Map<number, string>>();
   for (const { path, topics: named } of dirs) {
     for (const { name, partitions } of named) {
-      for (const index of partitions) {
-        const paths = topics.get(name) ?? new Map<number, string>();
-        topics.set(name, paths.set(index, path));
-      }
+      for (const index of partitions) getOrAdd(topics, name, () => new Map()).set(index, path);
     }
   }
   return topics;

@@ -3,6 +3,7 @@
  *
  * In version 1, the client generates the member id (KIP-1082), and members can subscribe by regular expression.
  */
+import { isBlank } from '../basics/blank.ts';
 import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
@@ -46,10 +47,6 @@ function problemOf(request: Request<'consumerGroupHeartbeat'>, apiVersion: numbe
   }
   if (memberEpoch === LEAVING_FOR_NOW && instanceId === null) return "InstanceId can't be null.";
   return memberEpoch < LEAVING_FOR_NOW ? 'MemberEpoch is invalid.' : undefined;
-}
-
-function isBlank(text: string | null): boolean {
-  return text !== null && text.trim() === '';
 }
 
 /** A regular expression matches only topics that the member may describe. Undefined if it may describe all. */

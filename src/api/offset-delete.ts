@@ -4,6 +4,7 @@
  *
  * The response lists an unknown topic even if the request contains none of its partitions.
  */
+import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request, Response } from './context.ts';
 
@@ -12,9 +13,7 @@ type Result = Response<'offsetDelete'>['topics'][number]['partitions'][number];
 export const offsetDelete: Handler<'offsetDelete'> = async (request, context) => {
   const answers = new Map<string, Result[]>();
   const answersOf = (topic: string): Result[] => {
-    const partitions = answers.get(topic) ?? [];
-    answers.set(topic, partitions);
-    return partitions;
+    return getOrAdd(answers, topic, () => []);
   };
   const topics: Request<'offsetDelete'>['topics'][number][] = [];
   for (const { name, partitions } of request.topics) {

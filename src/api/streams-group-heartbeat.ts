@@ -2,6 +2,7 @@
  * StreamsGroupHeartbeat, versions 0 and 1 (KIP-1071): a member joins its group, follows its tasks and leaves. Version 1 adds task
  * offsets, and the tags that members lack.
  */
+import { isBlank } from '../basics/blank.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
@@ -94,8 +95,4 @@ function problemOfJoining(request: Heartbeat): Problem | undefined {
   if (wrong === undefined) return undefined;
   const { name, partitions } = wrong;
   return invalidTopology(`Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`);
-}
-
-function isBlank(text: string | null): boolean {
-  return text !== null && text.trim() === '';
 }

@@ -1,4 +1,6 @@
 /** Creates the internal topics of a Kafka Streams application, and reports failures to its members. */
+import { firstNames } from '../basics/shortened.ts';
+import { messageOf } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -27,8 +29,7 @@ export function withInternalTopics(
   if (begun.length > 0) void create(begun, creations, untilMs, context);
   const failures = [...creations.failures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
   if (failures.length === 0) return response;
-  const more = failures.length > MOST_EXPLAINED ? ` and ${failures.length - MOST_EXPLAINED} more` : '';
-  return explained(response, `Creation failed: ${failures.slice(0, MOST_EXPLAINED).join(', ')}${more}.`);
+  return explained(response, `Creation failed: ${firstNames(failures, MOST_EXPLAINED)}.`);
 }
 
 function deniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: Context): readonly string[] {
@@ -78,7 +79,7 @@ async function create(
       else creations.ended(name ?? '', errorMessage || textOf(errorCode), untilMs);
     }
   } catch (failure) {
-    const message = failure instanceof Error ? failure.message : String(failure);
+    const message = messageOf(failure);
     for (const { name } of topics) if (!ended.has(name)) creations.ended(name, message, untilMs);
   }
 }

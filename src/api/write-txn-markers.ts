@@ -7,6 +7,7 @@
  * - Version 2 adds the producer's transaction.version (KIP-1228).
  * - A producer id beyond 2^53 is refused with INVALID_PRODUCER_ID_MAPPING, since no broker assigns such an id.
  */
+import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 
@@ -52,9 +53,8 @@ function partitionsOf({ topics }: Marker): ReadonlyMap<string, ReadonlySet<numbe
 function* byProducer(results: readonly Result[]): Iterable<Response<'writeTxnMarkers'>['markers'][number]> {
   const producers = new Map<bigint, Map<string, Map<number, ErrorCode>>>();
   for (const { producerId, name, partitionIndex, errorCode } of results) {
-    const topics = producers.get(producerId) ?? new Map<string, Map<number, ErrorCode>>();
-    producers.set(producerId, topics);
-    topics.set(name, (topics.get(name) ?? new Map<number, ErrorCode>()).set(partitionIndex, errorCode));
+    const topics = getOrAdd(producers, producerId, () => new Map());
+    getOrAdd(topics, name, () => new Map()).set(partitionIndex, errorCode);
   }
   for (const [producerId, topics] of producers) {
     yield {

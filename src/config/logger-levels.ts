@@ -2,11 +2,10 @@
  * A broker's loggers, and validation of changes to their levels (KIP-412). The levels are not part of the metadata: each broker
  * has its own levels, and loses them when it stops. This file only decides whether a change is valid.
  */
+import { javaInt } from '../basics/java-int.ts';
 import { ConfigOperation } from '../wire/config-resource.ts';
-import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Request } from '../wire/message-types.ts';
-import { javaInt } from '../wire/java-int.ts';
-import type { ApiError } from '../wire/api-error.ts';
+import { type ApiError, invalidConfig, invalidRequest } from '../wire/api-error.ts';
 import { isLoggerName, ROOT_LOGGER } from './logger-names.ts';
 
 /** Logger levels, from least to most verbose. */
@@ -23,9 +22,6 @@ const NEVER_ALLOWED: ReadonlyMap<number, string> = new Map([
   [APPEND, 'APPEND operation'],
   [SUBTRACT, 'SUBTRACT operation'],
 ]);
-
-const invalidRequest = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
-const invalidConfig = (message: string): ApiError => ({ error: ErrorCode.INVALID_CONFIG, message });
 
 export function loggerLevelsError(resourceName: string, changes: readonly LevelChange[], nodeId: number): ApiError | null {
   const named = javaInt(resourceName);

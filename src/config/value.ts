@@ -2,6 +2,7 @@
  * Parses and validates the text of one config as Kafka's ConfigDef does, by its type and valid values in `protocol/configs.json`.
  * Error messages are Kafka's, because people and tools read them.
  */
+import { javaDouble } from '../basics/java-double.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { listOfText, listProblem, withoutRepetition } from './list.ts';
 
@@ -129,13 +130,4 @@ function problemWithResetStrategy(name: string, value: string): string | null {
   if (/^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/.test(value)) return null;
   const rule = "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.";
   return invalid(name, value, `Invalid value \`${value}\` for configuration ${name}. ${rule}`);
-}
-
-/** Formats a number like Java's Double.toString: at least one digit after the point, and an exponent outside [0.001, 10^7). */
-function javaDouble(value: number): string {
-  if (!Number.isFinite(value)) return String(value);
-  const magnitude = Math.abs(value);
-  if (magnitude === 0 || (magnitude >= 1e-3 && magnitude < 1e7)) return Number.isInteger(value) ? `${value}.0` : String(value);
-  const [digits = '', exponent = ''] = value.toExponential().split('e');
-  return `${digits.includes('.') ? digits : `${digits}.0`}E${exponent.replace('+', '')}`;
 }

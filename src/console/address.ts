@@ -1,4 +1,5 @@
 /** Builds and parses the addresses of views. The path contains names, and the query contains the filters and the selected row. */
+import { urlDecoded } from '../basics/url-decoded.ts';
 
 export interface Address {
   readonly path: readonly string[];
@@ -36,14 +37,6 @@ export function parseAddress(pathname: string, search: string): Address {
 }
 
 function nameOf(part: string): string {
-  const name = decoded(part);
+  const name = urlDecoded(part);
   return name.startsWith('~') && DOTS.test(name) ? name.slice(1) : name;
-}
-
-function decoded(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return part;
-  }
 }

@@ -1,4 +1,5 @@
 /** The control interface: an HTTP handler for the operations in the table. */
+import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
@@ -175,18 +176,11 @@ async function bodyOf(operation: Operation, request: HttpRequest): Promise<unkno
   const { maxBodyBytes = MAX_BODY_BYTES } = operation;
   const bytes = await request.body(maxBodyBytes);
   if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
-  const body = bytes.length === 0 ? undefined : parsed(bytes.toString());
+  const body = bytes.length === 0 ? undefined : parsedJson(bytes.toString());
+  if (bytes.length > 0 && body === undefined) throw new Failure('invalid', 'the body is not valid JSON');
   if (operation.body !== undefined) checkBody(operation.body, body);
   else if (body !== undefined) throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
   return body;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new Failure('invalid', 'the body is not valid JSON');
-  }
 }
 
 const json = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({

@@ -18,5 +18,3 @@ export function pausesOf(clock: Clock, firstMs: number, longestMs: number, end?:
     });
   };
 }
-
-export const pause = (clock: Clock, ms: number): Promise<void> => new Promise((resolve) => void clock.after(ms, resolve));

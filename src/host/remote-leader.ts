@@ -1,4 +1,5 @@
 /** Sends a follower's requests to its leader. The cluster's metadata.version determines their versions (KIP-584). */
+import { sleep } from '../basics/sleep.ts';
 import type { Peer } from '../client/connections/peer.ts';
 import { ConnectionFailure } from '../client/connections/connection-failure.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -7,7 +8,6 @@ import type { ApiTypes } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse } from '../wire/generated/fetch.ts';
 import type { Clock } from '../world/clock.ts';
-import { pause } from './pauses.ts';
 
 const LATEST = -1;
 /** The log start offset of the leader's local log, which excludes remote storage. */
@@ -61,7 +61,7 @@ export class RemoteLeader implements LeaderEndPoint {
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
-      await pause(this.#o.clock, this.#o.backoffMs);
+      await sleep(this.#o.clock, this.#o.backoffMs);
       return undefined;
     }
   }

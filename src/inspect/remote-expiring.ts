@@ -2,6 +2,7 @@
  * Counts the records of any Kafka cluster that retention and compaction may delete. Kafka's protocol does not describe segments,
  * so the number of records beyond `retention.bytes` is computed from the average size of a record.
  */
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
@@ -77,9 +78,9 @@ function unreported(partition: Led, what: string): never {
 function replicasOf(led: readonly Led[], topics: readonly Topic[], kafka: Kafka) {
   const offsets = new Map<number, Promise<ReadonlyMap<string, number>>>();
   const offsetsAt = (timestamp: number): Promise<ReadonlyMap<string, number>> => {
-    const found = offsets.get(timestamp) ?? offsetsOfLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted');
-    offsets.set(timestamp, found);
-    return found;
+    return getOrAdd(offsets, timestamp, () =>
+      offsetsOfLeaders(kafka, led, ({ leader }) => leader, timestamp, 'read_uncommitted'),
+    );
   };
   let sizes: ReturnType<typeof replicaSizes> | undefined;
   const sizeOf = async (one: Led): Promise<number> => {
@@ -98,7 +99,7 @@ function rulesOf(own: ReadonlyMap<string, string>, layers: ConfigLayers): Rules 
 async function configsOf(topics: readonly Topic[], kafka: Kafka) {
   const set = new Map<string, Map<string, string>>();
   const put = (owner: string, name: string, value: string | null): void => {
-    if (value !== null) set.set(owner, (set.get(owner) ?? new Map<string, string>()).set(name, value));
+    if (value !== null) getOrAdd(set, owner, () => new Map()).set(name, value);
   };
   const described = topics.map(({ name }) => ({
     resourceType: TOPIC,

@@ -1,4 +1,5 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
@@ -46,8 +47,7 @@ export async function explain(
 }
 
 function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests: readonly RecordedRequest[]): Insight {
-  const watched = membershipLogs.get(running) ?? new MembershipLog(running);
-  membershipLogs.set(running, watched);
+  const watched = getOrAdd(membershipLogs, running, () => new MembershipLog(running));
   const { clock } = running.services;
   const reset = lastResetOf(running);
   return {

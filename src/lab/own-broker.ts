@@ -5,6 +5,7 @@
  */
 import type { Services } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { Elsewhere, ElsewhereApi } from '../host/coordinators.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -67,9 +68,7 @@ export function kafkaOfAny(find: () => OwnBroker, through = (broker: OwnBroker) 
   const known = new WeakMap<OwnBroker, Kafka>();
   const now = (): Kafka => {
     const broker = find();
-    const kafka = known.get(broker) ?? kafkaOf(through(broker));
-    known.set(broker, kafka);
-    return kafka;
+    return getOrAdd(known, broker, () => kafkaOf(through(broker)));
   };
   const { clock, random } = now();
   return {

@@ -2,20 +2,9 @@
  * Index entries of a fixed size. A file may have zeros after its entries: Apache Kafka preallocates the index of an active
  * segment with zeros, and they remain if the broker is killed.
  */
+import { lastAtMost } from '../basics/binary-search.ts';
 import type { Files, OpenFile } from '../world/files.ts';
 import { withFile } from './opened-file.ts';
-
-/** Index of the last of `count` ascending keys that is at most `target`; -1 if all are greater. */
-export function lastAtMost(count: number, keyAt: (index: number) => number, target: number): number {
-  let low = 0;
-  let high = count;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (keyAt(middle) <= target) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
-}
 
 const NO_BYTES = Buffer.alloc(0);
 

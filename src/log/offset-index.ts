@@ -4,7 +4,8 @@
  * Entries have 8 bytes: int32 offset relative to the base offset, int32 position. Both columns rise strictly. Source: Apache
  * Kafka's OffsetIndex.
  */
-import { IndexEntries, lastAtMost } from './index-entries.ts';
+import { lastAtMost } from '../basics/binary-search.ts';
+import { IndexEntries } from './index-entries.ts';
 
 export const OFFSET_ENTRY_SIZE = 8;
 

@@ -5,8 +5,9 @@
  * Entries have 12 bytes: int64 timestamp, int32 offset relative to the base offset. Timestamps rise strictly. Source: Apache
  * Kafka's TimeIndex.
  */
+import { lastAtMost } from '../basics/binary-search.ts';
 import { readInt64, writableInt64, writeInt64 } from '../wire/int64.ts';
-import { IndexEntries, lastAtMost } from './index-entries.ts';
+import { IndexEntries } from './index-entries.ts';
 
 export const TIME_ENTRY_SIZE = 12;
 

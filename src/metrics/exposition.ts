@@ -2,6 +2,7 @@
  * Writes metrics in the text format 0.0.4 of Prometheus or as OpenMetrics. Samples can be added in any order; the text groups
  * them by metric.
  */
+import { getOrAdd } from '../basics/map-entries.ts';
 
 export type MetricType = 'counter' | 'gauge' | 'summary' | 'untyped';
 
@@ -43,11 +44,7 @@ export class Exposition {
    */
   add(metric: Metric, value: number | undefined, labels = '', suffix = ''): void {
     if (value === undefined) return;
-    let family = this.#families.get(metric.name);
-    if (family === undefined) {
-      family = { metric, full: [], samples: '' };
-      this.#families.set(metric.name, family);
-    }
+    const family = getOrAdd(this.#families, metric.name, () => ({ metric, full: [], samples: '' }));
     family.samples += `${metric.name}${suffix}${labels} ${textOf(value)}\n`;
     if (family.samples.length < PIECE_LENGTH) return;
     family.full.push(family.samples);

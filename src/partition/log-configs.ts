@@ -1,4 +1,5 @@
 /** The log configs of each topic. Topics with equal configs share one object, because there may be thousands of them. */
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
@@ -47,8 +48,6 @@ export class LogConfigs {
 
   #shared(read: LogConfig): LogConfig {
     const contents = JSON.stringify(read);
-    const config = this.#distinct.get(contents) ?? read;
-    this.#distinct.set(contents, config);
-    return config;
+    return getOrAdd(this.#distinct, contents, () => read);
   }
 }

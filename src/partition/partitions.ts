@@ -7,6 +7,7 @@
  * - changes are applied one at a time, in order;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
+import { appendTo } from '../basics/map-entries.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import { futureNameFits } from '../log/partition-directory-name.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
@@ -125,9 +126,7 @@ export class Partitions {
 
   /** Adds a listener, and calls it immediately for partitions that this broker already leads. */
   onLeadership(topic: string, listener: LeadershipListener): void {
-    const listeners = this.#listeners.get(topic);
-    if (listeners === undefined) this.#listeners.set(topic, [listener]);
-    else listeners.push(listener);
+    appendTo(this.#listeners, topic, listener);
     for (const partition of this.#led) if (partition.topic === topic) listener.onLeader(partition);
   }
 

@@ -10,6 +10,7 @@
  *
  * Source: Apache Kafka's ReplicaFetcherThread and AbstractFetcherThread.
  */
+import { appendTo } from '../basics/map-entries.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -162,7 +163,7 @@ export class ReplicaFetcher {
     const topics = new Map<string, PartitionRequest[]>();
     const forgotten = new Map<string, number[]>();
     let asked = 0;
-    const forget = (partition: Partition): void => add(forgotten, partition.topicId, partition.index);
+    const forget = (partition: Partition): void => appendTo(forgotten, partition.topicId, partition.index);
     for (const [key, partition] of this.#forgotten) if (!isNew && !this.#followed.has(key)) forget(partition);
     this.#forgotten.clear();
     for (const followed of this.#followed.values()) {
@@ -192,7 +193,7 @@ export class ReplicaFetcher {
         logStartOffset,
         partitionMaxBytes,
       };
-      add(topics, partition.topicId, followed.sent);
+      appendTo(topics, partition.topicId, followed.sent);
     }
     const request = {
       maxWaitMs,
@@ -319,12 +320,6 @@ export class ReplicaFetcher {
       this.#wake = done;
     });
   }
-}
-
-function add<T>(lists: Map<string, T[]>, key: string, value: T): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }
 
 const keyOf = (topicId: string, index: number): string => `${topicId}/${index}`;

@@ -1,4 +1,5 @@
 /** Recognizes faults that are known from an earlier `blumfeld prove --json`. */
+import { structureOf } from '../basics/json.ts';
 import type { Outcome } from './proof.ts';
 
 const KINDS = ['lost', 'wrong', 'order', 'doubled'] as const;
@@ -24,13 +25,9 @@ export function acceptedIn(text: string): Accepted {
 type Shown = Pick<Outcome, 'event' | 'verdict' | (typeof KINDS)[number]> & { readonly stuck?: unknown };
 
 function outcomeIn(line: string): Shown | undefined {
-  try {
-    const found = JSON.parse(line) as Partial<Shown> | null;
-    const isOutcome = typeof found?.event === 'string' && KINDS.every((kind) => Array.isArray(found[kind]));
-    return isOutcome ? (found as Shown) : undefined;
-  } catch {
-    return undefined;
-  }
+  const found = structureOf(line) as Partial<Shown> | undefined;
+  const isOutcome = typeof found?.event === 'string' && KINDS.every((kind) => Array.isArray(found[kind]));
+  return isOutcome ? (found as Shown) : undefined;
 }
 
 /** `ended` stands for tests that fail without any difference in the records. */

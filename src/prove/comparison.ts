@@ -2,6 +2,7 @@
  * Compares the records that an application wrote with those of a run without an event. Records are compared by topic, key and
  * value, as a multiset. Partitions and offsets do not count. Order counts within a key, over the first appearance of each value.
  */
+import { lastAtMost } from '../basics/binary-search.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 
 export interface OutputRecord {
@@ -93,14 +94,9 @@ function longestAscent(places: readonly number[]): ReadonlySet<number> {
   const ends: number[] = [];
   const previous: (number | undefined)[] = [];
   for (const [index, place] of places.entries()) {
-    let [low, high] = [0, ends.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((places[ends[middle] as number] as number) < place) low = middle + 1;
-      else high = middle;
-    }
-    previous.push(ends[low - 1]);
-    ends[low] = index;
+    const last = lastAtMost(ends.length, (at) => places[ends[at] as number] as number, place);
+    previous.push(ends[last]);
+    ends[last + 1] = index;
   }
   const kept = new Set<number>();
   for (let index = ends.at(-1); index !== undefined; index = previous[index]) kept.add(index);

@@ -1,5 +1,6 @@
 /** Writes the result of a proof for people, and as one JSON value for each event. */
 import { counted } from '../basics/plural.ts';
+import { firstNames, shortened } from '../basics/shortened.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
 import type { Outcome } from './proof.ts';
@@ -46,8 +47,7 @@ const row = (name: string, text: string, remark?: string): string[] =>
 function writtenIn(outputs: readonly OutputRecord[]): string {
   const topics = [...new Set(outputs.map(({ topic }) => topic))];
   if (topics.length === 0) return 'No records written';
-  const more = topics.length > SHOWN_TOPICS ? ` and ${topics.length - SHOWN_TOPICS} more topics` : '';
-  return `${counted(outputs.length, 'record')} to ${topics.slice(0, SHOWN_TOPICS).join(', ')}${more}`;
+  return `${counted(outputs.length, 'record')} to ${firstNames(topics, SHOWN_TOPICS, 'more topics')}`;
 }
 
 /** One line while the proof runs. */
@@ -101,7 +101,7 @@ function sample(name: string, records: readonly OutputRecord[]): string[] {
 }
 
 const MOST_CHARACTERS = 200;
-const short = (text: string): string => (text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}...` : text);
+const short = (text: string): string => shortened(text, MOST_CHARACTERS, '...');
 
 /** `notes`: those of the baseline, so that each value tells everything. */
 export const jsonOf = ({ struck, stuck, printed: _printed, ...one }: Outcome, notes: readonly string[]): string =>

@@ -2,6 +2,7 @@
 import { describedGroups } from '../admin/group-kinds.ts';
 import { moveOffsets } from '../admin/group-changes.ts';
 import { listedGroups } from '../admin/groups.ts';
+import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
 import { partitionOf } from '../client/partitioner.ts';
@@ -232,7 +233,7 @@ export class Trial {
     return Math.min(this.traffic.idleMs(), now - this.#printed.atMs);
   }
 
-  readonly pause = (ms: number): Promise<void> => new Promise((resolve) => void this.#setup.clock.after(ms, resolve));
+  readonly pause = (ms: number): Promise<void> => sleep(this.#setup.clock, ms);
 
   async close(): Promise<void> {
     this.#isClosed = true;

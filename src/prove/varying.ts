@@ -3,6 +3,8 @@
  * Only the other parts are compared later.
  */
 import { groupedBy } from '../basics/grouped-by.ts';
+import { structureOf } from '../basics/json.ts';
+import { getOrAdd } from '../basics/map-entries.ts';
 import { compare, type Difference, type OutputRecord } from './comparison.ts';
 
 /** The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and `value` stand for all of it. */
@@ -23,8 +25,7 @@ export function learn(first: readonly OutputRecord[], second: readonly OutputRec
   const [before, after] = [groupedBy(first, ({ topic }) => topic), groupedBy(second, ({ topic }) => topic)];
   const varying = new Map<string, Set<string>>([...ignored].map(([topic, paths]) => [topic, new Set(paths)]));
   const add = (topic: string, path: string): void => {
-    const paths = varying.get(topic) ?? new Set<string>();
-    varying.set(topic, paths.add(path));
+    getOrAdd(varying, topic, () => new Set()).add(path);
   };
   for (const [topic, all] of before) for (const path of varyingIn(all, after.get(topic) ?? [])) add(topic, path);
   let rest = compare(masked(first, varying), masked(second, varying));
@@ -55,8 +56,7 @@ function varyingIn(first: readonly OutputRecord[], second: readonly OutputRecord
 function valuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
   const values = new Map<string, Set<unknown>>();
   const add = (path: string, value: unknown): void => {
-    const known = values.get(path) ?? new Set();
-    values.set(path, known.add(value));
+    getOrAdd(values, path, () => new Set()).add(value);
   };
   for (const { key, value } of records)
     for (const [path, leaf] of [...leavesOf(key, 'key'), ...leavesOf(value, 'value')]) add(path, leaf);
@@ -101,14 +101,4 @@ function leaves(content: unknown, path: string): Leaf[] {
   if (Array.isArray(content)) return (content as unknown[]).flatMap((one) => leaves(one, `${path}.*`));
   if (typeof content !== 'object' || content === null) return [[path, content]];
   return Object.entries(content).flatMap(([field, one]) => leaves(one, `${path}.${field}`));
-}
-
-/** Returns undefined unless the text is a JSON object or list. */
-function structureOf(text: string): object | undefined {
-  if (!/^\s*[[{]/.test(text)) return undefined;
-  try {
-    return JSON.parse(text) as object;
-  } catch {
-    return undefined;
-  }
 }

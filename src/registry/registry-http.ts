@@ -2,12 +2,13 @@
  * The HTTP interface of the registry, which is that of Confluent's registry. Every response, including an error, has a media type
  * that the client accepts.
  */
+import { parsedJson } from '../basics/json.ts';
 import type { Found } from '../basics/router.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RegistryError, storeFailed, tooLarge } from './errors.ts';
-import { isObject, type Json, parsed } from './json.ts';
+import { isObject, type Json } from './json.ts';
 import type { Registry } from './registry.ts';
 import { forbidden, isPermitted, mayRead, type Permits } from './permissions.ts';
 import { BareText, Query, type Route } from './routes/route.ts';
@@ -132,7 +133,7 @@ function subjectOf(state: RegistryState, path: string, given = ''): string {
 async function bodyOf(request: HttpRequest): Promise<Json> {
   const bytes = await request.body(MAX_BODY_BYTES);
   if (bytes === undefined) throw tooLarge(`The request is larger than ${MAX_BODY_BYTES} bytes`);
-  const body = bytes.length === 0 ? {} : parsed(bytes.toString());
+  const body = bytes.length === 0 ? {} : parsedJson(bytes.toString());
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;
 }

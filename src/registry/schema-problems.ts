@@ -1,4 +1,5 @@
 /** Finds the places in a schema that the messages of registries describe. */
+import { parsedJson } from '../basics/json.ts';
 
 export interface SchemaProblem {
   readonly text: string;
@@ -73,10 +74,4 @@ function valueAt(json: string, path: readonly string[]): SchemaProblem['range'] 
   return best?.range;
 }
 
-function nameIn(token: string): string {
-  try {
-    return JSON.parse(token) as string;
-  } catch {
-    return token;
-  }
-}
+const nameIn = (token: string): string => (parsedJson(token) as string | undefined) ?? token;

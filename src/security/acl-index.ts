@@ -1,4 +1,5 @@
 /** Finds the few ACLs for a principal and host that apply to a resource by name, by prefix or by wildcard. */
+import { appendTo, getOrAdd } from '../basics/map-entries.ts';
 import { type Acl, PatternType, PermissionType, WILDCARD } from '../wire/acl.ts';
 import { type AddressRange, addressRange } from '../wire/address-range.ts';
 
@@ -59,12 +60,8 @@ export class AclIndex {
       this.#known.clear();
     }
     const key = keyOf(acl.principal, acl.host);
-    const acls = pattern.get(key);
-    if (acls === undefined) pattern.set(key, [acl]);
-    else acls.push(acl);
-    const own = this.#byKey.get(key);
-    if (own === undefined) this.#byKey.set(key, new Set([acl]));
-    else own.add(acl);
+    appendTo(pattern, key, acl);
+    getOrAdd(this.#byKey, key, () => new Set()).add(acl);
   }
 
   remove(acl: IndexedAcl): void {

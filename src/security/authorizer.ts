@@ -4,6 +4,8 @@
  * A matching DENY overrides every ALLOW. If no ACL matches, access is denied. The exceptions are resources that have no ACL at
  * all: everyone may access them if `allow.everyone.if.no.acl.found` is true.
  */
+import { javaAddress } from '../basics/java-address.ts';
+import { getOrAdd } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import {
@@ -18,7 +20,6 @@ import {
   ResourceType,
   WILDCARD,
 } from '../wire/acl.ts';
-import { javaAddress } from '../wire/java-address.ts';
 import type { Requester } from '../wire/requester.ts';
 import { AclIndex, type AclsOfPattern, ANY_PRINCIPAL, indexed, type IndexedAcl, keyOf, MAX_KNOWN, RANGE } from './acl-index.ts';
 
@@ -79,8 +80,7 @@ export class StandardAuthorizer {
     if (acl === undefined) return;
     const added = indexed(acl);
     this.#acls.set(id, added);
-    let index = this.#byType.get(acl.resourceType);
-    if (index === undefined) this.#byType.set(acl.resourceType, (index = new AclIndex()));
+    const index = getOrAdd(this.#byType, acl.resourceType, () => new AclIndex());
     index.add(added);
   }
 

@@ -1,4 +1,5 @@
 /** The fields of an ACL, and Kafka's ids of ACL operations, resource types, pattern types and permissions. */
+import { compareTexts } from '../basics/compare-texts.ts';
 
 export const AclOperation = {
   READ: 3,
@@ -81,10 +82,6 @@ export function compareAcls(a: Acl, b: Acl): number {
     compareTexts(a.host, b.host) ||
     a.permissionType - b.permissionType
   );
-}
-
-function compareTexts(a: string, b: string): number {
-  return a === b ? 0 : a < b ? -1 : 1;
 }
 
 /** Selects ACLs. Null matches any text, and ANY matches any number. */

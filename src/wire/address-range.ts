@@ -1,5 +1,5 @@
 /** Ranges of IP addresses in CIDR notation (KIP-1276). Errors have the same text as in Apache Kafka. */
-import { javaAddress } from './java-address.ts';
+import { javaAddress } from '../basics/java-address.ts';
 
 /** Whether an address is in the range. The address must have Java's spelling. */
 export type AddressRange = (address: string) => boolean;

@@ -1,4 +1,4 @@
-import type { ErrorCode } from './generated/errors.ts';
+import { ErrorCode } from './generated/errors.ts';
 
 /** An error in a response. */
 export interface ApiError {
@@ -6,3 +6,6 @@ export interface ApiError {
   /** Error message for the client; null when Kafka sends none. */
   readonly message: string | null;
 }
+
+export const invalidRequest = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
+export const invalidConfig = (message: string): ApiError => ({ error: ErrorCode.INVALID_CONFIG, message });

@@ -1,12 +1,12 @@
 /** Reads the fields of a Protocol Buffers message. Throws only DecodeError. */
 import { DecodeError } from './decode-error.ts';
 
-const VARINT = 0;
-const FIXED64 = 1;
-const DELIMITED = 2;
-const GROUP_START = 3;
-const GROUP_END = 4;
-const FIXED32 = 5;
+export const VARINT = 0;
+export const FIXED64 = 1;
+export const DELIMITED = 2;
+export const GROUP_START = 3;
+export const GROUP_END = 4;
+export const FIXED32 = 5;
 
 const MAX_VARINT_BYTES = 10;
 /** Varints of up to this length fit into a double. */

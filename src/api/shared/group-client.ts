@@ -1,5 +1,5 @@
 /** What the group coordinator and the test functions know about the clients of group members. */
-import { javaAddress } from '../../wire/java-address.ts';
+import { javaAddress } from '../../basics/java-address.ts';
 import type { ConnectionInfo, Context } from '../context.ts';
 
 export function groupClientOf(context: Context): {

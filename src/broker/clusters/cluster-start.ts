@@ -1,6 +1,7 @@
 /** Starts the nodes of a cluster in this process: first the controller, then all brokers at once. Then creates the topics. */
 import type * as clusterAdmin from '../../admin/cluster.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
+import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -311,8 +312,7 @@ export class RunningCluster implements Restorable {
   /** Resolves when all running brokers know the topic's leaders, and each leader has taken over its partitions. */
   async known(topic: string): Promise<void> {
     while (!this.#isKnown(topic)) {
-      await (this.parts.virtual?.advance(LOOKS_AGAIN_MS) ??
-        new Promise<void>((resolve) => void this.#machine.after(LOOKS_AGAIN_MS, resolve)));
+      await (this.parts.virtual?.advance(LOOKS_AGAIN_MS) ?? sleep(this.#machine, LOOKS_AGAIN_MS));
     }
   }
 

@@ -1,4 +1,5 @@
 /** Creates the topics that a broker of a cluster was started with. The topics may need more brokers than have joined yet. */
+import { sleep } from '../../basics/sleep.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -46,15 +47,13 @@ async function createWithEnoughBrokers(
     missing.some(({ name }) => !controller.image.topicsByName.has(name)) &&
     [...controller.image.brokers.values()].some(({ fenced }) => fenced);
   for (;;) {
-    while (isEarly() && !isStopped()) await pause(clock);
+    while (isEarly() && !isStopped()) await sleep(clock, RETRY_MS);
     const refused = await createPossible(controller, missing);
     const final = refused.find(({ errorCode }) => errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR);
     if (final !== undefined) throw final.error;
     const names = new Set(refused.map(({ name }) => name));
     missing = missing.filter(({ name }) => names.has(name));
     if (missing.length === 0 || isStopped()) return;
-    await pause(clock);
+    await sleep(clock, RETRY_MS);
   }
 }
-
-const pause = (clock: Clock): Promise<void> => new Promise((resolve) => void clock.after(RETRY_MS, resolve));

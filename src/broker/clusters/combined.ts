@@ -1,4 +1,5 @@
 /** A combined controller and broker among other brokers: it replicates, and moves its leaderships before it stops. */
+import { sleep } from '../../basics/sleep.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
 import {
@@ -29,7 +30,7 @@ export async function amongOthers(options: StorageOptions, controller: MetadataL
       return recoded(reply, writeAlterPartitionResponse, readAlterPartitionResponse);
     } catch (error) {
       if (!controller.isClosed) throw error;
-      await pause(clock);
+      await sleep(clock, PAUSE_MS);
       return undefined;
     }
   });
@@ -66,8 +67,6 @@ async function handOver(controller: MetadataLog, clock: Clock, timeoutMs: number
   await beat(false);
   while (!controller.isClosed && hasOthers() && clock.monotonic() < deadline) {
     if ((await beat(true)).shouldShutDown) return;
-    await pause(clock);
+    await sleep(clock, PAUSE_MS);
   }
 }
-
-const pause = (clock: Clock): Promise<void> => new Promise((resolve) => void clock.after(PAUSE_MS, resolve));

@@ -8,6 +8,7 @@
 import type { Services } from '../../api/context.ts';
 import { refusalOf } from '../../api/refusals/table.ts';
 import { caughtUp } from '../../api/shared/caught-up.ts';
+import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy } from '../../host/metadata/controller.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -16,7 +17,6 @@ import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import { readHead, type RequestHead, responseFrame, type ServedApis } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
-import { addressKey } from '../../wire/java-address.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';

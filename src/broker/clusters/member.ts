@@ -1,4 +1,5 @@
 /** Assembles a broker with a remote controller. Loaded only with `process.roles=broker`. */
+import { unmappedAddress } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import { loadObserved } from '../../host/metadata/metadata-observer.ts';
@@ -7,7 +8,6 @@ import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { knowsCordons } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
-import { unmappedAddress } from '../../wire/java-address.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 import { registeredEndpoints } from '../connections/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../connections/listener-config.ts';

@@ -1,5 +1,6 @@
 /** Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. */
 import { counted, plural } from '../../basics/plural.ts';
+import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
@@ -100,9 +101,8 @@ export const waitingForController = (missing: ReadonlyMap<string, readonly numbe
 /** Example: 7 partitions (orders-0, orders-1, orders-2 and 4 more; missing: broker 2). */
 function described(partitions: ReadonlyMap<string, readonly number[]>): string {
   const names = [...partitions.keys()];
-  const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';
   const brokers = [...new Set([...partitions.values()].flat())].sort((a, b) => a - b);
   const missing = brokers.length === 0 ? '' : `; missing: ${plural(brokers.length, 'broker')} ${brokers.join(', ')}`;
   const count = counted(names.length, 'partition');
-  return `${count} (${names.slice(0, NAMED).join(', ')}${more}${missing})`;
+  return `${count} (${firstNames(names, NAMED)}${missing})`;
 }

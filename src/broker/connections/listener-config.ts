@@ -1,7 +1,8 @@
 /** Parses and validates the configs of listeners. Error messages are close to Kafka's. */
+import { addressKey } from '../../basics/java-address.ts';
+import { appendTo } from '../../basics/map-entries.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { listOfText } from '../../config/list.ts';
-import { addressKey } from '../../wire/java-address.ts';
 import { SecurityProtocol, type SecurityProtocolName } from '../../wire/security-protocol.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
@@ -80,8 +81,7 @@ function requireDistinct(listeners: readonly ListenerAddress[], settings: Broker
     throw new SettingsError(`Each listener must have a different name, listeners: ${text}`);
   }
   const ports = new Map<number, ListenerAddress[]>();
-  for (const listener of listeners)
-    if (listener.port !== 0) ports.set(listener.port, [...(ports.get(listener.port) ?? []), listener]);
+  for (const listener of listeners) if (listener.port !== 0) appendTo(ports, listener.port, listener);
   for (const sharing of ports.values()) {
     if (sharing.length > 1 && !areDistinctHosts(sharing)) {
       throw new SettingsError(`Each listener must have a different port unless their addresses differ, listeners: ${text}`);

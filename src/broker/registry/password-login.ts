@@ -1,4 +1,5 @@
 /** Checks users and passwords, or bearer tokens, of HTTP clients with the SASL mechanisms of a Kafka listener. */
+import { sleep } from '../../basics/sleep.ts';
 import type { ListenerSasl } from '../../security/sasl.ts';
 import type { Identity } from '../../security/sasl/authentication.ts';
 import type { AuthenticationServices } from '../../security/sasl/mechanism.ts';
@@ -33,7 +34,7 @@ export class PasswordLogin {
     if (identity === undefined) {
       // Slows down password guessing, as the broker's listeners do.
       const clock = this.#around.clock.steady ?? this.#around.clock;
-      if (header !== '') await new Promise<void>((resolve) => void clock.after(this.#sasl.failureDelayMs, resolve));
+      if (header !== '') await sleep(clock, this.#sasl.failureDelayMs);
       return undefined;
     }
     if (this.#known.size >= MOST_REMEMBERED) this.#known.clear();

@@ -3,6 +3,7 @@
  * first listener. The ACLs of a topic apply to its subjects.
  */
 import type { Authorizer } from '../../api/authorizer.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { clientRefused, type Permission } from '../../registry/permissions.ts';
 import type { Access } from '../../registry/registry-http.ts';
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
@@ -33,8 +34,7 @@ export function registryAccess({ name: listenerName, securityProtocol }: Listene
     const broker = host();
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
     if (sasl === undefined) return tls?.principalOf(request.tlsPeer?.()) ?? ANONYMOUS;
-    const login = logins.get(broker) ?? new PasswordLogin(sasl, broker.services);
-    logins.set(broker, login);
+    const login = getOrAdd(logins, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.principalOf(request.headers['authorization'] ?? '');
     if (principal === undefined) throw clientRefused();
     return principal;

@@ -5,6 +5,7 @@
  */
 import { isAbsolute, normalize } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { listOfText } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
@@ -89,11 +90,9 @@ function valuesOfFiles(files: Files, isAllowed: (path: string) => boolean): Prov
   const read = new Map<string, ReadonlyMap<string, string>>();
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
-    let values = read.get(path);
-    if (values === undefined) {
-      values = parseProperties(textOf(files, path, `Could not read properties from file ${path}`), path);
-      read.set(path, values);
-    }
+    const values = getOrAdd(read, path, () =>
+      parseProperties(textOf(files, path, `Could not read properties from file ${path}`), path),
+    );
     return values.get(key);
   };
 }

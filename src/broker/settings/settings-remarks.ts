@@ -1,4 +1,5 @@
 /** Collects warnings about settings. Those with the same cause and source share a sentence. Secrets are hidden. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
@@ -44,9 +45,7 @@ export class SettingsRemarks {
   /** `what` follows the names and their origin. Its first word, `is` or `has`, becomes plural for several names. */
   note(name: string, origin: string, what: string): void {
     const key = `${origin}\n${what}`;
-    const group = this.#groups.get(key) ?? { origin, what, names: new Set() };
-    group.names.add(name);
-    this.#groups.set(key, group);
+    getOrAdd(this.#groups, key, () => ({ origin, what, names: new Set<string>() })).names.add(name);
   }
 
   /** `name` is the name as the user wrote it, which may be an environment variable. */

@@ -2,6 +2,8 @@
  * Finds data directories that are missing at startup. The metadata contains their ids, but not their paths. The partitions of a
  * missing directory are created again in the other directories, without records, as in Apache Kafka.
  */
+import { appendTo } from '../../basics/map-entries.ts';
+import { firstNames } from '../../basics/shortened.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { directoryOf, isAssigned } from '../../wire/directory-id.ts';
@@ -17,18 +19,14 @@ export function knownDirectories(image: MetadataImage, nodeId: number): KnownDir
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
       if (!partition.replicas.includes(nodeId) || !isAssigned(id)) continue;
-      const names = known.get(id);
-      if (names === undefined) known.set(id, [`${name}-${partition.index}`]);
-      else names.push(`${name}-${partition.index}`);
+      appendTo(known, id, `${name}-${partition.index}`);
     }
   }
   return known;
 }
 
 export function shownPartitions(names: readonly string[]): string {
-  if (names.length === 0) return 'no partitions';
-  const more = names.length - SHOWN_PARTITIONS;
-  return `${names.slice(0, SHOWN_PARTITIONS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return names.length === 0 ? 'no partitions' : firstNames(names, SHOWN_PARTITIONS);
 }
 
 /** Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does not respond. */

@@ -1,4 +1,5 @@
 /** Detects the format of bytes from their content: JSON, text, data with a schema, or other binary data. */
+import { structureOf } from '../../basics/json.ts';
 import { schemaInHeader, schemaOf, type SchemaOfBytes as Found } from '../../registry/records/schema-id.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
@@ -51,15 +52,7 @@ function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /** Only objects and arrays count as JSON: single numbers and words are text. */
-function isJson(text: string): boolean {
-  if (!/^\s*[[{]/.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isJson = (text: string): boolean => structureOf(text) !== undefined;
 
 const LARGE_ID = 10_000_000;
 

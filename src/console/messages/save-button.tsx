@@ -1,6 +1,7 @@
 /** Saves all matching messages of a topic as CSV. Shows the progress, and can be stopped. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../../basics/thrown.ts';
 import { count } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { saveTable } from './saving.ts';
@@ -17,7 +18,7 @@ export function SaveButton({ choice }: { readonly choice: Choice }): JSX.Element
     try {
       await saveTable(choice, stopping.signal, setSaved);
     } catch (error) {
-      if (!stopping.signal.aborted) notify((error as Error).message);
+      if (!stopping.signal.aborted) notify(messageOf(error));
     }
     setSaved(undefined);
   };

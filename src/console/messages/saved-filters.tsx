@@ -6,19 +6,14 @@ import { go, here } from '../here.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Select, TextField } from '../parts/fields.tsx';
+import { storedMap } from '../stored-map.ts';
 
 type Filters = Readonly<Record<string, string>>;
 
 const [SAVE, DELETE, NAME] = ['save', 'delete', 'name '];
 const storedName = (topic: string): string => `blumfeld.filters.${topic}`;
 
-function storedFor(topic: string): ReadonlyMap<string, Filters> {
-  try {
-    return new Map(JSON.parse(localStorage.getItem(storedName(topic)) ?? '[]') as [string, Filters][]);
-  } catch {
-    return new Map();
-  }
-}
+const storedFor = (topic: string): ReadonlyMap<string, Filters> => storedMap(storedName(topic));
 
 const isSame = (a: Filters, b: Filters): boolean =>
   Object.keys(a).length === Object.keys(b).length && Object.entries(a).every(([name, value]) => b[name] === value);

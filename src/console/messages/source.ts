@@ -1,5 +1,6 @@
 /** Requests messages from the control interface: by page, one by one, or live. */
 import type { MessageList } from '../../control/operations/messages.ts';
+import type { Filters } from '../../inspect/filter/message-filter.ts';
 import { ask, at } from '../control-client.ts';
 import { follow } from '../live-streams.ts';
 import { detectFormat } from './format.ts';
@@ -7,16 +8,11 @@ import { type Copy, type Message, schemaHeaderOf } from './message.ts';
 import { matching, needsDecoding } from './undecided.ts';
 
 /** The selected topic and filters. */
-export interface Choice {
+export interface Choice extends Filters {
   readonly topic: string;
   readonly partition?: string | undefined;
   /** `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the browser's time zone. */
   readonly from: string;
-  readonly key?: string | undefined;
-  readonly exactKey?: string | undefined;
-  readonly value?: string | undefined;
-  readonly header?: string | undefined;
-  readonly where?: string | undefined;
   /** Whether the list also contains records of open and aborted transactions. */
   readonly isUncommitted?: boolean;
 }

@@ -1,5 +1,6 @@
 /** Decodes data with a schema id to JSON, or returns the reason why the data cannot be decoded. */
 import { useEffect, useState } from 'preact/hooks';
+import { messageOf } from '../../basics/thrown.ts';
 import type { FormattedBytes, SchemaOfBytes } from '../messages/format.ts';
 import { decode } from './decoding.ts';
 import { schemaOf } from './registry.ts';
@@ -45,7 +46,7 @@ export async function decodedContent({ id, data }: SchemaOfBytes, subject?: stri
     const schema = await schemaOf(id, subject);
     return { json: schema.schemaType === 'JSON' ? new TextDecoder().decode(data) : await decode(schema, data.slice()) };
   } catch (error) {
-    return { problem: (error as Error).message };
+    return { problem: messageOf(error) };
   }
 }
 

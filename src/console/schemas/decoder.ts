@@ -3,6 +3,8 @@
  * security policy forbids. The worker's own policy permits this, but forbids all network requests. The page terminates a worker
  * that does not finish a record.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
 import { codecOf } from '../../registry/records/codecs.ts';
 
@@ -47,11 +49,10 @@ async function answer(task: Task): Promise<void> {
 
 async function converted({ id, schemaId, schema, work }: Task): Promise<Converted> {
   try {
-    const known = codecs.get(schemaId) ?? codecOf(schema);
-    codecs.set(schemaId, known);
+    const known = getOrAdd(codecs, schemaId, () => codecOf(schema));
     return { id, content: done(work, await known) };
   } catch (error) {
-    return { id, problem: error instanceof Error ? error.message : String(error) };
+    return { id, problem: messageOf(error) };
   }
 }
 

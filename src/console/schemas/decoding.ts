@@ -1,4 +1,5 @@
 /** Sends records to the worker that converts them, which the first record starts. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import type { Converted, Draft, Task, Work } from './decoder.ts';
 
@@ -41,9 +42,7 @@ async function convert(schema: WholeSchema, work: Work, moved: Transferable[] = 
 
 /** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
 function numberOf(schema: WholeSchema): number {
-  const number = numbers.get(schema) ?? lastId;
-  numbers.set(schema, number);
-  return number;
+  return getOrAdd(numbers, schema, () => lastId);
 }
 
 function started(): Worker {

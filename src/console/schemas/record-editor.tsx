@@ -1,6 +1,7 @@
 /** A field for JSON that is written with a schema. It is validated while the user types. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
 import { readable } from '../../registry/schema-text.ts';
@@ -48,7 +49,7 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
         onChange(base64Of(withId(id, data)));
       },
       (error: unknown) => {
-        if (isLatest()) setProblem((error as Error).message);
+        if (isLatest()) setProblem(messageOf(error));
       },
     );
   };
@@ -67,7 +68,7 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
   };
   useEffect(() => {
     onChange(undefined);
-    begin().catch((error: unknown) => setProblem((error as Error).message));
+    begin().catch((error: unknown) => setProblem(messageOf(error)));
   }, [subject]);
 
   const { messages = [], message } = opened ?? {};

@@ -1,5 +1,6 @@
 /** Loads the descriptions of subjects when a list shows them, because registries describe only one subject at a time. */
 import { type Signal, signal } from '@preact/signals';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SubjectDescription } from '../../control/operations/schemas.ts';
 import { ask, at } from '../control-client.ts';
 
@@ -29,7 +30,5 @@ export function descriptionOf(subject: string): SubjectDescription | undefined {
 }
 
 function loadedOf(subject: string): Loaded {
-  const loaded = known.get(subject) ?? { description: signal(undefined), atMs: 0 };
-  known.set(subject, loaded);
-  return loaded;
+  return getOrAdd(known, subject, () => ({ description: signal(undefined), atMs: 0 }));
 }

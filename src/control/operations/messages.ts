@@ -1,5 +1,7 @@
 /** Reads the messages of topics, and follows new ones. */
 import { type Static, Type } from 'typebox';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { followedHere, merged } from '../../lab/messages.ts';
@@ -194,11 +196,9 @@ const sourceOf = (kafka: Kafka, signal: AbortSignal): Source => ({
   partitions: (topic, indexes) => remotePartitions(kafka, topic, indexes, { signal, rate: kafka.readRate }),
   decoder: async () => {
     const { RecordDecoder: Loaded } = await import('../../registry/records/record-decoder.ts');
-    const decoder = decoders.get(kafka) ?? new Loaded(kafka);
-    decoders.set(kafka, decoder);
-    return decoder;
+    return getOrAdd(decoders, kafka, () => new Loaded(kafka));
   },
-  pause: (ms) => new Promise((resolve) => void kafka.clock.after(ms, resolve)),
+  pause: (ms) => sleep(kafka.clock, ms),
 });
 
 async function listOf(source: Source, parameters: PageParameters & Form, pace: Pace) {

@@ -1,5 +1,6 @@
 /** Lists and streams the requests of clients. */
 import { type Static, Type } from 'typebox';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
@@ -151,9 +152,7 @@ export const REQUEST_OPERATIONS = [
 const watches = new WeakMap<Laboratory, RequestWatch>();
 
 function watchOf(laboratory: Laboratory): RequestWatch {
-  const watch = watches.get(laboratory) ?? new RequestWatch(() => laboratory.running);
-  watches.set(laboratory, watch);
-  return watch;
+  return getOrAdd(watches, laboratory, () => new RequestWatch(() => laboratory.running));
 }
 
 function detailsOf(found: RecordedRequest | undefined, id: number): Sent<RequestDetails> {

@@ -1,4 +1,5 @@
 /** Finds the latest offsets of partitions as consumers see them. The partitions may be led by any broker of the cluster. */
+import { appendTo } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -41,7 +42,7 @@ export async function latestOffsets(
     const leader = sources.image.partition(topic, index)?.leader ?? -1;
     if (leader === sources.partitions.nodeId) found.set(`${topic}/${index}`, await latestHere(sources, one));
     else if (leader < 0) found.set(`${topic}/${index}`, { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, offset: -1 });
-    else elsewhere.set(leader, [...(elsewhere.get(leader) ?? []), one]);
+    else appendTo(elsewhere, leader, one);
   }
   await Promise.all([...elsewhere].map(([brokerId, those]) => latestThere(sources, brokerId, those, found)));
   return found;

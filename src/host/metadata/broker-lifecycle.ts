@@ -1,11 +1,11 @@
 /** The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown (KIP-631, KIP-841). */
+import { sleep } from '../../basics/sleep.ts';
 import type { FeatureRange, ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
-import { pause } from '../pauses.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 
 export interface BrokerLifecycleOptions {
@@ -81,7 +81,7 @@ export class BrokerLifecycle {
         this.#o.log(`${this.#refusal(error)}; trying again`);
       lastError = error;
       if (clock.monotonic() >= deadline) throw new Error(this.#late(error));
-      await pause(this.#o.clock, error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs));
+      await sleep(this.#o.clock, error === undefined ? TRANSITION_HEARTBEAT_MS : Math.min(100, heartbeatIntervalMs));
     }
     this.#beat();
     await this.#until(() => this.#phase !== 'starting');

@@ -4,11 +4,11 @@
  * Every controller returns the leader's id in its responses. An unreachable leader is skipped, even if other controllers still
  * return its id.
  */
+import { sleep } from '../../basics/sleep.ts';
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { pause } from '../pauses.ts';
 
 export interface ControllerChannelOptions extends Omit<PeerOptions, 'address'> {
   /** The addresses in controller.quorum.bootstrap.servers, or else those of the voters in controller.quorum.voters. */
@@ -72,7 +72,7 @@ export class ControllerChannel {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isStopped) return undefined;
       this.#forgetLeader();
-      await pause(this.#o.clock, this.#o.backoffMs);
+      await sleep(this.#o.clock, this.#o.backoffMs);
       return undefined;
     }
   }
@@ -80,7 +80,7 @@ export class ControllerChannel {
   /** Call this after a response from a controller that is not the leader and does not know the leader. Resolves after a delay. */
   async refused(error: ErrorCode): Promise<void> {
     if (error !== ErrorCode.NONE) this.#forgetLeader();
-    await pause(this.#o.clock, this.#o.backoffMs);
+    await sleep(this.#o.clock, this.#o.backoffMs);
   }
 
   stop(): void {

@@ -5,6 +5,7 @@
  * Invariants: no record above the high watermark reaches the image; applied records are never truncated; listeners receive
  * changes in log order, and the next change only after they have processed the previous one; `image` stays the same object.
  */
+import { sleep } from '../../basics/sleep.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { Log } from '../../log/log.ts';
 import { describedConfigs, type DescribedConfigs } from '../../machine/metadata/config-description.ts';
@@ -18,7 +19,6 @@ import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { pause } from '../pauses.ts';
 import type { MetadataListener, MetadataPreparation } from './controller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import { METADATA_LOG_CONFIG } from './metadata-loading.ts';
@@ -207,7 +207,7 @@ export class MetadataObserver {
       const leader = { id: data.currentLeader.leaderId, epoch: data.currentLeader.leaderEpoch };
       this.#o.channel.updateLeader(leader, answer.nodeEndpoints);
       if (data.errorCode === ErrorCode.NONE) await this.#take(data);
-      else if (this.#o.channel.leaderEpoch === before) await pause(this.#o.clock, RETRY_MS);
+      else if (this.#o.channel.leaderEpoch === before) await sleep(this.#o.clock, RETRY_MS);
     }
   }
 

@@ -1,4 +1,5 @@
 /** The `quorum-state` file, in JSON: version 1 for dynamic quorums (KIP-853), version 0 for static quorums. */
+import { structureOf } from '../../basics/json.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
 
@@ -52,11 +53,5 @@ export async function writeQuorumState(
   await files.replaceFile(`${directory}/${FILE}`, JSON.stringify(state));
 }
 
-function parsed(text: string): { leaderId?: unknown; leaderEpoch?: unknown; currentVoters?: unknown } | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
+const parsed = (text: string): { leaderId?: unknown; leaderEpoch?: unknown; currentVoters?: unknown } | undefined =>
+  structureOf(text);

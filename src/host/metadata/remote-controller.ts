@@ -4,6 +4,7 @@
  *
  * A request completes only after this broker has applied the change to its own metadata, so that the client sees the change here.
  */
+import { appendTo, getOrAdd } from '../../basics/map-entries.ts';
 import type { ControllerOperation, ControllerOperations } from '../../machine/metadata/controller.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
@@ -175,9 +176,8 @@ export class RemoteController extends MetadataObserver implements Controller, Me
     const { nodeId: brokerId, brokerEpoch } = this.#o;
     const directories = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
-      const topics = directories.get(directoryId) ?? new Map<string, number[]>();
-      directories.set(directoryId, topics);
-      topics.set(topicId, [...(topics.get(topicId) ?? []), partitionIndex]);
+      const topics = getOrAdd(directories, directoryId, () => new Map());
+      appendTo(topics, topicId, partitionIndex);
     }
     const draft = {
       brokerId,

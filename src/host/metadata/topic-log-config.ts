@@ -1,4 +1,5 @@
 /** Converts a topic's configs to the typed values that its logs use. */
+import { safeInteger } from '../../basics/safe-integer.ts';
 import type { CleanupPolicy, CompressionType, LogConfig, MessageTimestampType } from '../../log/log-config.ts';
 import { type ConfigLayers, configLayers, type ConfigsByResource } from '../../config/sources.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -12,7 +13,7 @@ export function logConfigOf(configs: ConfigsByResource, nodeId: number, brokerCo
 
 function logConfigFrom(own: ReadonlyMap<string, string>, layers: ConfigLayers): LogConfig {
   const text = (name: string): string => topicConfigValue(name, own, layers) ?? '';
-  const number = (name: string): number => bounded(Number(text(name)));
+  const number = (name: string): number => safeInteger(Number(text(name)));
   const internalSegmentBytes = text('internal.segment.bytes');
   return {
     segmentBytes: internalSegmentBytes === '' ? number('segment.bytes') : Number(internalSegmentBytes),
@@ -45,8 +46,4 @@ function logConfigFrom(own: ReadonlyMap<string, string>, layers: ConfigLayers): 
     },
     minInsyncReplicas: number('min.insync.replicas'),
   };
-}
-
-function bounded(value: number): number {
-  return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
 }

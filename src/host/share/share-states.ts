@@ -1,4 +1,5 @@
 /** Sends requests to the share coordinators, and retries while they are unavailable. Source: PersisterStateManager. */
+import { appendTo } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { coordinatorKey, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -113,7 +114,7 @@ export class ShareStates extends Persister {
       if (error !== ErrorCode.NONE) answers.set(item, failure(operation, item, error));
       else if (leader === nodeId || elsewhere === undefined)
         answers.set(item, await here.perform(operation, item.key, item.requested));
-      else remote.set(leader, [...(remote.get(leader) ?? []), item]);
+      else appendTo(remote, leader, item);
     });
     await Promise.all(performed);
     const sent = [...remote].map(async ([leader, theirs]) => {

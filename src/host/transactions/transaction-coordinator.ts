@@ -5,6 +5,7 @@
  *
  * Source: Apache Kafka's TransactionCoordinator and TransactionStateManager; KIP-98, KIP-360, KIP-664, KIP-890, KIP-939.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type {
   TransactionAfter,
   TransactionDescription,
@@ -152,8 +153,7 @@ export class TransactionCoordinator {
 
   /** Calls `run` when a transaction of this id completes. The returned function unsubscribes. */
   onCompleted(transactionalId: string, run: () => void): () => void {
-    const waiting = this.#completions.get(transactionalId) ?? new Set();
-    this.#completions.set(transactionalId, waiting.add(run));
+    const waiting = getOrAdd(this.#completions, transactionalId, () => new Set()).add(run);
     return () => {
       waiting.delete(run);
       if (waiting.size === 0) this.#completions.delete(transactionalId);

@@ -1,4 +1,6 @@
 /** A request to the control interface that carries out the remedy of a cause. */
+import { firstNames } from '../../basics/shortened.ts';
+
 export interface Action {
   /** What the request does, in a few words. */
   readonly label: string;
@@ -41,10 +43,7 @@ const MOST_CAUSES = 3;
 const MOST_NAMED = 5;
 
 /** Lists the first names, and the number of others. */
-export function some(names: readonly string[]): string {
-  const shown = names.slice(0, MOST_NAMED).join(', ');
-  return names.length > MOST_NAMED ? `${shown} and ${names.length - MOST_NAMED} more` : shown;
-}
+export const some = (names: readonly string[]): string => firstNames(names, MOST_NAMED);
 
 /** The most likely cause comes first. `none`: the text without causes. `note`: the end of the text. */
 export function explained(causes: readonly Cause[], none = '', note = ''): Explanation {

@@ -1,5 +1,6 @@
 /** Explains problems in any Kafka cluster, only with Kafka's protocol. */
 import { progressOf } from '../../admin/groups.ts';
+import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
@@ -24,7 +25,7 @@ export async function explainWithKafka(question: Question, kafka: Kafka): Promis
 
 const insightOf = (kafka: Kafka): Insight => ({
   watch: async (group, leastMs) => {
-    await new Promise<void>((resolve) => void kafka.clock.after(leastMs, resolve));
+    await sleep(kafka.clock, leastMs);
     const topics = new Set(group.members.flatMap(({ subscribed }) => subscribed));
     const causes = await deniedReaders(group.groupId, [...topics], false, kafka);
     return { causes, positions: new Map(), unfetched: new Set() };

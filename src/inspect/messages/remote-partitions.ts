@@ -2,6 +2,7 @@
  * Reads the partitions of any Kafka cluster with Fetch requests to their leaders. Joins no group, and changes nothing in the
  * cluster.
  */
+import { sleep } from '../../basics/sleep.ts';
 import type { Kafka, ReadRate } from '../../client/kafka.ts';
 import { missingPartition, topicOf } from '../../client/metadata.ts';
 import { type End, offsetsOfLeaders, placeOf } from '../../client/partition-offsets.ts';
@@ -74,7 +75,7 @@ function poll({ clock }: Kafka, changes: ChangeSignal, refresh: () => Promise<vo
   let isOver = false;
   const run = async (): Promise<void> => {
     for (;;) {
-      await new Promise<void>((resolve) => void clock.after(POLL_MS, resolve));
+      await sleep(clock, POLL_MS);
       if (isOver) return;
       // While the cluster is unreachable, the offsets remain as they are.
       await refresh().catch(() => undefined);

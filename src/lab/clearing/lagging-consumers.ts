@@ -6,6 +6,7 @@
  * earlier offsets count as commits of this offset, as if the group had been moved again.
  */
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
@@ -33,8 +34,7 @@ const ASKING_MS = 5000;
 const installed = new WeakMap<RunningBroker['services'], LaggingConsumers>();
 
 export function guideLaggingConsumers(running: RunningBroker, ends: Ends): void {
-  const consumers = installed.get(running.services) ?? new LaggingConsumers(running);
-  installed.set(running.services, consumers);
+  const consumers = getOrAdd(installed, running.services, () => new LaggingConsumers(running));
   consumers.cleared(ends);
 }
 

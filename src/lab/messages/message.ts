@@ -1,4 +1,5 @@
 /** A record for assertions, with key, value and headers as strings. Other properties contain the exact bytes. */
+import { appendTo } from '../../basics/map-entries.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
 import type { Found } from '../../inspect/messages/records.ts';
@@ -43,6 +44,6 @@ export function messageOf({ partition, record }: Found): Message {
 
 function headersOf(headers: readonly RecordHeader[]): Message['headers'] {
   const byKey = new Map<string, (string | null)[]>();
-  for (const { key, value } of headers) byKey.set(key, [...(byKey.get(key) ?? []), textOf(value)]);
+  for (const { key, value } of headers) appendTo(byKey, key, textOf(value));
   return Object.fromEntries([...byKey].map(([key, values]) => [key, values.length === 1 ? (values[0] ?? null) : values]));
 }

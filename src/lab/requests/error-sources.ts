@@ -1,5 +1,6 @@
 /** Tells the recorder which requests fail because of what a test did to the broker. */
 import type { MutableConnection } from '../../api/dispatching.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 
@@ -14,8 +15,7 @@ const sources = new WeakMap<RecordedRequest, ErrorSource>();
 
 /** A fault takes precedence, whichever layer sees the request first. */
 export function noteErrorSource(connection: MutableConnection, { correlationId }: RequestHead, source: ErrorSource): void {
-  const own = notes.get(connection) ?? new Map<number, ErrorSource>();
-  notes.set(connection, own);
+  const own = getOrAdd(notes, connection, () => new Map());
   if (own.get(correlationId) !== 'fault') own.set(correlationId, source);
   const [oldest = correlationId] = own.keys();
   if (own.size > MOST_NOTES) own.delete(oldest);

@@ -12,6 +12,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Answer, Dispatch, Layer, MutableConnection } from '../../api/dispatching.ts';
 import { refusalOf } from '../../api/refusals/table.ts';
+import { sleep } from '../../basics/sleep.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchRequest } from '../../wire/generated/fetch.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
@@ -233,7 +234,7 @@ class FormerPositions {
     // The Java consumer can throw if it handles a response while its other thread gives up the partitions.
     const endMs = clock.monotonic() + (connection.clientSoftwareName === JAVA ? request.maxWaitMs : 0);
     const isPending = (): boolean => clock.monotonic() < endMs && !this.#survivors.isOver && !connection.closed;
-    do await new Promise<void>((resolve) => void clock.after(Math.min(PAUSE_MS, request.maxWaitMs), resolve));
+    do await sleep(clock, Math.min(PAUSE_MS, request.maxWaitMs));
     while (isPending() && !(await this.#areBack(survivor, memberships)));
     return this.#empty(call, request, () => ErrorCode.NONE);
   }

@@ -3,6 +3,7 @@
  * started the nodes requests each step over HTTP.
  */
 import type { Group } from '../../admin/group-kinds.ts';
+import { sleep } from '../../basics/sleep.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
@@ -324,7 +325,7 @@ export class NodeSnapshots implements SnapshotNode {
     while (!(await isDone())) {
       if (machineClock.monotonic() > deadline)
         throw new Refusal('conflict', `broker ${this.id} has not ${what} within ${TIMEOUT_MS} ms`);
-      await new Promise<void>((resolve) => void machineClock.after(POLL_INTERVAL_MS, resolve));
+      await sleep(machineClock, POLL_INTERVAL_MS);
     }
   };
 

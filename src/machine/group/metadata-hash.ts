@@ -2,8 +2,8 @@
  * The hash of the topics that a group subscribes to. It is stored with the group to detect changes of these topics. Strings are
  * hashed as UTF-16, followed by their length.
  */
+import { xxh3 } from '../../basics/xxh3.ts';
 import { putUuid } from '../../wire/uuid.ts';
-import { xxh3 } from '../../wire/xxh3.ts';
 import type { Topic } from '../topics.ts';
 
 /** The version of the hash input, then the topic id. */

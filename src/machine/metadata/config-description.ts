@@ -1,8 +1,8 @@
 /** Effective configs of a resource, for DescribeConfigs. */
+import { javaInt } from '../../basics/java-int.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
-import { javaInt } from '../../wire/java-int.ts';
 import { topicNameError } from '../../wire/topic-name.ts';
 import { clusterDefaultConfigs, effectiveBrokerConfigs } from '../../config/broker-configs.ts';
 import { effectiveClientMetricsConfigs } from '../../config/client-metrics-configs.ts';

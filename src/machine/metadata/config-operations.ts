@@ -2,17 +2,17 @@
  * IncrementalAlterConfigs (KIP-339) and AlterConfigs, as Kafka's broker (ConfigAdminManager) and controller
  * (ConfigurationControlManager) decide them together. Changes to one resource are atomic.
  */
+import { javaInt } from '../../basics/java-int.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../../wire/generated/configs.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { javaHashMapOrder } from '../../wire/java-hash.ts';
-import { javaInt } from '../../wire/java-int.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { brokerConfigsError } from '../../config/broker-configs.ts';
 import { clientMetricsConfigsError } from '../../config/client-metrics-configs.ts';
 import { BROKER_CONFIG_FACTS, configLayers } from '../../config/sources.ts';
-import type { ApiError } from '../../wire/api-error.ts';
+import { type ApiError, invalidConfig, invalidRequest } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { groupConfigsError } from '../../config/group-configs.ts';
 import { loggerLevelsError } from '../../config/logger-levels.ts';
@@ -34,9 +34,6 @@ type ConfigDraft = Extract<MetadataRecordDraft, { kind: 'ConfigRecord' }>;
 
 type Change = Request<'incrementalAlterConfigs'>['resources'][number]['configs'][number];
 type Resource = Request<'alterConfigs'>['resources'][number];
-
-const invalidRequest = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
-const invalidConfig = (message: string): ApiError => ({ error: ErrorCode.INVALID_CONFIG, message });
 
 const FACTS: ReadonlyMap<number, ReadonlyMap<string, ConfigFact>> = new Map([
   [ConfigResourceType.TOPIC, TOPIC_CONFIG_FACTS],

@@ -10,7 +10,7 @@ import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import { javaHashMapOrder } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { quotaEntityHash } from '../../wire/quota-entity-order.ts';
-import type { ApiError } from '../../wire/api-error.ts';
+import { type ApiError, invalidRequest } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { type ClientQuotaImage, quotaKey } from './image.ts';
 import { MAX_RECORDS_PER_OPERATION, fitsInResponse } from './operation-errors.ts';
@@ -64,7 +64,7 @@ export function alterClientQuotas(request: QuotaAlterations, around: Surrounding
     const entity = entityOf(named);
     const key = quotaKey(entity);
     if (results.has(key) || repeatsKey(ops)) {
-      results.set(key, { entity, error: invalid(`Ignoring duplicate entity ${textOf(entity)}`) });
+      results.set(key, { entity, error: invalidRequest(`Ignoring duplicate entity ${textOf(entity)}`) });
       continue;
     }
     const decided = decide(entity, ops, request.unknownHosts, around);
@@ -79,8 +79,6 @@ export function alterClientQuotas(request: QuotaAlterations, around: Surrounding
   if (!reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) return refuseAll(request, MESSAGE_TOO_LONG);
   return { records: request.validateOnly ? [] : records, reply };
 }
-
-const invalid = (message: string): ApiError => ({ error: ErrorCode.INVALID_REQUEST, message });
 
 function refuseAll({ entries }: QuotaAlterations, { error, message }: ApiError): Decision<readonly Result[]> {
   const reply = entries.map(({ entity }) => ({ entity: entity.map(partOf), errorCode: error, errorMessage: message }));
@@ -108,13 +106,13 @@ function decide(
   { image }: Surroundings,
 ): readonly MetadataRecordDraft[] | ApiError {
   const problem = entityProblem(entity, unknownHosts);
-  if (problem !== undefined) return invalid(problem);
+  if (problem !== undefined) return invalidRequest(problem);
   const bounds = entity.some(({ entityType }) => entityType === 'ip') ? IP_QUOTAS : CLIENT_QUOTAS;
   const values = image.clientQuotas.get(quotaKey(entity))?.values;
   const records: MetadataRecordDraft[] = [];
   for (const { key, value, remove } of javaHashMapOrder(ops, (op) => op.key, ops.length)) {
     const wrong = remove ? undefined : valueProblem(key, value, bounds.get(key));
-    if (wrong !== undefined) return invalid(wrong);
+    if (wrong !== undefined) return invalidRequest(wrong);
     const current = values?.get(key);
     if (remove ? current === undefined : current === value) continue;
     records.push({ kind: 'ClientQuotaRecord', value: { entity, key, value: remove ? 0 : value, remove } });

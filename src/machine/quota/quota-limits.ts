@@ -9,6 +9,7 @@
  *
  * Source: ClientQuotaManager.DefaultQuotaCallback in Apache Kafka, including its treatment of clients without an id.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ClientQuotaImage } from '../metadata/image.ts';
 
 /** The sender of a request, or the holder of a limit. For a holder, an empty name means all users or all client ids. */
@@ -50,8 +51,7 @@ export class QuotaLimits {
       if (user === undefined) ofClients = true;
       else if (clientId === undefined) ofUsers = true;
       else ofBoth = true;
-      const byClient = this.byUser.get(user) ?? new Map<Name, Quota>();
-      this.byUser.set(user, byClient.set(clientId, { user, clientId, limit }));
+      getOrAdd(this.byUser, user, () => new Map()).set(clientId, { user, clientId, limit });
     }
     this.ofClients = ofClients;
     this.ofUsers = ofUsers;

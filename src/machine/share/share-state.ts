@@ -1,4 +1,5 @@
 /** The stored state of one partition that a share group consumes. */
+import { safeInteger } from '../../basics/safe-integer.ts';
 import type { StateBatch } from './state-batches.ts';
 
 export interface SharePartitionKey {
@@ -38,6 +39,4 @@ export type ShareRecord =
   | { readonly kind: 'update'; readonly key: SharePartitionKey; readonly update: ShareUpdate };
 
 /** Converts an offset that a client has sent. Clients may send any number, but offsets in the log are always safe integers. */
-export function offsetOf(sent: bigint | number): number {
-  return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number(sent), Number.MAX_SAFE_INTEGER));
-}
+export const offsetOf = safeInteger;

@@ -1,4 +1,5 @@
 /** The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md has the rules. */
+import { lastAtMost } from '../../basics/binary-search.ts';
 import { type Change, isFinal, RecordState } from './record-state.ts';
 
 /** Consecutive records with the same state. */
@@ -166,16 +167,10 @@ export class InFlight {
   }
 
   #indexAfter(offset: number): number {
-    let low = 0;
-    let high = this.#batches.length;
+    const count = this.#batches.length;
     // Most requests concern the last batch.
-    if ((this.#batches[high - 1]?.firstOffset ?? -1) <= offset) return high;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#batches[middle]?.firstOffset ?? 0) <= offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    if ((this.#batches[count - 1]?.firstOffset ?? -1) <= offset) return count;
+    return lastAtMost(count, (index) => this.#batches[index]?.firstOffset ?? 0, offset) + 1;
   }
 }
 

@@ -5,6 +5,7 @@
  * Invariants: a group has at most one share partition for each partition. It exists only while this broker leads the partition
  * and a member of the group is connected. A new share partition is loaded only after the previous one has completed all writes.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Partitions } from '../partitions.ts';
@@ -140,8 +141,7 @@ export class SharePartitions {
     const error = partition.checkLeader(ANY_EPOCH);
     if (error !== ErrorCode.NONE) return error;
     const made = new SharePartition({ ...this.#o, groupId, partition, deadlines: this.#o.partitions.deadlines });
-    const ofGroup = this.#groups.get(groupId) ?? new Map<string, SharePartition>();
-    this.#groups.set(groupId, ofGroup.set(partitionKey(place), made));
+    getOrAdd(this.#groups, groupId, () => new Map()).set(partitionKey(place), made);
     void made.load(this.#leaving.get(leavingKey(made))).then((refusal) => {
       if (refusal !== undefined) this.#remove(made);
     });

@@ -1,4 +1,6 @@
 /** Sends requests to a schema registry, repeats them if it is busy, and explains its errors. */
+import { parsedJson } from '../../basics/json.ts';
+import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { HttpCaller } from '../../world/http.ts';
@@ -108,7 +110,7 @@ export class RegistryRequests {
       const answer = await this.#answer(request).catch(requireLostConnection);
       if (answer !== undefined && !RETRIABLE.has(answer.status)) return answer;
       // A random pause keeps clients from returning at the same time.
-      await new Promise<void>((resolve) => void clock.after(1 + random.below(FIRST_PAUSE_MS * 2 ** retry), resolve));
+      await sleep(clock, 1 + random.below(FIRST_PAUSE_MS * 2 ** retry));
     }
     return this.#answer(request);
   }
@@ -160,10 +162,4 @@ function requireLostConnection(error: unknown): undefined {
   throw error;
 }
 
-function parsed<T>(text: string): T | undefined {
-  try {
-    return (JSON.parse(text) as T | null) ?? undefined;
-  } catch {
-    return undefined;
-  }
-}
+const parsed = <T>(text: string): T | undefined => (parsedJson(text) as T | null) ?? undefined;

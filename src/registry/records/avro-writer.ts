@@ -2,6 +2,7 @@
  * Reads Avro's JSON encoding, and writes its binary encoding. Also accepts what people would write: values of unions without the
  * name of their type, dates and times as text, decimals as numbers, and records without the fields that have defaults.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type AvroType,
   branchKey,
@@ -148,8 +149,7 @@ export class AvroWriter {
     this.#chosen ??= new Map();
     const known = (isObject(json) ? this.#chosen.get(json) : undefined) ?? new Map<UnionType, Branch | Error>();
     if (isObject(json)) this.#chosen.set(json, known);
-    const chosen = known.get(type) ?? this.#best(type, candidates, path);
-    known.set(type, chosen);
+    const chosen = getOrAdd(known, type, () => this.#best(type, candidates, path));
     if (chosen instanceof Error) throw chosen;
     return chosen;
   }

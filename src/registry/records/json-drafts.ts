@@ -1,4 +1,5 @@
 /** Rewrites a JSON schema for the validator, which knows the keywords of all drafts at once, and only JavaScript's numbers. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { compareNumbers, isMultiple, reduced } from '../formats/json/decimal.ts';
 import { type Draft, draftOf } from '../formats/json/documents.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
@@ -39,9 +40,7 @@ export class Numbers {
 
   #substitute(number: JsonNumber): number {
     const key = keyOf(number);
-    const substitute = this.#substitutes.get(key) ?? this.#numbers.push(number) - (key.includes('e-') ? 0.5 : 1);
-    this.#substitutes.set(key, substitute);
-    return substitute;
+    return getOrAdd(this.#substitutes, key, () => this.#numbers.push(number) - (key.includes('e-') ? 0.5 : 1));
   }
 }
 

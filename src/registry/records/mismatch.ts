@@ -1,5 +1,6 @@
 /** Errors for JSON that does not match a schema. Pages show them while users type. */
 import { nearestName } from '../../basics/nearest-name.ts';
+import { namesInWords, shortened } from '../../basics/shortened.ts';
 import { isArray, isObject, type Json, parseJson, printJson } from '../formats/json-text.ts';
 
 const MOST_SHOWN = 40;
@@ -39,14 +40,10 @@ export function unknownMember(path: string, name: string, type: string, names: r
 
 const MOST_NAMED = 12;
 
-export function anyOf(names: readonly string[]): string {
-  const some = names.length > MOST_NAMED ? [...names.slice(0, MOST_NAMED), `${names.length - MOST_NAMED} others`] : names;
-  return [some.slice(0, -1).join(', '), ...some.slice(-1)].filter((part) => part !== '').join(' or ');
-}
+export const anyOf = (names: readonly string[]): string => namesInWords(names, MOST_NAMED, ' or ');
 
 function shown(json: Json): string {
   if (isArray(json)) return 'an array';
   if (isObject(json)) return 'an object';
-  const text = printJson(json);
-  return text.length > MOST_SHOWN ? `${text.slice(0, MOST_SHOWN)}…` : text;
+  return shortened(printJson(json), MOST_SHOWN);
 }

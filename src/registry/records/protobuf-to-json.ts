@@ -4,6 +4,7 @@
  */
 import protobuf, { type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
+import { messageOf } from '../../basics/thrown.ts';
 import { memberPath, wrongAt } from './mismatch.ts';
 import { doubleText, floatText } from './numbers.ts';
 import { formOf, type Message, type ProtobufTypes } from './protobuf-types.ts';
@@ -130,7 +131,7 @@ function textOfMessage(type: Type, message: Message, path: string): string {
   try {
     return JSON.stringify(protojson.toJson(type, message));
   } catch (error) {
-    throw wrongAt(path, (error as Error).message);
+    throw wrongAt(path, messageOf(error));
   }
 }
 

@@ -1,5 +1,6 @@
 /** Describes the types of a Protobuf schema as protobufjs expects them. */
 import protobuf, { type IEnum, type IField, type IMapField, type IType, type Type } from 'protobufjs/light.js';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type Declarations,
   type Field,
@@ -52,9 +53,7 @@ export class ProtobufTypes {
 
   /** `name`: with the package. */
   message(name: string): Type {
-    const type = this.#messages.get(name) ?? this.#root.lookupType(name.replace(/^\.?/, '.'));
-    this.#messages.set(name, type);
-    return type;
+    return getOrAdd(this.#messages, name, () => this.#root.lookupType(name.replace(/^\.?/, '.')));
   }
 
   /** The type of the message in an Any. */

@@ -1,4 +1,5 @@
 /** Decodes records for tests, by the schemas of the registry's topic. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -52,9 +53,7 @@ export class RecordDecoder {
   #codecOf(id: number | string, subject: string): Promise<RecordCodec> {
     const version = this.#schemas.find(id, subject);
     if (version === undefined) throw new Error('it is not registered');
-    const codec = this.#codecs.get(version) ?? codecOf(this.#schemas.withReferences(version));
-    this.#codecs.set(version, codec);
-    return codec;
+    return getOrAdd(this.#codecs, version, () => codecOf(this.#schemas.withReferences(version)));
   }
 }
 

@@ -1,21 +1,21 @@
 /** The names of the types in a schema. RecordNameStrategy and TopicRecordNameStrategy derive subjects from them. */
+import { parsedJson } from '../../basics/json.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 import type { Declarations, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseFile } from '../formats/protobuf/parser.ts';
-import { isObject, parsed, textOf } from '../json.ts';
+import { isObject, textOf } from '../json.ts';
 
 const known = new WeakMap<SchemaVersion, readonly string[]>();
 
 /** A Protobuf schema has a name for each of its messages, other schemas have at most one name. */
 export function recordNamesOf(version: SchemaVersion): readonly string[] {
-  const names = known.get(version) ?? namesIn(version);
-  known.set(version, names);
-  return names;
+  return getOrAdd(known, version, () => namesIn(version));
 }
 
 function namesIn({ schemaType, schema }: SchemaVersion): readonly string[] {
   if (schemaType === 'PROTOBUF') return messageNames(parseFile(schema));
-  const root = parsed(schema);
+  const root = parsedJson(schema);
   const name = schemaType === 'JSON' ? (isObject(root) ? textOf(root['title']) : undefined) : avroName(root);
   return name === undefined ? [] : [name];
 }

@@ -2,6 +2,7 @@
  * Checks the schema ids in the records of a topic, like Confluent Server: the schema has to be registered under the subject that
  * the topic's strategy derives. The data is not decoded. Records without a key or a value pass, as tombstones have none.
  */
+import { namesInWords } from '../../basics/shortened.ts';
 import type { RecordCheck, RecordCursor } from '../../wire/record-cursor.ts';
 import type { SchemaVersion } from '../entities.ts';
 import { idsWithGuid } from '../schemas/look-ups.ts';
@@ -110,7 +111,4 @@ class PartCheck {
   }
 }
 
-function listed(names: readonly string[], conjunction: string): string {
-  const shown = names.length > MOST_SHOWN ? [...names.slice(0, MOST_SHOWN), `${names.length - MOST_SHOWN} others`] : names;
-  return [shown.slice(0, -1).join(', '), ...shown.slice(-1)].filter((part) => part !== '').join(conjunction);
-}
+const listed = (names: readonly string[], conjunction: string): string => namesInWords(names, MOST_SHOWN, conjunction);

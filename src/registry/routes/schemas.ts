@@ -1,4 +1,5 @@
 /** Routes that find schemas by id or GUID, or list them. */
+import { appendTo } from '../../basics/map-entries.ts';
 import { schemaNotFound } from '../errors.ts';
 import { integerOf } from '../json.ts';
 import { forbidden } from '../permissions.ts';
@@ -110,7 +111,7 @@ function aliasesOf(state: Call['state'], prefix: string): Map<string, string[]> 
   for (const [subject, { alias }] of state.subjectsWithConfig()) {
     if (!alias || !(prefix.startsWith(EVERY_CONTEXT) || subject.startsWith(prefix))) continue;
     const target = relativeTo(subject, alias);
-    aliases.set(target, [...(aliases.get(target) ?? []), subject]);
+    appendTo(aliases, target, subject);
   }
   return aliases;
 }

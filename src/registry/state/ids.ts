@@ -1,4 +1,5 @@
 /** The ids of one context: which versions have which id, and the highest id that was ever assigned. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { SchemaVersion } from '../entities.ts';
 
 export class Ids {
@@ -13,12 +14,8 @@ export class Ids {
   add(version: SchemaVersion): void {
     const { id, guid } = version;
     this.#dropFormer(version);
-    const others = this.#versions.get(id);
-    if (others === undefined) this.#versions.set(id, new Set([version]));
-    else others.add(version);
-    const equal = this.#byGuid.get(guid);
-    if (equal === undefined) this.#byGuid.set(guid, new Set([id]));
-    else equal.add(id);
+    getOrAdd(this.#versions, id, () => new Set()).add(version);
+    getOrAdd(this.#byGuid, guid, () => new Set()).add(id);
     this.highest = Math.max(this.highest, id);
   }
 

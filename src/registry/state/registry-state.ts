@@ -4,8 +4,10 @@
  *
  * Invariants: of two different schemas with one id, the first wins. An id stays reserved after its schema is deleted.
  */
+import { parsedJson } from '../../basics/json.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Config, Level, Mode, Reference, SchemaVersion } from '../entities.ts';
-import { integerOf, isObject, parsed, textOf } from '../json.ts';
+import { integerOf, isObject, textOf } from '../json.ts';
 import { contextOf, DEFAULT_CONTEXT, GLOBAL_PREFIX, idInSubject, isWithin, partsOf, prefixOf, relativeTo } from '../subject.ts';
 import { Ids } from './ids.ts';
 import { keyOf, type RecordKey, textOfKey } from './record-key.ts';
@@ -49,10 +51,10 @@ export class RegistryState {
   }
 
   apply({ key: text, value: content, timestamp }: StoredRecord): void {
-    const key = keyOf(parsed(text));
+    const key = keyOf(parsedJson(text));
     if (key === undefined) return;
     this.#remember(key, text);
-    const value = content === null ? undefined : parsed(content);
+    const value = content === null ? undefined : parsedJson(content);
     if (content !== null && value === undefined) return;
     switch (key.keytype) {
       case 'SCHEMA':
@@ -88,8 +90,7 @@ export class RegistryState {
   #remember(key: RecordKey, text: string): void {
     const usual = textOfKey(key);
     if (text === usual || key.keytype === 'NOOP') return;
-    const others = this.#spellings.get(usual) ?? new Set();
-    this.#spellings.set(usual, others.add(text));
+    getOrAdd(this.#spellings, usual, () => new Set()).add(text);
   }
 
   #applySchema(key: { readonly subject: string; readonly version: number }, value: unknown, timestamp: number): void {
@@ -124,7 +125,7 @@ export class RegistryState {
     this.#idsIn(contextOf(subject)).add(version);
     for (const reference of version.references) {
       const place = placeOf(subject, reference);
-      this.#referrers.set(place, (this.#referrers.get(place) ?? new Set()).add(version));
+      getOrAdd(this.#referrers, place, () => new Set()).add(version);
     }
   }
 
@@ -158,9 +159,7 @@ export class RegistryState {
   }
 
   #idsIn(context: string): Ids {
-    const known = this.#ids.get(context) ?? new Ids();
-    this.#ids.set(context, known);
-    return known;
+    return getOrAdd(this.#ids, context, () => new Ids());
   }
 
   /** All versions of a subject in ascending order, including soft-deleted ones. */

@@ -3,6 +3,7 @@
  * registry see what other programs write, and whether the topic was deleted, emptied or restored in the meantime.
  */
 import { describedConfigs } from '../../admin/configs.ts';
+import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { produceBatch, type ProducerState } from '../../client/writer/produce-request.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
@@ -148,7 +149,7 @@ export class SchemasTopic {
     if (attempt > MOST_ATTEMPTS) throw storeFailed(`Too many registries write to topic ${this.#options.name}; try again`);
     const { clock, random } = this.#options.kafka;
     const delayMs = (random.bytes(1).readUInt8() / 255) * Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** attempt);
-    await new Promise<void>((resolve) => void clock.after(delayMs, resolve));
+    await sleep(clock, delayMs);
   }
 
   /**

@@ -5,8 +5,9 @@
  *
  * Other vendors' registries do not follow this protocol.
  */
+import { parsedJson } from '../../basics/json.ts';
 import type { ProducerState } from '../../client/writer/produce-request.ts';
-import { integerOf, isObject, parsed, textOf } from '../json.ts';
+import { integerOf, isObject, textOf } from '../json.ts';
 
 /** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */
 const KEY = '{"keytype":"NOOP","magic": 0}';
@@ -38,7 +39,7 @@ export class TopicWriter {
 
   /** Receives all records of the topic. */
   observe(key: string, value: string | null): void {
-    const writer = key === KEY && value !== null ? parsed(value) : undefined;
+    const writer = key === KEY && value !== null ? parsedJson(value) : undefined;
     if (!isObject(writer)) return;
     const [name, producerId, producerEpoch] = [
       textOf(writer['writer']),

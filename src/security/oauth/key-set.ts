@@ -1,5 +1,6 @@
 /** The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id is unknown. */
 import type { JWK } from 'jose';
+import { sleep } from '../../basics/sleep.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Documents } from '../../world/http.ts';
@@ -89,7 +90,7 @@ export class KeySet {
         const leftMs = endMs - clock.monotonic();
         this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${messageOf(error)}`;
         if (leftMs <= 0) return;
-        await new Promise<void>((resolve) => void clock.after(Math.min(Math.max(pauseMs, 1), leftMs), resolve));
+        await sleep(clock, Math.min(Math.max(pauseMs, 1), leftMs));
       }
     }
   }

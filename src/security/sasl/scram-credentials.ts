@@ -4,6 +4,7 @@
  */
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { principalOfText } from '../../wire/principal.ts';
 import { scramKeys, type ScramKeys } from '../../wire/scram-keys.ts';
 import { tokenHmac } from '../../wire/token-hmac.ts';
@@ -57,14 +58,11 @@ export function scramCredentials(
     if (!isToken) {
       const password = passwords.get(user);
       if (password === undefined) return image.scramCredential(user, hash.id);
-      const known = ofUsers.get(user) ?? derived(password, random);
-      ofUsers.set(user, known);
-      return known;
+      return getOrAdd(ofUsers, user, () => derived(password, random));
     }
     const token = image.delegationTokens.get(user);
     if (token === undefined || !tokenSecret) return undefined;
-    const known = ofTokens.get(token) ?? derived(tokenHmac(token, tokenSecret).toString('base64'), random);
-    ofTokens.set(token, known);
+    const known = getOrAdd(ofTokens, token, () => derived(tokenHmac(token, tokenSecret).toString('base64'), random));
     const owner = principalOfText(token.owner)?.name ?? token.owner;
     return known.then((keys) => ({ ...keys, owner, expiresAtMs: Number(token.expirationTimestamp) }));
   };

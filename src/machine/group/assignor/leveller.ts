@@ -3,6 +3,8 @@
  * most partitions is the next to give one away. The caller keeps the sizes up to date. All members with the same size have a turn
  * before the next size begins.
  */
+import { appendTo } from '../../../basics/map-entries.ts';
+
 export class Leveller {
   /** Number of partitions by member index. */
   readonly #sizes: Int32Array;
@@ -39,9 +41,7 @@ export class Leveller {
     const bySize = new Map<number, number[]>();
     for (const member of members) {
       const size = this.#sizes[member] ?? 0;
-      const those = bySize.get(size);
-      if (those === undefined) bySize.set(size, [member]);
-      else those.push(member);
+      appendTo(bySize, size, member);
     }
     const sorted: number[] = [];
     for (const [, those] of [...bySize].sort(([a], [b]) => a - b)) for (const member of those) sorted.push(member);

@@ -3,6 +3,7 @@
  * member ids. If the partitions do not divide evenly, the first ranges are longer by one. Topics with the same number of
  * partitions are assigned in the same way, as joins of co-partitioned topics require.
  */
+import { compareTexts } from '../../../basics/compare-texts.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 import { assignAll, isRange, Ranges } from './ranges.ts';
 
@@ -37,12 +38,10 @@ export function assignRanges(group: AssignorGroup): ReadonlyMap<string, Assignme
 
 /** Static members come first. */
 function byInstanceThenMember([id, member]: [string, AssignorMember], [otherId, other]: [string, AssignorMember]): number {
-  if (member.instanceId !== null && other.instanceId !== null) return compare(member.instanceId, other.instanceId);
+  if (member.instanceId !== null && other.instanceId !== null) return compareTexts(member.instanceId, other.instanceId);
   if (member.instanceId !== null) return -1;
-  return other.instanceId === null ? compare(id, otherId) : 1;
+  return other.instanceId === null ? compareTexts(id, otherId) : 1;
 }
-
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 function topicsOf(group: AssignorGroup, members: readonly [string, AssignorMember][]): ReadonlyMap<string, Topic> {
   const topics = new Map<string, Topic>();

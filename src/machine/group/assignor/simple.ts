@@ -3,6 +3,7 @@
  * member, and several members if there are more members than partitions. Members keep their partitions as far as their share
  * allows.
  */
+import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
 
 export type SharingMember = Pick<AssignorMember, 'topicIds' | 'assignment'>;
@@ -38,7 +39,7 @@ export function assignSimply({ members, isHomogeneous, partitionsOf }: SharingGr
   }
   const subscribers = new Map<string, string[]>();
   for (const [memberId, { topicIds }] of members) {
-    for (const topicId of topicIds) subscribers.set(topicId, [...(subscribers.get(topicId) ?? []), memberId]);
+    for (const topicId of topicIds) appendTo(subscribers, topicId, memberId);
   }
   for (const [topicId, memberIds] of subscribers) assign([topicId], memberIds);
   return assignments;
@@ -50,7 +51,7 @@ function isAssigned(assignment: Assignment | undefined, place: Place | undefined
 
 function put(assignment: Map<string, Set<number>> | undefined, place: Place | undefined): void {
   if (assignment === undefined || place === undefined) return;
-  assignment.set(place.topicId, (assignment.get(place.topicId) ?? new Set<number>()).add(place.index));
+  getOrAdd(assignment, place.topicId, () => new Set()).add(place.index);
 }
 
 /** The partitions that each member gets out of `count` partitions. `held` tells whether a member had a partition before. */

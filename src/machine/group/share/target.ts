@@ -2,6 +2,7 @@
  * The target assignment of a share group. It contains only partitions whose state is initialized, and is computed at most once
  * per assignment interval.
  */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { type Assignment, NO_PARTITIONS, sameAssignment } from '../assignor/assignor.ts';
 import { type SharingMember, assignSimply } from '../assignor/simple.ts';
 import { type EpochSettings, mayAssign } from '../epoch-group.ts';
@@ -24,8 +25,7 @@ export function isAssignmentPending({ subscriptions, targets, states }: ShareGro
   const assigned = new Map<string, Set<number>>();
   for (const target of targets.values()) {
     for (const [topicId, partitions] of target) {
-      const all = assigned.get(topicId) ?? new Set();
-      assigned.set(topicId, all);
+      const all = getOrAdd(assigned, topicId, () => new Set());
       for (const index of partitions) all.add(index);
     }
   }

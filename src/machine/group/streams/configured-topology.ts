@@ -2,6 +2,7 @@
  * A topology combined with the existing topics: the number of tasks of each subtopology, and the internal topics that have to be
  * created. There are no tasks until all topics exist with the right numbers of partitions.
  */
+import { firstNames } from '../../../basics/shortened.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { javaHashMapOrder } from '../../../wire/java-hash.ts';
 import type { Topics } from '../../topics.ts';
@@ -95,7 +96,4 @@ function mismatchOf(topology: Topology, wanted: ReadonlyMap<string, InternalTopi
 
 const MOST_NAMED = 3;
 
-function summary(names: readonly string[]): string {
-  const named = names.slice(0, MOST_NAMED).join(', ');
-  return names.length > MOST_NAMED ? `${named} and ${names.length - MOST_NAMED} additional topics` : named;
-}
+const summary = (names: readonly string[]): string => firstNames(names, MOST_NAMED, 'additional topics');

@@ -1,4 +1,5 @@
 /** State of a streams group that its records do not contain. It comes from heartbeats and is lost on restart. */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import type { Refusal } from '../refusal.ts';
@@ -31,9 +32,7 @@ interface MemberOffsets {
 const machines = new WeakMap<VolatileState, Map<string, LiveStreams>>();
 
 export function liveStreams(volatile: VolatileState): Map<string, LiveStreams> {
-  let groups = machines.get(volatile);
-  if (groups === undefined) machines.set(volatile, (groups = new Map<string, LiveStreams>()));
-  return groups;
+  return getOrAdd(machines, volatile, () => new Map());
 }
 
 const NO_OFFSETS: MemberOffsets = { reached: new Map(), ends: new Map() };
@@ -77,8 +76,7 @@ export function putOffsets(
 function byTask(offsets: Request<'streamsGroupHeartbeat'>['taskOffsets'] & {}): TaskOffsets | Refusal {
   const tasks = new Map<string, Map<number, bigint>>();
   for (const { subtopologyId, partition, offset } of offsets) {
-    const numbers = tasks.get(subtopologyId) ?? new Map<number, bigint>();
-    tasks.set(subtopologyId, numbers);
+    const numbers = getOrAdd(tasks, subtopologyId, () => new Map());
     if (numbers.has(partition)) {
       const message = `Task offsets contain a duplicate entry for subtopology ${subtopologyId} and partition ${partition}.`;
       return { error: ErrorCode.INVALID_REQUEST, message };

@@ -1,4 +1,5 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
+import { messageOf } from '../../../basics/thrown.ts';
 import type { ComparedAs, ParsedSchema, ParseOptions, SchemaFormat } from '../format.ts';
 import { type Difference, differences } from './compatibility.ts';
 import { NORMALIZED } from './normalize.ts';
@@ -47,7 +48,7 @@ function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: Compa
   try {
     return differences((reader as AvroSchema).type, (writer as AvroSchema).type).map((difference) => message(difference, as));
   } catch (error) {
-    return [`Unexpected exception during compatibility check: ${(error as Error).message}`];
+    return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
   }
 }
 

@@ -1,4 +1,5 @@
 /** Whether a reader with one schema can read data written with another, by the rules of Avro for Java. */
+import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
 import { printSchema } from './print.ts';
 import {
   type AvroType,
@@ -102,8 +103,7 @@ class Comparison {
 
   #candidates(reader: UnionType, writer: AvroType): readonly AvroType[] {
     if (reader.branches.length <= MANY_BRANCHES) return reader.branches;
-    const byName = this.#branches.get(reader) ?? branchesByName(reader);
-    this.#branches.set(reader, byName);
+    const byName = getOrAdd(this.#branches, reader, () => branchesByName(reader));
     if (!isNamed(writer)) return reader.branches.filter((branch) => !isNamed(branch));
     return [...(byName.get(writer.name.simple) ?? []), ...(byName.get(aliasKey(writer.name)) ?? [])];
   }
@@ -159,11 +159,7 @@ const aliasKey = (alias: Name): string => `alias ${fullName(alias)}`;
 function branchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const branches = new Map<string, AvroType[]>();
   for (const branch of union.branches.filter(isNamed)) {
-    for (const key of [branch.name.simple, ...branch.aliases.map(aliasKey)]) {
-      const others = branches.get(key);
-      if (others === undefined) branches.set(key, [branch]);
-      else others.push(branch);
-    }
+    for (const key of [branch.name.simple, ...branch.aliases.map(aliasKey)]) appendTo(branches, key, branch);
   }
   return branches;
 }

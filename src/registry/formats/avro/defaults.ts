@@ -1,4 +1,5 @@
 /** Checks the default values of new schemas. Schemas that are already registered may have wrong ones. */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../json-text.ts';
 import { printSchema } from './print.ts';
@@ -20,8 +21,7 @@ class Values {
 
   areValid(type: AvroType, value: Json): boolean {
     if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return this.#isValid(type, value);
-    const results = this.#checked.get(value) ?? new Map<AvroType, boolean>();
-    this.#checked.set(value, results);
+    const results = getOrAdd(this.#checked, value, () => new Map());
     const known = results.get(type);
     if (known !== undefined) return known;
     const result = this.#isValid(type, value);

@@ -1,4 +1,5 @@
 /** Parses Avro schemas with the rules and the error messages of Avro for Java, which Confluent's registry uses. */
+import { shortened } from '../../../basics/shortened.ts';
 import { InvalidSchema, type Referenced } from '../format.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject, parseJson, printJson } from '../json-text.ts';
 import { checkDefaults } from './defaults.ts';
@@ -336,4 +337,4 @@ function optionalText(json: JsonObject, name: string): string | undefined {
 const MAX_SHOWN = 1000;
 
 const shown = (json: Json): string => cut(printJson(json));
-const cut = (text: string): string => (text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}...` : text);
+const cut = (text: string): string => shortened(text, MAX_SHOWN, '...');

@@ -2,6 +2,7 @@
  * Whether each value that is valid for one schema is valid for another, by the rules of Confluent's registry. These rules compare
  * keywords, so they also refuse some changes that make no value invalid.
  */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { isLargePattern, type Re2Pattern, re2Pattern } from '../../../wire/re2-pattern.ts';
 import type { ComparedAs } from '../format.ts';
 import { mapOrder, setOrder } from '../set-order.ts';
@@ -68,8 +69,7 @@ class Comparison {
     const [reader, writer] = [referred(readerOrReference), referred(writerOrReference)];
     const known = this.#compared.get(reader)?.get(writer);
     if (known !== undefined) return known;
-    const current = this.#current.get(reader) ?? new Set();
-    this.#current.set(reader, current);
+    const current = getOrAdd(this.#current, reader, () => new Set());
     if (current.has(writer)) {
       const differing = this.#incompatible.get(reader)?.get(writer);
       this.isAssumed ||= differing === undefined;
@@ -81,8 +81,7 @@ class Comparison {
     const found = this.#differences(reader, writer).filter(({ type }) => !this.#permitted.has(type));
     this.#depth--;
     current.delete(writer);
-    const results = this.#compared.get(reader) ?? new Map<JsonSchema, Differences>();
-    this.#compared.set(reader, results.set(writer, found.slice(0, MAX_DIFFERENCES)));
+    getOrAdd(this.#compared, reader, () => new Map()).set(writer, found.slice(0, MAX_DIFFERENCES));
     return found.slice(0, MAX_DIFFERENCES);
   }
 

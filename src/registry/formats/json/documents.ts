@@ -1,4 +1,5 @@
 /** Finds the targets of `$ref` in a schema and in the schemas that it references. Nothing is ever fetched. */
+import { urlDecoded } from '../../../basics/url-decoded.ts';
 import { InvalidSchema, type Referenced } from '../format.ts';
 import { isArray, isObject, type Json, type JsonObject, parseJson } from '../json-text.ts';
 
@@ -93,7 +94,7 @@ export class Documents {
 
   #within(document: Located, fragment: string, reference: string): Located {
     if (fragment === '') return document;
-    const names = decoded(fragment)
+    const names = urlDecoded(fragment)
       .split('/')
       .slice(1)
       .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
@@ -162,12 +163,4 @@ function baseOf(reference: string, base: string): string {
   const uri = resolved(reference, base);
   if (uri.length <= MAX_BASE_LENGTH) return uri;
   throw new InvalidSchema(`The URI ${uri.slice(0, 50)}... has ${uri.length} characters; at most ${MAX_BASE_LENGTH} are allowed`);
-}
-
-function decoded(fragment: string): string {
-  try {
-    return decodeURIComponent(fragment);
-  } catch {
-    return fragment;
-  }
 }

@@ -1,4 +1,5 @@
 /** JSON schemas as Confluent's registry stores and compares them. */
+import { messageOf } from '../../../basics/thrown.ts';
 import type { ComparedAs, ParsedSchema, Referenced, SchemaFormat } from '../format.ts';
 import { type Json, parseJson, printJson } from '../json-text.ts';
 import { differences } from './compatibility.ts';
@@ -43,6 +44,6 @@ function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: Compa
     const found = differences((reader as ParsedJsonSchema).schema, (writer as ParsedJsonSchema).schema, as.policy);
     return found.map((difference) => describeDifference(difference, as));
   } catch (error) {
-    return [`Unexpected exception during compatibility check: ${(error as Error).message}`];
+    return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
   }
 }

@@ -1,19 +1,22 @@
 /** Encodes and decodes messages whose types are known from a schema. Messages are maps of their fields, as in options. */
 import { Buffer } from 'node:buffer';
+import { appendTo } from '../../../basics/map-entries.ts';
 import { DecodeError } from '../../../wire/decode-error.ts';
-import { type Field as EncodedField, fieldsOf } from '../../../wire/protobuf-fields.ts';
+import {
+  DELIMITED,
+  type Field as EncodedField,
+  fieldsOf,
+  FIXED32,
+  FIXED64,
+  GROUP_END,
+  GROUP_START,
+  VARINT,
+} from '../../../wire/protobuf-fields.ts';
 import { type Field, type Message, mapTypes, type Value } from './file.ts';
 import { MAX_DEPTH } from './options.ts';
 import type { NamedType, Scope } from './scope.ts';
 
 export type Entries = ReadonlyMap<string, Value>;
-
-const VARINT = 0;
-const FIXED64 = 1;
-const DELIMITED = 2;
-const GROUP_START = 3;
-const GROUP_END = 4;
-const FIXED32 = 5;
 
 /** Fields that the type does not have are left out. */
 export function encodeMessage(message: Entries, type: NamedType, types: Scope): Buffer {
@@ -121,11 +124,7 @@ function varint(value: bigint): Buffer {
 export function decodeMessage(bytes: Buffer, type: NamedType, types: Scope, depth = 0): Entries {
   if (depth > MAX_DEPTH) throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
   const encoded = new Map<number, EncodedField[]>();
-  for (const field of fieldsOf(bytes)) {
-    const all = encoded.get(field.number);
-    if (all === undefined) encoded.set(field.number, [field]);
-    else all.push(field);
-  }
+  for (const field of fieldsOf(bytes)) appendTo(encoded, field.number, field);
   const declared = type.message === undefined ? [] : allFields(type.message);
   const members = [
     ...declared.map((field): [string, Member] => [field.name, { field, scope: type.name }]),

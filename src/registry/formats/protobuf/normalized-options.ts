@@ -1,4 +1,5 @@
 /** Sorts options, merges the values of one extension, and writes names and numbers in one form. */
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import type { Option, Value } from './file.ts';
 import { type Entries, messageTypeOf } from './message-codec.ts';
 import { merged } from './options-message.ts';
@@ -18,8 +19,7 @@ export function normalizedOptions(options: readonly Option[], within: string, ty
       (inner, part) => new Map([[part.isExtension ? `[${part.name}]` : part.name, inner]]),
       option.value,
     );
-    const known = byName.get(name) ?? { extension, all: [] };
-    byName.set(name, known);
+    const known = getOrAdd(byName, name, () => ({ extension, all: [] }));
     known.all.push(extension === undefined ? option : { path: [{ name, isExtension: true }], value });
   }
   const sorted = [...byName].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -2,6 +2,8 @@
  * Rewrites schemas so that those with the same meaning have the same text. The order of messages stays, because records refer to
  * it.
  */
+import { compareTexts } from '../../../basics/compare-texts.ts';
+import { getOrAdd } from '../../../basics/map-entries.ts';
 import { InvalidSchema } from '../format.ts';
 import {
   type Constant,
@@ -112,9 +114,7 @@ function extendsOf(all: readonly Extend[], within: string, types: Scope): Extend
   const byName = new Map<string, Field[]>();
   for (const { name, fields } of all) {
     const full = `.${resolved(name, within, types).name}`;
-    const known = byName.get(full) ?? [];
-    known.push(...fields);
-    byName.set(full, known);
+    getOrAdd(byName, full, () => []).push(...fields);
   }
   return [...byName].map(([name, extended]) => ({ name, fields: fields(extended, within, types) }));
 }
@@ -127,7 +127,7 @@ function enumOf(one: Enum, within: string, types: Scope): Enum {
     ...one,
     options: normalizedOptions(one.options, within, types),
     reserved: reserved(one.reserved),
-    constants: constants.sort((a, b) => a.number - b.number || compare(a.name, b.name)),
+    constants: constants.sort((a, b) => a.number - b.number || compareTexts(a.name, b.name)),
   };
 }
 
@@ -136,7 +136,7 @@ function reserved(all: Message['reserved']): Message['reserved'] {
   const single = all.flatMap((one) =>
     one.values.map((value) => ({ ...one, value: typeof value === 'string' ? value : shortest(value) })),
   );
-  const sorted = single.sort((a, b) => startOf(a.value) - startOf(b.value) || compare(textOf(a.value), textOf(b.value)));
+  const sorted = single.sort((a, b) => startOf(a.value) - startOf(b.value) || compareTexts(textOf(a.value), textOf(b.value)));
   return sorted.map(({ value, ...one }) => ({ ...one, values: [value] }));
 }
 
@@ -150,8 +150,6 @@ function startOf(value: number | Range | string | undefined): number {
   if (typeof value === 'object') return value.from;
   return typeof value === 'number' ? value : Number.MAX_SAFE_INTEGER;
 }
-
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 function service(one: Service, within: string, types: Scope): Service {
   const methods = one.methods.map((method) => ({

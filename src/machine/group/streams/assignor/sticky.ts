@@ -3,6 +3,8 @@
  * member does not exceed its share. Standby tasks stay with their members in the same way. The remaining tasks go to the
  * processes with the least load.
  */
+import { compareTexts } from '../../../../basics/compare-texts.ts';
+import { appendTo, getOrAdd } from '../../../../basics/map-entries.ts';
 import { javaHashMapOrder, javaStringHash } from '../../../../wire/java-hash.ts';
 import type { TaskSet, Tasks } from '../tasks.ts';
 import { Heap } from '../../../heap.ts';
@@ -93,7 +95,7 @@ const keyOf = (subtopologyId: string, number: number): string => `${number} ${su
 
 function taskSetFrom(tasks: readonly Task[]): TaskSet {
   const set = new Map<string, Set<number>>();
-  for (const { subtopologyId: id, number } of tasks) set.set(id, (set.get(id) ?? new Set<number>()).add(number));
+  for (const { subtopologyId: id, number } of tasks) getOrAdd(set, id, () => new Set()).add(number);
   return set;
 }
 
@@ -103,16 +105,11 @@ function beforeOf({ members }: AssignorStreamsGroup): Before {
   const active = new Map<string, MemberLoad>();
   const copies = new Map<string, Copy[]>();
   const loads = ordered.map(([memberId, own]) => {
-    const home = processes.get(own.processId) ?? new ProcessLoad();
-    processes.set(own.processId, home);
+    const home = getOrAdd(processes, own.processId, () => new ProcessLoad());
     const member = new MemberLoad(memberId, home);
     home.members.push(member);
     for (const [id, numbers] of own.active) for (const number of numbers) active.set(keyOf(id, number), member);
-    for (const [key, copy] of copiesOf(own, member)) {
-      const others = copies.get(key);
-      if (others === undefined) copies.set(key, [copy]);
-      else others.push(copy);
-    }
+    for (const [key, copy] of copiesOf(own, member)) appendTo(copies, key, copy);
     return member;
   });
   return {
@@ -249,10 +246,5 @@ function leastLoaded(members: readonly MemberLoad[]): MemberLoad | undefined {
   return least;
 }
 
-function compare(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
-}
-
-const byNumber = (a: Task, b: Task): number => a.number - b.number || compare(a.subtopologyId, b.subtopologyId);
-const bySubtopology = (a: Task, b: Task): number => compare(a.subtopologyId, b.subtopologyId) || a.number - b.number;
+const byNumber = (a: Task, b: Task): number => a.number - b.number || compareTexts(a.subtopologyId, b.subtopologyId);
+const bySubtopology = (a: Task, b: Task): number => compareTexts(a.subtopologyId, b.subtopologyId) || a.number - b.number;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { xxh3 } from '../../src/wire/xxh3.ts';
+import { xxh3 } from '../../src/basics/xxh3.ts';
 
 /**
  * Hashes that hash4j has computed, by input length. The test derives the input bytes from the length. The algorithm has a variant

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { addressKey, javaAddress, unmappedAddress } from '../../src/wire/java-address.ts';
+import { addressKey, javaAddress, unmappedAddress } from '../../src/basics/java-address.ts';
 
 /** Spellings with the result of Java's `InetAddress.getByName(spelling).getHostAddress()`. */
 const SAID_BY_JAVA: Record<string, string> = {
