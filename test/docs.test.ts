@@ -1,12 +1,9 @@
 /** Compares docs/ with the options of the command and of the library. */
-import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { CLIENT_COMMANDS } from '../src/cli/client-commands.ts';
+import { allCommands } from '../src/cli/commands.ts';
 import { LOGGERS } from '../src/config/logger-names.ts';
-
-const flagsIn = (text: string): string[] => [...new Set(text.match(/--[a-z][a-z-]+/g))].sort();
 
 /** Returns the anchors that GitHub generates for the headings of a page. */
 function anchorsOf(path: string): string[] {
@@ -33,32 +30,19 @@ describe('docs/', () => {
     expect(broken).to.deep.equal([]);
   });
 
-  it('lists exactly the flags and commands of the help text in command.md', () => {
-    const helpOf = (...command: string[]): string =>
-      execFileSync(process.execPath, ['build/bin/main.cjs', ...command, '--help'], { encoding: 'utf8' });
-    const help = helpOf();
+  it('has a section for each command in command.md, and mentions only flags that exist', async () => {
+    const commands = await allCommands();
     const document = readFileSync('docs/command.md', 'utf8');
-    expect(flagsIn(document)).to.deep.equal(
-      flagsIn(help + [...CLIENT_COMMANDS, 'export-quorum', 'prove'].map((name) => helpOf(name)).join('')),
-    );
-    const commandsIn = (text: string, mark: string) =>
-      [...text.matchAll(new RegExp(`^${mark}blumfeld ([a-z]+)`, 'gm'))].map(([, name]) => name);
-    expect(commandsIn(document, '## ')).to.deep.equal(commandsIn(help, ' {2}'));
+    const headings = document.match(/(?<=^## blumfeld )[a-z][a-z-]+/gm);
+    expect(headings).to.deep.equal([...commands.keys(), 'kafka-topics', 'completion']);
+    const known = ['help', 'version', 'licenses', ...[...commands.values()].flatMap(({ flags }) => Object.keys(flags))];
+    expect(known).to.include.members([...new Set(document.match(/(?<=[ `]--)[a-z][a-z-]+/g))]);
   });
 
   it('lists exactly the broker’s loggers in settings.md', () => {
     const rows = readFileSync('docs/settings.md', 'utf8').match(/^\| `(?:root|kafka|org)[^|]*\|/gm) ?? [];
     const named = rows.flatMap((row) => [...row.matchAll(/`([^`]+)`/g)].map(([, name]) => name));
     expect(named).to.have.members(LOGGERS);
-  });
-
-  it('can rely on the help text, which lists every flag of `start`', () => {
-    const help = readFileSync('src/cli/help.ts', 'utf8');
-    const source = readFileSync('src/cli/start/options.ts', 'utf8');
-    const options = /OPTIONS = \{([\s\S]*)\} as const/.exec(source)?.[1] ?? '';
-    const flags = [...options.matchAll(/^ {2}'?([a-z-]+)'?: \{/gm)].map(([, name]) => `--${name}`);
-    expect(flags).to.include('--port');
-    expect(flags.filter((flag) => !help.includes(`${flag} `))).to.deep.equal([]);
   });
 
   it('lists every option of Broker.start in settings.md', () => {

@@ -4,10 +4,14 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { allCommands } from '../src/cli/commands.ts';
 import { clientResults } from './support/client-results.ts';
+import { withCommandFlags, withSomeFlags } from './support/flag-tables.ts';
 import { withMetrics } from './support/metrics-table.ts';
 import { withRequests } from './support/requests-table.ts';
 import { withSettings } from './support/settings-tables.ts';
+
+const commands = await allCommands();
 
 function hasItsTables(path: string, withTables: (document: string) => string): void {
   const document = readFileSync(path, 'utf8');
@@ -17,6 +21,12 @@ function hasItsTables(path: string, withTables: (document: string) => string): v
 }
 
 describe('docs/', () => {
+  it('lists the flags that the commands declare', () => {
+    hasItsTables('docs/command.md', (document) => withCommandFlags(document, commands));
+    for (const path of ['docs/prove.md', 'docs/schema-registry.md'])
+      hasItsTables(path, (document) => withSomeFlags(document, commands));
+  });
+
   it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/metrics.md', withMetrics));
 
   it('lists the requests that the broker advertises in requests.md', () => hasItsTables('docs/requests.md', withRequests));

@@ -4,7 +4,9 @@
  */
 import { join } from 'node:path';
 import { Broker } from '../../src/broker/broker.ts';
+import { argumentsOf } from '../../src/cli/arguments.ts';
 import { startOptions } from '../../src/cli/start/options.ts';
+import { START } from '../../src/cli/start/start.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { type Directory, newDirectory, withBroker } from '../brokers.ts';
 import { Checks } from '../checks.ts';
@@ -22,8 +24,7 @@ const FEW = ['offsets.topic.num.partitions=5', 'transaction.state.log.num.partit
 
 /** Restores the snapshot. Returns what clients can read from Blumfeld afterwards. */
 async function restored(directory: Directory): Promise<Facts> {
-  const options = startOptions([directory.properties, '--no-control'], {});
-  if (options === undefined) throw new Error('these arguments start a broker');
+  const options = startOptions(argumentsOf('start', START, [directory.properties, '--no-control']), {});
   await using broker = await Broker.startFrom(options);
   const asked = async <T>(work: (client: PlainClient) => Promise<T>): Promise<T> => {
     const client = new PlainClient({ host: '127.0.0.1', port: directory.port });

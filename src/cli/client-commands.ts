@@ -1,5 +1,4 @@
-/** The names of the commands for any Kafka cluster. The launcher looks them up, so this file imports nothing. */
-export const CLIENT_COMMANDS = ['topic', 'produce', 'consume', 'copy', 'group', 'config', 'schema', 'schema-registry', 'console'];
+/** The names that the launcher looks up. So this file imports nothing. */
 
 /** Commands with the names and flags of Apache Kafka's tools. */
 export const KAFKA_TOOLS = [

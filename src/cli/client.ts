@@ -1,12 +1,6 @@
 /**
  * The commands for any Kafka cluster. They are in a separate bundle, which other commands do not load.
  */
-import { type Command, runClientCommand } from './client/command.ts';
-import { CONFIG } from './config.ts';
-import { CONSOLE } from './console/console.ts';
-import { CONSUME } from './consume.ts';
-import { COPY } from './copy/copy.ts';
-import { GROUP } from './group.ts';
 import { KAFKA_BROKER_API_VERSIONS } from './kafka-tools/kafka-broker-api-versions.ts';
 import { KAFKA_CONFIGS } from './kafka-tools/kafka-configs.ts';
 import { KAFKA_CONSOLE_CONSUMER } from './kafka-tools/kafka-console-consumer.ts';
@@ -25,22 +19,16 @@ import { KAFKA_GROUPS } from './kafka-tools/kafka-groups.ts';
 import { KAFKA_DELETE_RECORDS } from './kafka-tools/kafka-delete-records.ts';
 import { KAFKA_LOG_DIRS } from './kafka-tools/kafka-log-dirs.ts';
 import { runTool, type Tool } from './kafka-tools/tool.ts';
-import { PRODUCE } from './produce.ts';
-import { SCHEMA } from './schema/schema.ts';
-import { SCHEMA_REGISTRY } from './schema-registry/schema-registry.ts';
-import { TOPIC } from './topic.ts';
 
-const COMMANDS: Readonly<Record<string, Command>> = {
-  topic: TOPIC,
-  produce: PRODUCE,
-  consume: CONSUME,
-  copy: COPY,
-  group: GROUP,
-  config: CONFIG,
-  schema: SCHEMA,
-  'schema-registry': SCHEMA_REGISTRY,
-  console: CONSOLE,
-};
+export { CONFIG } from './config.ts';
+export { CONSOLE } from './console/console.ts';
+export { CONSUME } from './consume.ts';
+export { COPY } from './copy/copy.ts';
+export { GROUP } from './group.ts';
+export { PRODUCE } from './produce.ts';
+export { SCHEMA } from './schema/schema.ts';
+export { SCHEMA_REGISTRY } from './schema-registry/schema-registry.ts';
+export { TOPIC } from './topic.ts';
 
 export const TOOLS: Readonly<Record<string, Tool>> = {
   'kafka-topics': KAFKA_TOPICS,
@@ -63,7 +51,4 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
 };
 
 /** Returns the exit code. */
-export async function client(name: string, args: readonly string[]): Promise<number> {
-  const tool = TOOLS[name];
-  return tool === undefined ? runClientCommand(name, COMMANDS[name] as Command, args) : runTool(name, tool, args);
-}
+export const kafkaTool = (name: string, args: readonly string[]): Promise<number> => runTool(name, TOOLS[name] as Tool, args);

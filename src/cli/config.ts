@@ -3,11 +3,9 @@ import { alterConfigs, type ConfigChanges, describedConfigs } from '../admin/con
 import type { Kafka } from '../client/kafka.ts';
 import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { checkOtherFlags, type Command, type Session } from './client/command.ts';
-import { CONFIG_HELP } from './help.ts';
+import { clientCommand, type Session } from './client/command.ts';
+import { toggle } from './flags.ts';
 import { configOf } from './topic.ts';
-
-const SUBCOMMANDS = ['describe', 'set', 'unset'];
 
 const TYPES: Readonly<Record<string, number>> = {
   topic: ConfigResourceType.TOPIC,
@@ -24,18 +22,17 @@ const SOURCES = new Map<number, string>([
   [ConfigSource.GROUP_CONFIG, 'group'],
 ]);
 
-export const CONFIG: Command = {
-  help: CONFIG_HELP,
-  options: { all: { type: 'boolean' } },
-  action(values, [subcommand = '', type = '', name, ...rest]) {
-    if (!SUBCOMMANDS.includes(subcommand))
-      throw new Error(`Write blumfeld config ${SUBCOMMANDS.join('|')}; see blumfeld config --help`);
-    checkOtherFlags('config', subcommand, { describe: ['all'] }, values);
+export const CONFIG = clientCommand({
+  choices: [['describe', 'set', 'unset'], Object.keys(TYPES)],
+  usage: 'NAME [CONFIG[=VALUE]...]',
+  about: 'manages configs of any Kafka cluster; `broker all`: the defaults of all brokers',
+  flags: { all: toggle('includes configs with default values', { of: 'describe' }) },
+  action(values, [subcommand, type = '', name, ...rest]) {
     const resourceType = Object.hasOwn(TYPES, type) ? TYPES[type] : undefined;
     if (resourceType === undefined || name === undefined)
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);
     const resource: Resource = { type, resourceType, name: type === 'broker' && name === 'all' ? '' : name };
-    if (subcommand === 'describe') return (session) => describe(session, resource, rest, values.has('all'));
+    if (subcommand === 'describe') return (session) => describe(session, resource, rest, values.all);
     if (rest.length === 0)
       throw new Error(
         `Which configs? Write blumfeld config ${subcommand} ${type} ${name} ${subcommand === 'set' ? 'NAME=VALUE' : 'NAME'}`,
@@ -43,7 +40,7 @@ export const CONFIG: Command = {
     const changes = subcommand === 'set' ? { added: rest.map(configOf) } : { deleted: rest };
     return ({ client }) => alter(client, resource, changes);
   },
-};
+});
 
 interface Resource {
   readonly type: string;

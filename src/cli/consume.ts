@@ -5,34 +5,39 @@ import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../client/reader/fetch.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import type { Action, Command, Session } from './client/command.ts';
+import { clientCommand, type Session } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { type Output, warn } from './client/output.ts';
 import { recordFormat, type TopicRecord } from './client/record-format.ts';
 import { jsonLine } from './client/record-json.ts';
-import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
-import { offsetsOf, positionOf, type StartPosition } from './client/start-position.ts';
-import { CONSUME_HELP } from './help.ts';
+import { SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
+import { offsetsOf, POSITIONS, positionOf, type StartPosition } from './client/start-position.ts';
+import { repeated, single, toggle, wholeNumber } from './flags.ts';
 
-export const CONSUME: Command = {
-  help: CONSUME_HELP,
-  options: {
-    from: { type: 'string' },
-    follow: { type: 'boolean' },
-    max: { type: 'string' },
-    partition: { type: 'string', multiple: true },
-    format: { type: 'string' },
-    group: { type: 'string' },
-    uncommitted: { type: 'boolean' },
-    ...SCHEMA_OPTIONS,
+const FORMAT =
+  "kcat's format: `%s` or `%v` value, `%k` key, `%t` topic, `%p` partition, `%o` offset, `%T` timestamp, `%h` headers, " +
+  '`%S` and `%K` lengths (-1 for null), `%R` length in four bytes';
+
+export const CONSUME = clientCommand({
+  usage: 'TOPIC',
+  about: 'prints the records of a topic in any Kafka cluster, from beginning to end',
+  flags: {
+    from: single('POSITION', POSITIONS, { default: 'beginning' }),
+    follow: toggle('waits for new records, instead of stopping at the end offset that the topic had at the start'),
+    max: single('N', 'stops after N records', { parse: wholeNumber() }),
+    partition: repeated('N', 'only this partition, or several that are separated by commas', { otherwise: 'all' }),
+    format: single('FORMAT', FORMAT, { default: '%s\\n' }),
+    group: single('NAME', 'joins this group, continues at its committed offsets, and runs until it is stopped'),
+    uncommitted: toggle('includes records of open and aborted transactions'),
+    ...SCHEMA_FLAGS,
   },
-  action(values, topics): Action {
+  action(values, topics) {
     const [topic, ...more] = topics;
     if (topic === undefined || more.length > 0) throw new Error('Which topic? Write blumfeld consume TOPIC');
-    const format = recordFormat(values.text('format') ?? '%s\\n');
-    const from = positionOf('--from', values.text('from') ?? 'beginning', new NodeClock().now());
-    const max = values.count('max') ?? Infinity;
-    const isolationLevel = values.has('uncommitted') ? READ_UNCOMMITTED : READ_COMMITTED;
+    const format = recordFormat(values.format);
+    const from = positionOf('--from', values.from, new NodeClock().now());
+    const max = values.max ?? Infinity;
+    const isolationLevel = values.uncommitted ? READ_UNCOMMITTED : READ_COMMITTED;
     const schemasFor = schemasOf(values);
     const printerFor = (session: Session) => {
       const schemas = schemasFor(session.client);
@@ -41,23 +46,20 @@ export const CONSUME: Command = {
         return session.isJson ? Buffer.from(`${jsonLine(record)}\n`) : format(record, session.out.isTerminal);
       });
     };
-    const group = values.text('group');
+    const { group } = values;
     if (group !== undefined) {
-      if (typeof from === 'object' || values.texts('partition').length > 0)
+      if (typeof from === 'object' || values.partition.length > 0)
         throw new Error(
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
       const reader = { isolationLevel, autoOffsetReset: from === 'latest' ? from : 'earliest', warn } as const;
       return (session) => consumeAsMember(session, topic, group, reader, printerFor(session));
     }
-    const partitions = values
-      .texts('partition')
-      .flatMap((text) => text.split(','))
-      .map(partitionOf);
-    const options = { partitions, from, isFollowing: values.has('follow'), isolationLevel };
+    const partitions = values.partition.flatMap((text) => text.split(',')).map(partitionOf);
+    const options = { partitions, from, isFollowing: values.follow, isolationLevel };
     return (session) => consume(session, topic, options, printerFor(session));
   },
-};
+});
 
 /** Prints records, up to the last one that the user wants. */
 class Printer {

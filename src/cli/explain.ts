@@ -8,13 +8,13 @@ import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
-import { isError, messageOf } from '../basics/thrown.ts';
+import { messageOf } from '../basics/thrown.ts';
 import { NodeDocuments } from '../world/node-documents.ts';
-import { argumentsOf } from './arguments.ts';
-import { clientConfig, clientOf } from './client/client-config.ts';
+import { command } from './command.ts';
+import { CONNECTION_FLAGS, clientConfig, clientOf } from './client/client-config.ts';
 import { failureOf } from './client/failure.ts';
 import { shownLines } from './client/output.ts';
-import { EXPLAIN_HELP } from './help.ts';
+import { single, toggle, type Values } from './flags.ts';
 
 const KINDS: Readonly<Record<string, keyof Question>> = { group: 'group', topic: 'topic', transaction: 'transactionalId' };
 const CONTROL = 'http://localhost:9080';
@@ -23,45 +23,36 @@ const PLACE_VARIABLE = 'BLUMFELD_CONTROL';
 const TOKEN_VARIABLE = 'BLUMFELD_CONTROL_TOKEN';
 const USAGE = 'blumfeld explain takes group, topic or transaction, and a name; see blumfeld explain --help';
 
-const OPTIONS = {
-  'bootstrap-server': { type: 'string' },
-  'command-config': { type: 'string' },
-  control: { type: 'string' },
-  json: { type: 'boolean' },
-} as const;
+const FLAGS = {
+  ...CONNECTION_FLAGS,
+  control: single('URL', 'control interface of the same cluster, from the ready line: adds causes that only Blumfeld can find', {
+    otherwise: `\`${PLACE_VARIABLE}\``,
+  }),
+  json: toggle('prints a list of causes, for programs'),
+};
 
 /** An explanation, with the address of the server that gave it. */
 interface Answer extends Explanation {
   readonly asked: string;
 }
 
-/** Returns the exit code. */
-export async function explain(args: readonly string[]): Promise<number> {
-  try {
-    const { values, positionals } = argumentsOf('explain', args, OPTIONS);
-    if (values.help === true) {
-      process.stdout.write(EXPLAIN_HELP);
-      return 0;
-    }
+export const EXPLAIN = command({
+  choices: [Object.keys(KINDS)],
+  usage: 'NAME',
+  about: 'explains why a consumer gets nothing, a group keeps rebalancing or a transaction stays open, in any Kafka cluster',
+  flags: FLAGS,
+  complaint: (error) => ({ line: shownLines(messageOf(failureOf(error))), exitCode: 1 }),
+  async run({ values, positionals }) {
     const [kind = '', name, ...more] = positionals;
     const parameter = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
     if (parameter === undefined || name === undefined || more.length > 0) throw new Error(USAGE);
     const answer = await answerOf({ [parameter]: name }, values);
-    process.stdout.write(
-      values.json === true ? `${JSON.stringify(answer)}\n` : shownLines(`${answer.text}\nAsked ${answer.asked}.\n`),
-    );
+    process.stdout.write(values.json ? `${JSON.stringify(answer)}\n` : shownLines(`${answer.text}\nAsked ${answer.asked}.\n`));
     return 0;
-  } catch (thrown) {
-    const error = failureOf(thrown);
-    if (!isError(error)) throw error;
-    process.stderr.write(shownLines(`${error.message}\n`));
-    return 1;
-  }
-}
+  },
+});
 
-type Places = ReturnType<typeof argumentsOf<typeof OPTIONS>>['values'];
-
-async function answerOf(question: Question, places: Places): Promise<Answer> {
+async function answerOf(question: Question, places: Values<typeof FLAGS>): Promise<Answer> {
   const { 'bootstrap-server': servers, 'command-config': file } = places;
   const { env } = process;
   const control = places.control ?? (servers === undefined ? env[PLACE_VARIABLE] : undefined);

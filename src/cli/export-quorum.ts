@@ -10,14 +10,15 @@ import { type MetaProperties, readMetaProperties } from '../log/meta-properties.
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
 import type { VotersRecordVoter } from '../wire/generated/records/voters-record.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
+import { plural } from '../basics/plural.ts';
 import { isError } from '../basics/thrown.ts';
 import { randomUuid } from '../wire/uuid.ts';
 import type { Files } from '../world/files.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeRandom } from '../world/node-random.ts';
-import { argumentsOf } from './arguments.ts';
-import { EXPORT_QUORUM_HELP } from './help.ts';
+import { command, plainComplaint } from './command.ts';
+import { single } from './flags.ts';
 import { refuseInUse } from './verify/verify.ts';
 
 const USAGE =
@@ -30,21 +31,19 @@ interface NewController {
   readonly port: number;
 }
 
-/** Returns the exit code. */
-export async function exportQuorum(args: readonly string[]): Promise<number> {
-  try {
-    const { values, positionals } = argumentsOf('export-quorum', args, {
-      controllers: { type: 'string' },
-      to: { type: 'string' },
-      alone: { type: 'string' },
-      'controller-listener': { type: 'string' },
-    });
-    if (values.help === true) {
-      process.stdout.write(EXPORT_QUORUM_HELP);
-      return 0;
-    }
+export const EXPORT_QUORUM = command({
+  usage: 'DIR [options]',
+  about: 'moves the metadata of a stopped broker or cluster to controllers of Apache Kafka, or back',
+  flags: {
+    controllers: single('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
+    to: single('FOLDER', 'folder for their data directories'),
+    alone: single('BROKER_DIR', 'instead: makes this broker its own controller again, with the metadata in DIR'),
+    'controller-listener': single('NAME', 'listener name of the controllers', { default: 'CONTROLLER' }),
+  },
+  complaint: plainComplaint,
+  async run({ values, positionals }) {
     const [from, ...more] = positionals;
-    const { controllers, to, alone, 'controller-listener': listener = 'CONTROLLER' } = values;
+    const { controllers, to, alone, 'controller-listener': listener } = values;
     const isWhole = alone === undefined ? controllers !== undefined && to !== undefined : (controllers ?? to) === undefined;
     if (from === undefined || more.length > 0 || !isWhole) throw new Error(USAGE);
     const files = new NodeFiles();
@@ -55,12 +54,8 @@ export async function exportQuorum(args: readonly string[]): Promise<number> {
         : await toBroker(files, source, resolve(alone), listener);
     process.stdout.write(`${lines.join('\n')}\n`);
     return 0;
-  } catch (error) {
-    if (!isError(error)) throw error;
-    process.stderr.write(`${error.message}\n`);
-    return 1;
-  }
-}
+  },
+});
 
 function controllersOf(text: string): readonly NewController[] {
   const controllers = text.split(',').map((part) => {
@@ -115,7 +110,7 @@ async function toControllers(
   await replaceMetadata(files, source, copy, voters, nowMs);
   const servers = controllers.map(hostAndPort).join(',');
   return [
-    `The metadata up to offset ${copy.id.endOffset} is that of ${controllers.length === 1 ? 'a new controller' : 'new controllers'}. ${source} no longer decides.`,
+    `The metadata up to offset ${copy.id.endOffset} is that of ${plural(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
     ...formatted.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
     `Start each with Apache Kafka: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,

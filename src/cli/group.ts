@@ -1,33 +1,37 @@
 /** `blumfeld group`: lists, describes and deletes groups in any Kafka cluster, and resets their offsets. */
+import { counted } from '../basics/plural.ts';
 import { committedIn, deleteGroup, moveOffsets, newOffsets } from '../admin/group-changes.ts';
 import { findGroup, groupDescription, listedGroups, offsetsOf } from '../admin/groups.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { type Action, checkOtherFlags, type Command, type Session, type Values } from './client/command.ts';
+import { type Action, clientCommand, type Session } from './client/command.ts';
 import { EXIT, Failure } from './client/failure.ts';
-import { positionOf } from './client/start-position.ts';
+import { POSITIONS, positionOf } from './client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from './client/topic-partitions.ts';
-import { GROUP_HELP } from './help.ts';
+import { repeated, single, toggle, type Values } from './flags.ts';
 
-const SUBCOMMANDS = ['list', 'describe', 'reset', 'delete'];
-const FLAGS = { reset: ['to', 'topic', 'dry-run'] };
+const FLAGS = {
+  to: single('POSITION', POSITIONS, { of: 'reset' }),
+  topic: repeated('NAME[:0,2]', 'only this topic or these partitions, even if the group has not read them', { of: 'reset' }),
+  'dry-run': toggle('prints the new offsets and changes nothing', { of: 'reset' }),
+};
 
-export const GROUP: Command = {
-  help: GROUP_HELP,
-  options: { to: { type: 'string' }, topic: { type: 'string', multiple: true }, 'dry-run': { type: 'boolean' } },
-  action(values, [subcommand = '', ...names]) {
-    if (!SUBCOMMANDS.includes(subcommand))
-      throw new Error(`Write blumfeld group ${SUBCOMMANDS.join('|')}; see blumfeld group --help`);
-    // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
-    checkOtherFlags('group', subcommand, FLAGS, values, () => subcommand === 'delete');
+export const GROUP = clientCommand({
+  choices: [['list', 'describe', 'reset', 'delete']],
+  usage: '[NAME...]',
+  about: 'manages groups of any Kafka cluster: members, offsets and lag',
+  flags: FLAGS,
+  // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
+  refuses: (subcommand) => subcommand === 'delete',
+  action(values, [subcommand, ...names]) {
     if (subcommand === 'list' && names.length > 0) throw new Error('blumfeld group list takes no names');
     if (subcommand === 'list') return list;
     if (names.length === 0) throw new Error(`Which group? Write blumfeld group ${subcommand} NAME`);
     if (subcommand === 'describe') return (session) => describe(session, names);
     return subcommand === 'delete' ? (session) => remove(session, names) : reset(values, names);
   },
-};
+});
 
 async function list({ client, out, isJson }: Session): Promise<void> {
   const groups = await listedGroups(client);
@@ -56,8 +60,7 @@ async function describe({ client, out, isJson }: Session, names: readonly string
       await out.json({ group, type, state, assignor, members: shown, partitions });
       continue;
     }
-    const { length } = members;
-    await out.line(`${name}: ${state}, ${length === 1 ? '1 member' : `${length} members`}`);
+    await out.line(`${name}: ${state}, ${counted(members.length, 'member')}`);
     await out.table(
       ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'CLIENT', 'HOST'],
       partitions.map((row) => [row.topic, row.partition, row.offset, row.end, row.lag, row.clientId, row.host]),
@@ -65,20 +68,20 @@ async function describe({ client, out, isJson }: Session, names: readonly string
   }
 }
 
-function reset(values: Values, names: readonly string[]): Action {
+function reset(values: Values<typeof FLAGS>, names: readonly string[]): Action {
   const [group = '', ...more] = names;
   if (more.length > 0) throw new Error('blumfeld group reset takes one group at a time');
-  const to = values.text('to');
+  const { to } = values;
   if (to === undefined) throw new Error('Where to? Write --to beginning, end, an offset, or a time; see blumfeld group --help');
   const position = positionOf('--to', to, new NodeClock().now());
-  const topics = values.texts('topic').map(partitionsIn);
+  const topics = values.topic.map(partitionsIn);
   return async ({ client, out, isJson }) => {
     const found = { groupId: group, type: (await findGroup(group, client))?.type };
     const committed = await offsetsOf(found, client);
     const wanted = topics.length === 0 ? committed : await committedIn(topics, committed, client);
     const offsets = await newOffsets(wanted, position, client);
     if (offsets.length === 0) throw new Failure(`Group ${group} has no offsets; name a topic with --topic`, EXIT.missing);
-    if (!values.has('dry-run')) await whileEmpty(group, 'its offsets are moved', moveOffsets(found, offsets, client));
+    if (!values['dry-run']) await whileEmpty(group, 'its offsets are moved', moveOffsets(found, offsets, client));
     if (isJson)
       for (const { topic, partition, newOffset: offset } of offsets) await out.json({ group, topic, partition, offset });
     else

@@ -2,56 +2,60 @@
 import type { KafkaClient } from '../client/kafka-client.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { nearestName } from '../basics/nearest-name.ts';
-import type { Command, Session, Values } from './client/command.ts';
+import { clientCommand, type Session } from './client/command.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
 import { ACKS, deliveryMsOf } from './client/producer-configs.ts';
 import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
 import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
-import { SCHEMA_OPTIONS, schemasOf } from './client/record-schemas.ts';
+import { SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { messageOf } from '../basics/thrown.ts';
-import { PRODUCE_HELP } from './help.ts';
+import { oneOf, repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
 
-export const PRODUCE: Command = {
-  help: PRODUCE_HELP,
-  options: {
-    key: { type: 'string' },
-    'key-separator': { type: 'string' },
-    header: { type: 'string', multiple: true },
-    partition: { type: 'string' },
-    delimiter: { type: 'string' },
-    compression: { type: 'string' },
-    acks: { type: 'string' },
-    'key-schema': { type: 'string' },
-    'value-schema': { type: 'string' },
-    message: { type: 'string' },
-    ...SCHEMA_OPTIONS,
-  },
+const FLAGS = {
+  key: single('KEY', 'key for all records'),
+  'key-separator': single('TEXT', 'separates key and value in each line, such as `:` or `\\t`'),
+  header: repeated('NAME=VALUE', 'header for all records'),
+  partition: single('N', 'partition for all records', { parse: wholeNumber(0), otherwise: 'chosen by key' }),
+  delimiter: single('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
+  compression: single('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', { parse: oneOf(CODEC_NAMES), default: 'none' }),
+  acks: single('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
+  'key-schema': single('SUBJECT', 'encodes JSON keys by the latest schema of this subject, or by the schema with this id', {
+    otherwise: '`TOPIC-key`, if it exists',
+  }),
+  'value-schema': single('SUBJECT', 'the same for values', { otherwise: '`TOPIC-value`, if it exists' }),
+  message: single('NAME', 'Protobuf message of the value', { otherwise: 'the first one of the schema' }),
+  ...SCHEMA_FLAGS,
+  json: toggle('reads the output of `blumfeld consume --json`'),
+};
+
+export const PRODUCE = clientCommand({
+  usage: 'TOPIC [VALUE...]',
+  about: 'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
+  flags: FLAGS,
   action(values, [topic, ...records]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
-    const compression = values.text('compression') ?? 'none';
-    const codec = CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec | -1;
-    if (codec === -1) throw new Error(`--compression ${compression} is not one of ${CODEC_NAMES.join(', ')}`);
-    const acks = ACKS[values.text('acks') ?? 'all'];
-    if (acks === undefined) throw new Error(`--acks ${values.text('acks')} is not one of all, 1, 0`);
-    const options: SenderOptions = { topic, partition: values.count('partition', 0), codec, acks, isRoundRobin: true };
-    const readerWith = values.has('json') ? jsonReader : plainReader(values);
+    const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
+    const acks = ACKS[values.acks];
+    if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
+    const options: SenderOptions = { topic, partition: values.partition, codec, acks, isRoundRobin: true };
+    const readerWith = values.json ? jsonReader : plainReader(values);
     const encodersFor = encodersOf(values, topic);
-    const delimiter = unescaped(values.text('delimiter') ?? '\\n');
+    const delimiter = unescaped(values.delimiter);
     return async (session) => {
       const encoders = await encodersFor(session);
       const read = readerWith(encoders);
       if (records.length > 0) return produce(session, options, read, [records.map((text) => Buffer.from(text))]);
-      if (!values.has('json') && encoders.value === undefined)
+      if (!values.json && encoders.value === undefined)
         return produce(session, options, read, piecesOf(process.stdin, delimiter));
       const lines = new JsonLines(delimiter);
       return produce(session, options, read, lines.ofStream(process.stdin), lines);
     };
   },
-};
+});
 
 type Read = (piece: Buffer, number: number) => ReadRecord;
 
@@ -80,16 +84,16 @@ async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<v
 }
 
 /** By default, the topic determines the subjects of its schemas. */
-function encodersOf(values: Values, topic: string): (session: Session) => Promise<Encoders> {
+function encodersOf(values: Values<typeof FLAGS>, topic: string): (session: Session) => Promise<Encoders> {
   const schemasFor = schemasOf(values);
   return async ({ client }) => {
     const schemas = schemasFor(client);
-    const isNamed = (values.text('key-schema') ?? values.text('value-schema')) !== undefined;
+    const isNamed = (values['key-schema'] ?? values['value-schema']) !== undefined;
     if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return {};
     const encoderOf = async (part: 'key' | 'value'): Promise<Encode | undefined> => {
-      const given = values.text(`${part}-schema`);
+      const given = values[`${part}-schema`];
       const subject = `${topic}-${part}`;
-      const encode = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.text('message') : undefined);
+      const encode = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.message : undefined);
       if (encode === undefined && given !== undefined) throw new Failure(`There is no schema ${given}`, EXIT.missing);
       return encode;
     };
@@ -111,10 +115,10 @@ function inLine<T>(number: number, read: () => T): T {
   }
 }
 
-function plainReader(values: Values): (encoders: Encoders) => Read {
-  const given = values.text('key');
-  const separator = unescaped(values.text('key-separator') ?? '');
-  const headers = values.texts('header').map((text): [Buffer, Buffer] => {
+function plainReader(values: Values<typeof FLAGS>): (encoders: Encoders) => Read {
+  const given = values.key;
+  const separator = unescaped(values['key-separator'] ?? '');
+  const headers = values.header.map((text): [Buffer, Buffer] => {
     const at = text.indexOf('=');
     if (at < 1) throw new Error(`--header ${text} has no value; write NAME=VALUE`);
     return [Buffer.from(text.slice(0, at)), Buffer.from(text.slice(at + 1))];

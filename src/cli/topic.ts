@@ -8,40 +8,41 @@ import { refuse } from '../client/refused.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
-import { type Action, checkOtherFlags, type Command, type Session, type Values } from './client/command.ts';
-import { TOPIC_HELP } from './help.ts';
+import { type Action, clientCommand, type Session } from './client/command.ts';
+import { repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
 
-const SUBCOMMANDS = ['list', 'create', 'describe', 'delete'];
+const FOR_NEW = { of: 'create', otherwise: "the broker's default" };
+
 const FLAGS = {
-  list: ['internal'],
-  create: ['partitions', 'replicas', 'config', 'if-not-exists'],
-  delete: ['if-exists'],
+  internal: toggle('includes internal topics', { of: 'list' }),
+  partitions: single('N', 'partitions of each topic; `orders:3` sets those of one topic', {
+    ...FOR_NEW,
+    parse: wholeNumber(1, MAX_PARTITIONS),
+  }),
+  replicas: single('N', 'replicas of each partition', { ...FOR_NEW, parse: wholeNumber(1, MAX_REPLICAS) }),
+  config: repeated('NAME=VALUE', 'config of each topic', { ...FOR_NEW, parse: configOf }),
+  'if-not-exists': toggle('ignores topics that exist', { of: 'create' }),
+  'if-exists': toggle('ignores topics that do not exist', { of: 'delete' }),
 };
-/** These flags name a part of a topic. If `delete` ignored them, it would delete more than the user named. */
-const OF_PARTS = ['partitions', 'replicas', 'config'];
 
-export const TOPIC: Command = {
-  help: TOPIC_HELP,
-  options: {
-    partitions: { type: 'string' },
-    replicas: { type: 'string' },
-    config: { type: 'string', multiple: true },
-    'if-not-exists': { type: 'boolean' },
-    'if-exists': { type: 'boolean' },
-    internal: { type: 'boolean' },
-  },
-  action(values, [subcommand = '', ...names]) {
-    if (!SUBCOMMANDS.includes(subcommand))
-      throw new Error(`Write blumfeld topic ${SUBCOMMANDS.join('|')}; see blumfeld topic --help`);
-    checkOtherFlags('topic', subcommand, FLAGS, values, (flag) => subcommand === 'delete' && OF_PARTS.includes(flag));
-    if (subcommand === 'list' && names.length === 0) return (session) => list(session, values.has('internal'));
+/** These flags name a part of a topic. If `delete` ignored them, it would delete more than the user named. */
+const OF_PARTS: readonly (keyof typeof FLAGS)[] = ['partitions', 'replicas', 'config'];
+
+export const TOPIC = clientCommand({
+  choices: [['list', 'create', 'describe', 'delete']],
+  usage: '[NAME...]',
+  about: 'manages topics of any Kafka cluster',
+  flags: FLAGS,
+  refuses: (subcommand, flag) => subcommand === 'delete' && OF_PARTS.includes(flag),
+  action(values, [subcommand, ...names]) {
+    if (subcommand === 'list' && names.length === 0) return (session) => list(session, values.internal);
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
     if (subcommand === 'create') return create(values, names);
-    if (subcommand === 'delete') return (session) => remove(session, names, values.has('if-exists'));
+    if (subcommand === 'delete') return (session) => remove(session, names, values['if-exists']);
     if (subcommand === 'describe') return (session) => describe(session, names);
     throw new Error('blumfeld topic list takes no names');
   },
-};
+});
 
 async function list({ client, out, isJson }: Session, withInternal: boolean): Promise<void> {
   const rows = (await topicsOf(client))
@@ -59,12 +60,9 @@ async function list({ client, out, isJson }: Session, withInternal: boolean): Pr
     );
 }
 
-function create(values: Values, names: readonly string[]): Action {
-  const configs = Object.fromEntries(values.texts('config').map(configOf));
-  const [partitions, replicationFactor] = [
-    values.count('partitions', 1, MAX_PARTITIONS),
-    values.count('replicas', 1, MAX_REPLICAS),
-  ];
+function create(values: Values<typeof FLAGS>, names: readonly string[]): Action {
+  const configs = Object.fromEntries(values.config);
+  const { partitions, replicas: replicationFactor } = values;
   const topics = names.map((text) => {
     const topic = topicOfText(text, 'blumfeld topic create');
     return {
@@ -77,7 +75,7 @@ function create(values: Values, names: readonly string[]): Action {
   return async ({ client, out, isJson }) => {
     for (const { name, errorCode, errorMessage, ...made } of await createTopics(topics, client)) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (!(exists && values.has('if-not-exists'))) refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
+      if (!(exists && values['if-not-exists'])) refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
       const shown = exists ? {} : { partitions: made.numPartitions, replicas: made.replicationFactor };
       if (isJson) await out.json({ topic: name, created: !exists, ...shown });
       else await out.line(exists ? `Topic ${name} exists` : `Created topic ${name}`);

@@ -1,18 +1,69 @@
+/** What follows from the declaration of a command: its values and its help. */
 import { expect } from 'chai';
-import { onePath } from '../../src/cli/arguments.ts';
+import { argumentsOf } from '../../src/cli/arguments.ts';
+import { allCommands } from '../../src/cli/commands.ts';
+import { repeated, single, toggle, wholeNumber } from '../../src/cli/flags.ts';
+import { helpOf, mainHelp } from '../../src/cli/help.ts';
 
-describe('the arguments of a command that reads one path', () => {
-  it('are a path and --json, which is optional, in any order', () => {
-    expect(onePath('dump', ['data'], 'usage')).to.deep.equal({ path: 'data', json: false });
-    expect(onePath('dump', ['--json', 'data'], 'usage')).to.deep.equal({ path: 'data', json: true });
-    expect(onePath('dump', ['data', '--json'], 'usage')).to.deep.equal({ path: 'data', json: true });
+const PAINT = {
+  choices: [['wall', 'door']],
+  usage: 'ROOM',
+  about: 'paints a `ROOM`',
+  flags: {
+    dry: toggle('waits until [the paint](paint.md) is dry', { of: 'door' }),
+    colour: single('NAME', 'the colour', { otherwise: 'as before' }),
+    coats: single('N', 'number of coats', { parse: wholeNumber(1, 3), default: '2' }),
+    'leave-out-window': repeated('NUMBER', 'window to leave out', { parse: wholeNumber() }),
+    old: toggle('has no effect', { isHidden: true }),
+  },
+};
+
+describe('the declaration of a command', () => {
+  const parsed = (...args: string[]) => argumentsOf('paint', PAINT, args);
+
+  it('gives each flag a value of its type', () => {
+    const values: { dry: boolean; colour: string | undefined; coats: number } = parsed().values;
+    expect(values).to.deep.equal({ dry: false, colour: undefined, coats: 2, 'leave-out-window': [], old: false });
+    const all = parsed(...'--colour red door --colour= --dry --leave-out-window 4 hall --leave-out-window=1 --old'.split(' '));
+    expect(all.values).to.deep.equal({ dry: true, colour: '', coats: 2, 'leave-out-window': [4, 1], old: true });
+    expect(all.positionals).to.deep.equal(['door', 'hall']);
   });
 
-  it('cause an error of one sentence if they are invalid', () => {
-    for (const args of [[], ['one', 'two']])
-      expect(() => onePath('dump', args, 'it takes one file')).to.throw(/^it takes one file$/);
-    expect(() => onePath('dump', ['--jsno', 'data'], 'usage')).to.throw(
-      /^Unknown option '--jsno'; did you mean --json\? See blumfeld dump --help$/,
+  it('refuses an invalid value when the command reads it', () => {
+    const { values } = parsed('--coats', '4', '--dry');
+    expect(values.dry).to.equal(true);
+    expect(() => values.coats).to.throw(/^--coats 4 is not valid; use 1 to 3$/);
+  });
+
+  it('suggests the nearest flag', () => {
+    expect(() => parsed('--color', 'red')).to.throw(
+      /^Unknown option '--color'; did you mean --colour\? See blumfeld paint --help$/,
     );
+  });
+
+  it('is printed as help, without Markdown and hidden flags', () => {
+    expect(helpOf('paint', PAINT).split('\n')).to.deep.equal([
+      '  blumfeld paint wall|door ROOM paints a ROOM',
+      '      --dry                     door: waits until the paint is dry',
+      '      --colour NAME             the colour (default: as before)',
+      '      --coats N                 number of coats (default: 2)',
+      '      --leave-out-window NUMBER window to leave out; may be repeated',
+      '',
+    ]);
+  });
+
+  it('assigns flags only to subcommands that exist', async () => {
+    const unknown = [...(await allCommands())].flatMap(([name, { flags, choices }]) =>
+      Object.values(flags).flatMap(({ of }) =>
+        of === undefined || choices?.[0]?.includes(of) === true ? [] : [`${name} ${of}`],
+      ),
+    );
+    expect(unknown).to.deep.equal([]);
+  });
+
+  it('leads to help with at most 130 characters a line', async () => {
+    const commands = await allCommands();
+    const texts = [mainHelp(commands), ...[...commands].map(([name, command]) => helpOf(name, command))];
+    expect(texts.flatMap((text) => text.match(/^.{131,}$/gm) ?? [])).to.deep.equal([]);
   });
 });

@@ -1,7 +1,7 @@
 /** `blumfeld completion` in bash. */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { CLIENT_COMMANDS } from '../../src/cli/client-commands.ts';
+import { COMMANDS } from '../../src/cli/commands.ts';
 
 const MAIN = 'build/bin/main.cjs';
 
@@ -16,10 +16,11 @@ COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _blumfeld; echo "\${COMPREPLY[*]}"`;
 
 describe('blumfeld completion', () => {
   it('completes commands, subcommands and flags', () => {
-    expect(offered('')).to.include.members(['start', 'cluster', 'run', 'dump', 'verify', ...CLIENT_COMMANDS]);
+    expect(offered('')).to.include.members(['start', 'completion', ...COMMANDS.keys()]);
     expect(offered('topic', 'd')).to.deep.equal(['describe', 'delete']);
     expect(offered('config', 'set', '')).to.deep.equal(['topic', 'broker', 'group']);
     expect(offered('consume', 'orders', '--fo')).to.deep.equal(['--follow', '--format']);
+    expect(offered('prove', '--s')).to.deep.equal(['--schema']);
   });
 
   it('completes kafka-storage', () => {

@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { argumentsOf } from '../../src/cli/arguments.ts';
+import { START } from '../../src/cli/start/start.ts';
 import { publishedOf } from '../../src/cli/start/container.ts';
 import { startOptions } from '../../src/cli/start/options.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -60,7 +62,9 @@ describe('blumfeld start --in-container', () => {
     writeFileSync(file, 'log.retention.ms=1\nlog.segment.bytes=2000000\n');
     const variables = { KAFKA_LOG_RETENTION_MS: '5' };
     const valueOf = (args: string[]) =>
-      startOptions([file, ...args], variables)?.sources.findLast(({ values }) => values.has('log.retention.ms'))?.origin;
+      startOptions(argumentsOf('start', START, [file, ...args]), variables).sources.findLast(({ values }) =>
+        values.has('log.retention.ms'),
+      )?.origin;
     expect(valueOf(['--in-container'])).to.equal('environment');
     expect(valueOf([])).to.equal(file);
     expect(valueOf(['--in-container', '--override', 'log.retention.ms=9'])).to.equal('--override');
@@ -76,17 +80,17 @@ describe('blumfeld start --in-container', () => {
 
   describe('with several configured controllers', () => {
     const placeOf = (nodeId: number, roles: string) => {
-      const options = startOptions(['--in-container'], {
+      const options = startOptions(argumentsOf('start', START, ['--in-container']), {
         KAFKA_NODE_ID: String(nodeId),
         KAFKA_PROCESS_ROLES: roles,
         KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one:9093,2@two:9093,3@three:9093',
         KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
         KAFKA_LISTENERS: 'PLAINTEXT://:19092,CONTROLLER://:9093,PLAINTEXT_HOST://:9092',
       });
-      const valueOf = (name: string) => options?.sources.findLast(({ values }) => values.has(name))?.values.get(name);
+      const valueOf = (name: string) => options.sources.findLast(({ values }) => values.has(name))?.values.get(name);
       return {
-        isIdle: options?.isIdle,
-        said: options?.sources.flatMap(({ warnings }) => warnings ?? []).filter((text) => text.startsWith('controller')),
+        isIdle: options.isIdle,
+        said: options.sources.flatMap(({ warnings }) => warnings ?? []).filter((text) => text.startsWith('controller')),
         settings: ['process.roles', 'controller.quorum.voters', 'listeners'].map(valueOf),
       };
     };

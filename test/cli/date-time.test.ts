@@ -1,7 +1,8 @@
 /** Dates and durations of the commands, on a machine with a time zone other than UTC. */
 import { expect } from 'chai';
+import { isoDurationMs } from '../../src/basics/duration.ts';
 import { positionOf } from '../../src/cli/client/start-position.ts';
-import { dateTimeMs, durationMs } from '../../src/cli/client/java-time.ts';
+import { dateTimeMs } from '../../src/cli/client/java-time.ts';
 
 const NOON = 1769860800000;
 const HOUR = 3_600_000;
@@ -86,7 +87,7 @@ describe('dates and durations', () => {
       ['-PT-5M', 300000],
       ['P-1DT1H', -23 * HOUR],
     ] as const)
-      expect(durationMs(text), text).to.equal(ms);
+      expect(isoDurationMs(text), text).to.equal(ms);
   });
 
   it("are rejected by the Kafka tools if Apache Kafka's tools reject them", () => {
@@ -99,6 +100,6 @@ describe('dates and durations', () => {
     ])
       expect(() => dateTimeMs(text), text).to.throw(/^java\.text\.ParseException: /);
     for (const text of ['P', 'PT', 'P1W', 'P1M', '1h', 'PT.5S', 'P1DT', 'PT1H30', 'PT1.1234567891S', ''])
-      expect(() => durationMs(text), text).to.throw('Text cannot be parsed to a Duration');
+      expect(() => isoDurationMs(text), text).to.throw('Text cannot be parsed to a Duration');
   });
 });

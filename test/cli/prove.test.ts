@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { argumentsOf } from '../../src/cli/arguments.ts';
+import { PROVE } from '../../src/cli/prove/prove.ts';
 import { proveOptions } from '../../src/cli/prove/options.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -19,11 +21,8 @@ describe('blumfeld prove', () => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  const parsed = (...args: string[]) => {
-    const options = proveOptions([...args, '--', 'node', 'billing.js'], {}, new NodeFiles());
-    if (typeof options === 'string') throw new Error(options);
-    return options;
-  };
+  const parsed = (...args: string[]) =>
+    proveOptions(argumentsOf('prove', PROVE, [...args, '--', 'node', 'billing.js']), {}, new NodeFiles());
 
   it('reads the records of consume --json, and creates their topic with enough partitions', () => {
     const { input: records, broker, command } = parsed('--json', '--input', `orders=${input}`);

@@ -3,6 +3,7 @@
  * configs that would silently make the connection less secure, or fail later with an obscure error. Ignores unknown configs, as
  * Java clients do.
  */
+import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
 import { withProvidedValues } from '../../broker/settings/config-providers.ts';
@@ -24,6 +25,14 @@ import { EXIT, Failure } from './failure.ts';
 import { misspeltNames } from './misspelt-names.ts';
 import { shownLines } from './output.ts';
 import { JAAS_FILE, loginOf } from './sasl-login.ts';
+import { single } from '../flags.ts';
+
+export const CONNECTION_FLAGS = {
+  'bootstrap-server': single('HOST:PORT', 'brokers, separated by commas', {
+    otherwise: '`bootstrap.servers` in the file of `--command-config`, else `KAFKA_BOOTSTRAP_SERVERS`, else `localhost:9092`',
+  }),
+  'command-config': single('FILE', 'properties file of a Java client, for example with `security.protocol`'),
+};
 
 const DEFAULT_SERVERS = 'localhost:9092';
 const DEFAULT_PORT = 9092;
@@ -35,8 +44,6 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 /** The TLS versions that Java still uses. Java accepts the names of older versions, but ignores them. */
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'];
 const PROTOCOLS_OF_JAVA = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1', ...TLS_VERSIONS];
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const CHAIN = 'ssl.keystore.certificate.chain';
 const TLS_CLASSES = ['ssl.engine.factory.class'];

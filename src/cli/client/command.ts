@@ -1,14 +1,14 @@
-/** Runs the commands for any Kafka cluster: parses common flags, connects, and returns the exit code. */
-import type { ParseArgsConfig } from 'node:util';
-import type { ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
+/** Declares the commands for any Kafka cluster. They share flags and exit codes, and get a client. */
+import type { Environment } from '../../basics/environment.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
 import { messageOf } from '../../basics/thrown.ts';
-import { argumentsOf } from '../arguments.ts';
-import { clientConfig, clientOf } from './client-config.ts';
+import type { Arguments, Syntax } from '../arguments.ts';
+import { type Command, command } from '../command.ts';
+import { type Flags, toggle, type Values } from '../flags.ts';
+import { CONNECTION_FLAGS, clientConfig, clientOf } from './client-config.ts';
 import { EXIT, Failure, failureOf } from './failure.ts';
 import { insteadOfKcat } from './kcat-flags.ts';
 import { Output, shownLines, warn } from './output.ts';
-
-type Options = NonNullable<ParseArgsConfig['options']>;
 
 export interface Session {
   readonly client: KafkaClient;
@@ -20,79 +20,33 @@ export interface Session {
 /** Runs the command after its arguments were parsed. */
 export type Action = (session: Session) => Promise<void>;
 
-const CLIENT_OPTIONS = {
-  'bootstrap-server': { type: 'string' },
-  'command-config': { type: 'string' },
-  json: { type: 'boolean' },
-} as const;
+export const CLIENT_FLAGS = { ...CONNECTION_FLAGS, json: toggle('prints one JSON value per line, for programs') };
 
-type ClientOptions = typeof CLIENT_OPTIONS;
+/** For servers, which accept `--json` but print no data. */
+export const WITHOUT_JSON = { json: toggle('has no effect', { isHidden: true }) };
 
-export interface Command {
-  readonly help: string;
-  readonly options: Options;
+interface ClientDeclaration<F extends Flags> extends Syntax<F> {
   /** Returns Java's configs for the connection that the command takes from environment variables of its own. */
-  properties?(environment: Readonly<Record<string, string | undefined>>): ReadonlyMap<string, string>;
+  properties?(environment: Environment): ReadonlyMap<string, string>;
+  /** Whether a flag of another subcommand is an error. By default, it causes a warning. */
+  refuses?(subcommand: string, flag: keyof F): boolean;
   /** Throws an Error whose message is one sentence. */
-  action(values: Values, positionals: readonly string[]): Action;
+  action(values: Values<F> & Values<typeof CLIENT_FLAGS>, positionals: readonly string[]): Action;
 }
 
-type Value = string | boolean | (string | boolean)[] | undefined;
-
-/** The given flags by name. */
-export class Values {
-  readonly #given: Readonly<Record<string, Value>>;
-
-  constructor(given: Readonly<Record<string, Value>>) {
-    this.#given = given;
-  }
-
-  text(name: string): string | undefined {
-    const value = this.#given[name];
-    return typeof value === 'string' ? value : undefined;
-  }
-
-  texts(name: string): string[] {
-    const value = this.#given[name];
-    return Array.isArray(value) ? value.map(String) : [];
-  }
-
-  has(name: string): boolean {
-    return this.#given[name] !== undefined && this.#given[name] !== false;
-  }
-
-  /** A whole number within these limits. */
-  count(name: string, least = 1, most = Number.MAX_SAFE_INTEGER): number | undefined {
-    const text = this.text(name);
-    if (text === undefined) return undefined;
-    const count = /^\d+$/.test(text) ? Number(text) : -1;
-    if (count >= least && count <= most) return count;
-    const range = most === Number.MAX_SAFE_INTEGER ? `${least} or more` : `${least} to ${most}`;
-    throw new Error(`--${name} ${text} is not valid; use ${range}`);
-  }
-}
-
-/**
- * Warns of each flag of another subcommand, or throws an Error if `isRefused` returns true for it. `flags` contains the flags of
- * each subcommand.
- */
-export function checkOtherFlags(
-  command: string,
-  subcommand: string,
-  flags: Readonly<Record<string, readonly string[]>>,
-  values: Values,
-  isRefused: (flag: string) => boolean = () => false,
-): void {
-  const others = Object.entries(flags)
-    .filter(([owner]) => owner !== subcommand)
-    .flatMap(([owner, names]) => names.filter((name) => values.has(name)).map((name) => ({ name, owner })));
-  const refused = others.find(({ name }) => isRefused(name));
-  if (refused !== undefined)
-    throw new Error(
-      `--${refused.name} belongs to blumfeld ${command} ${refused.owner}, not to ${subcommand}; see blumfeld ${command} --help`,
-    );
-  for (const { name, owner } of others)
-    warn(`--${name} has no effect on ${subcommand}; it belongs to blumfeld ${command} ${owner}`);
+/** Requires a known subcommand, and reports the flags of other subcommands. */
+function checkSubcommand(name: string, declaration: ClientDeclaration<Flags>, { positionals, given }: Arguments<Flags>): void {
+  const [subcommands] = declaration.choices ?? [];
+  if (subcommands === undefined) return;
+  const [subcommand = ''] = positionals;
+  const see = `see blumfeld ${name} --help`;
+  if (!subcommands.includes(subcommand)) throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${see}`);
+  const others = Object.entries(declaration.flags)
+    .filter(([flag, { of = subcommand }]) => of !== subcommand && given.some((one) => one.name === flag))
+    .map(([flag, { of }]) => ({ flag, owner: `blumfeld ${name} ${of}` }));
+  const refused = others.find(({ flag }) => declaration.refuses?.(subcommand, flag));
+  if (refused !== undefined) throw new Error(`--${refused.flag} belongs to ${refused.owner}, not to ${subcommand}; ${see}`);
+  for (const { flag, owner } of others) warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
 }
 
 /** Converts `--from -10` to `--from=-10`, because Node's parser takes `-10` for a flag. */
@@ -106,32 +60,32 @@ function withNegatives(args: readonly string[]): string[] {
   return joined;
 }
 
+export function clientCommand<F extends Flags>(declaration: ClientDeclaration<F>): Command {
+  return command({
+    ...declaration,
+    // The command's own flags come first, and replace shared flags with the same name.
+    flags: { ...declaration.flags, ...CLIENT_FLAGS, ...declaration.flags },
+    split: (args) => ({ own: withNegatives(args) }),
+    insteadOf: insteadOfKcat,
+    complaint: (error) => ({ line: `blumfeld: ${shownLines(messageOf(error))}`, exitCode: EXIT.misused }),
+    run(args, name) {
+      checkSubcommand(name, declaration, args);
+      const values = args.values as Values<F> & Values<typeof CLIENT_FLAGS>;
+      const action = declaration.action(values, args.positionals);
+      const properties = declaration.properties?.(process.env) ?? new Map<string, string>();
+      const config = clientConfig(
+        { servers: values['bootstrap-server'], file: values['command-config'], properties },
+        process.env,
+      );
+      return perform(action, { client: clientOf(config), out: new Output(process.stdout), isJson: values.json });
+    },
+  });
+}
+
 /** Returns the exit code. */
-export async function runClientCommand(name: string, command: Command, args: readonly string[]): Promise<number> {
-  const out = new Output(process.stdout);
-  process.stderr.on('error', () => undefined);
-  let action: Action;
-  let config: ClientConfig;
-  let isJson: boolean;
+async function perform(action: Action, session: Session): Promise<number> {
   try {
-    const options = { ...command.options, ...CLIENT_OPTIONS };
-    const { values, positionals } = argumentsOf<Options & ClientOptions>(name, withNegatives(args), options, insteadOfKcat);
-    const given = new Values(values);
-    if (given.has('help')) {
-      process.stdout.write(command.help);
-      return EXIT.done;
-    }
-    action = command.action(given, positionals);
-    const sources = { servers: given.text('bootstrap-server'), file: given.text('command-config') };
-    config = clientConfig({ ...sources, properties: command.properties?.(process.env) ?? new Map() }, process.env);
-    isJson = given.has('json');
-  } catch (error) {
-    process.stderr.write(`blumfeld: ${shownLines(messageOf(error))}\n`);
-    return EXIT.misused;
-  }
-  const client = clientOf(config);
-  try {
-    await action({ client, out, isJson });
+    await action(session);
     return EXIT.done;
   } catch (thrown) {
     const error = failureOf(thrown);
@@ -139,6 +93,6 @@ export async function runClientCommand(name: string, command: Command, args: rea
     if (code !== EXIT.done) process.stderr.write(`blumfeld: ${shownLines(messageOf(error))}\n`);
     return code;
   } finally {
-    client.close();
+    session.client.close();
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the configs of Java's producer and consumer from a client's properties. Invalid values cause Java's messages. */
 import type { AssignorName } from '../../client/member/assignors.ts';
-import { durationMs } from './java-time.ts';
+import { isoDurationMs } from '../../basics/duration.ts';
 
 const ASSIGNORS: ReadonlyMap<string, AssignorName> = new Map([
   ['org.apache.kafka.clients.consumer.RangeAssignor', 'range'],
@@ -70,5 +70,5 @@ export function consumerConfigs(configs: Configs) {
 /** Parses a value like `by_duration:PT1H`: how long before now to start. */
 function startIn(configs: Configs): { readonly agoMs: number } | undefined {
   const [, duration] = /^by_duration:(?!-)(.*)$/.exec(configs.get('auto.offset.reset') ?? '') ?? [];
-  return duration === undefined ? undefined : { agoMs: durationMs(duration) };
+  return duration === undefined ? undefined : { agoMs: isoDurationMs(duration) };
 }

@@ -1,12 +1,7 @@
-/**
- * Parses dates and durations like Apache Kafka's tools (Utils.getDateTime, Duration.parse). Also accepts dates without
- * milliseconds, which those tools reject.
- */
+/** Parses dates like Apache Kafka's tools (Utils.getDateTime). Also accepts dates without milliseconds, which they reject. */
 import { timestampOf, timestampOfDate, zoneMinutesOf } from './date-time.ts';
 
 const DATE = /^\s*(\d+)-\s*(\d+)-\s*(\d+)T\s*(\d+):\s*(\d+):\s*(\d+)\.\s*(\d{1,3})\s*(Z|[+-]\d\d(?::[0-5]\d)?)/;
-const DURATION =
-  /^([-+]?)P(?:([-+]?\d+)D)?(?:T(?=[-+\d])(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?(?:([-+]?)(\d+)(?:[.,](\d{0,9}))?S)?)?$/i;
 
 /** The range of time zones in Java's calendar. */
 const ZONES = { fromMinutes: -13 * 60, toMinutes: 14 * 60 };
@@ -45,13 +40,4 @@ function javaDateMs(text: string): number {
   const timestamp = isKnown ? timestampOf(found.slice(0, -1).map(Number), zoneMinutes) : undefined;
   if (timestamp === undefined) throw new Error(`java.text.ParseException: Unparseable date: "${whole}"`);
   return timestamp;
-}
-
-/** Parses ISO 8601 durations, such as P1DT2H3M4S. Throws an Error with Java's message. */
-export function durationMs(text: string): number {
-  const [all, sign, days, hours, minutes, secondsSign = '', seconds = 0, fraction = ''] = DURATION.exec(text) ?? [];
-  if (all === undefined || !/\d/.test(all)) throw new Error('Text cannot be parsed to a Duration');
-  const inSeconds = Number(`${secondsSign}${seconds}.${fraction || 0}`);
-  const total = ((Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0)) * 60 + inSeconds;
-  return (sign === '-' ? -1 : 1) * total * 1000;
 }

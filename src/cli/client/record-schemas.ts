@@ -8,19 +8,21 @@ import { type RecordPart, schemaIn, type SchemaOfBytes } from '../../registry/re
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import type { Values } from './command.ts';
+import { toggle, type Values } from '../flags.ts';
 import { shownLines } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import type { Encode } from './record-json.ts';
-import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_OPTIONS, schemasError } from './registry.ts';
+import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_FLAGS, schemasError } from './registry.ts';
 
-/** `raw`: without schemas. */
-export const SCHEMA_OPTIONS = { ...REGISTRY_OPTIONS, raw: { type: 'boolean' } } as const;
+export const SCHEMA_FLAGS = {
+  raw: toggle('uses bytes as they are, instead of [JSON for data with a schema](schema-registry.md#records-as-json)'),
+  ...REGISTRY_FLAGS,
+};
 
 /** Returns undefined with --raw. */
-export function schemasOf(values: Values): (client: KafkaClient) => RecordSchemas | undefined {
+export function schemasOf(values: Values<typeof SCHEMA_FLAGS>): (client: KafkaClient) => RecordSchemas | undefined {
   const named = namedRegistry(values, process.env);
-  return (client) => (values.has('raw') ? undefined : new RecordSchemas(client, named));
+  return (client) => (values.raw ? undefined : new RecordSchemas(client, named));
 }
 
 /** A schema that was not found is requested again after this time, because it may have been registered. */

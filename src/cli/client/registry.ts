@@ -2,6 +2,7 @@
  * Finds the schema registry for a command. Without flags, the command reads the cluster's topic of schemas itself. So it finds
  * the schemas of Blumfeld's registry with the connection that it has already.
  */
+import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
 import { registryCa } from '../../broker/laboratory/registry-config.ts';
@@ -17,11 +18,17 @@ import type { HttpCaller } from '../../world/http.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { httpCaller } from '../../world/node-http-caller.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { registryConfigOf } from '../start/control-options.ts';
-import type { Session, Values } from './command.ts';
+import { single, type Values } from '../flags.ts';
+import { REGISTRY_CA_FLAG, registryConfigOf } from '../start/control-options.ts';
+import type { Session } from './command.ts';
 import { shownLines } from './output.ts';
 
-export const REGISTRY_OPTIONS = { 'schema-registry': { type: 'string' }, 'schema-registry-ca': { type: 'string' } } as const;
+export const REGISTRY_FLAGS = {
+  'schema-registry': single('URL', 'schema registry, such as `https://USER:PASSWORD@HOST:8081`', {
+    otherwise: '`BLUMFELD_SCHEMA_REGISTRY`, else the schemas in the Kafka cluster itself',
+  }),
+  'schema-registry-ca': REGISTRY_CA_FLAG,
+};
 
 export interface RegistrySession extends Session {
   readonly registry: SchemaRegistry;
@@ -29,15 +36,15 @@ export interface RegistrySession extends Session {
 }
 
 /** Returns the client that the flags or the variables describe. Throws an Error if they are invalid. */
-export function namedRegistry(values: Values, environment: NodeJS.ProcessEnv): SchemaRegistry | undefined {
-  return registryAt(values.text('schema-registry'), values.text('schema-registry-ca'), environment);
+export function namedRegistry(values: Values<typeof REGISTRY_FLAGS>, environment: Environment): SchemaRegistry | undefined {
+  return registryAt(values['schema-registry'], values['schema-registry-ca'], environment);
 }
 
 /** `given`: a URL, or a port of this machine. */
 export function registryAt(
   given: string | undefined,
   ca: string | undefined,
-  environment: NodeJS.ProcessEnv = {},
+  environment: Environment = {},
 ): SchemaRegistry | undefined {
   const address = /^\d+$/.test(given ?? '') ? `http://localhost:${given}` : given;
   return registryOf(registryConfigOf(address, ca, environment));

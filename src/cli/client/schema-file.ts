@@ -6,23 +6,32 @@ import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeOf } from '../../registry/schema-files.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import type { Values } from './command.ts';
+import { repeated, single, type Values } from '../flags.ts';
 import { EXIT, Failure } from './failure.ts';
 import type { RegistrySession } from './registry.ts';
 
+export const FILE_FLAGS = {
+  type: single('TYPE', '`register`, `check`, `diff`: `avro`, `protobuf` or `json`', {
+    otherwise: 'by the ending of FILE: `.avsc`, `.proto` or `.json`',
+  }),
+  reference: repeated('NAME=SUBJECT[:VERSION]', '`register`, `check`: a schema to which FILE refers as NAME'),
+};
+
+export type FileValues = Values<typeof FILE_FLAGS>;
+
 /** Reads a schema from a file, or from standard input if its name is `-`. */
-export async function schemaIn(file: string, values: Values, { registry, signal }: RegistrySession): Promise<NewSchema> {
-  const given = values.text('type')?.toUpperCase();
+export async function schemaIn(file: string, values: FileValues, { registry, signal }: RegistrySession): Promise<NewSchema> {
+  const given = values.type?.toUpperCase();
   const schemaType = given ?? schemaTypeOf(file) ?? (file === '-' ? 'AVRO' : undefined);
   if (schemaType === undefined || !['AVRO', 'PROTOBUF', 'JSON'].includes(schemaType))
     throw new Failure(
       given === undefined
         ? `${file} does not end with .avsc, .proto or .json; name its type with --type avro, protobuf or json`
-        : `--type ${values.text('type')} is not one of avro, protobuf, json`,
+        : `--type ${values.type} is not one of avro, protobuf, json`,
       EXIT.misused,
     );
   const references = await Promise.all(
-    values.texts('reference').map(async (text): Promise<Reference> => {
+    values.reference.map(async (text): Promise<Reference> => {
       const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(text) ?? [];
       if (name === undefined || subject === undefined)
         throw new Failure(`--reference ${text} is not valid; write NAME=SUBJECT or NAME=SUBJECT:VERSION`, EXIT.misused);

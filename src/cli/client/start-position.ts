@@ -10,6 +10,9 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { lacksZone, timestampOfDate } from './date-time.ts';
 import { warn } from './output.ts';
 
+/** Describes the forms of a position in the help. */
+export const POSITIONS = '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';
+
 export type StartPosition = Exclude<Position, { readonly shiftBy: number }>;
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,27 +1,19 @@
 /** `blumfeld cluster`: starts a controller and brokers as processes, prints a ready line with their addresses, and stops them. */
 import { CONTROLLER_ID } from '../../broker/clusters/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ClusterControl } from './control.ts';
-import { type ClusterCommand, clusterCommandOf } from './options.ts';
+import { CLUSTER_FLAGS, type ClusterCommand, clusterCommandOf } from './options.ts';
 import { ClusterProcesses } from './processes.ts';
-import { CLUSTER_HELP } from '../help.ts';
+import { command } from '../command.ts';
 import { onEndOfInput, onSignals } from '../signals.ts';
 
-/** Returns the exit code. */
-export async function cluster(args: readonly string[]): Promise<number> {
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  try {
-    const command = clusterCommandOf(args);
-    if (command !== undefined) return await run(command);
-    process.stdout.write(CLUSTER_HELP);
-    return 0;
-  } catch (error) {
-    process.stderr.write(`blumfeld: ${messageOf(error)}\n`);
-    return 1;
-  }
-}
+export const CLUSTER = command({
+  usage: '[options]',
+  about: 'runs a controller and several brokers as separate processes; `KAFKA_...` variables have no effect',
+  flags: CLUSTER_FLAGS,
+  run: (args) => run(clusterCommandOf(args)),
+});
 
 async function run(command: ClusterCommand): Promise<number> {
   let processes: ClusterProcesses | undefined;

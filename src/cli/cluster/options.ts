@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { topicOfText } from '../../broker/settings/environment.ts';
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
-import { LOG_LEVELS } from '../../broker/logger.ts';
 import { checkShared, type ClusterSecurityOptions, MOST_BROKERS } from '../../broker/clusters/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
@@ -11,14 +10,24 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { temporaryPath } from '../../world/node-temporary.ts';
-import { argumentsOf, hostOf, portOf } from '../arguments.ts';
+import type { Arguments } from '../arguments.ts';
+import { hostOf, portOf, single, wholeNumber } from '../flags.ts';
 import { controlConfigOf, ownRegistryOf } from '../start/control-options.ts';
 import { securityOptions } from '../start/security-options.ts';
-import { isTemporaryOf, likeOf, NODE_OPTIONS, overrideOf } from '../start/options.ts';
+import { isTemporaryOf, likeOf, NODE_FLAGS, overrideOf } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
 
-const OPTIONS = { brokers: { type: 'string' }, ...NODE_OPTIONS } as const;
+export const CLUSTER_FLAGS = {
+  brokers: single('N', `number of brokers, up to ${MOST_BROKERS}`, { parse: wholeNumber(1, MOST_BROKERS), default: '3' }),
+  port: single('N', 'port of the first broker; the others and the controller use the next ones. 0 selects free ports', {
+    parse: portOf,
+    default: '9092',
+  }),
+  host: single('HOST', 'address or name of this machine for all brokers', { parse: hostOf, default: 'localhost' }),
+  'data-dir': single('DIR', 'data directory, with a folder for each node', { otherwise: `\`${DEFAULT_DATA_DIR}\`` }),
+  ...NODE_FLAGS,
+};
 
 export interface ClusterCommand extends ClusterSecurityOptions {
   readonly brokers: number;
@@ -41,29 +50,20 @@ export interface ClusterCommand extends ClusterSecurityOptions {
   readonly schemaRegistry?: OwnRegistryConfig;
 }
 
-/** Returns undefined if the user asks for help. Throws an Error whose message is one sentence. */
-export function clusterCommandOf(args: readonly string[]): ClusterCommand | undefined {
-  const { values, positionals } = argumentsOf('cluster', args, OPTIONS);
-  if (values.help === true) return undefined;
+/** Throws an Error whose message is one sentence. */
+export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUSTER_FLAGS>): ClusterCommand {
   if (positionals.length > 0)
     throw new SettingsError(`What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`);
-  const brokers = /^\d+$/.test(values.brokers ?? '3') ? Number(values.brokers ?? 3) : 0;
-  if (brokers < 1 || brokers > MOST_BROKERS)
-    throw new SettingsError(`--brokers ${values.brokers} is not valid; use 1 to ${MOST_BROKERS}`);
-  const port = portOf(values.port ?? '9092');
+  const { brokers, port } = values;
   if (port > 0 && port + brokers > 65535)
     throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and their controller; use a lower one`);
-  const logLevel = values['log-level'] ?? 'warn';
-  if (!(LOG_LEVELS as readonly string[]).includes(logLevel))
-    throw new SettingsError(`--log-level ${logLevel} is not one of ${LOG_LEVELS.join(', ')}`);
+  const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
-  const overrides = new Map((values.override ?? []).map(overrideOf));
+  const overrides = new Map(values.override.map(overrideOf));
   checkShared(overrides.keys(), '--override');
-  const topics = values.topic ?? [];
   // Validates the topics here, so that errors are reported before any broker starts.
   for (const text of topics) topicOfText(text, '--topic');
-  const host = hostOf(values.host ?? 'localhost');
-  const likeProduction = values['like-production'] === true;
+  const { host, 'like-production': likeProduction } = values;
   // Validates the settings here, so that an error is reported once and not by each process.
   void new Settings([{ origin: '--override', values: overrides }], { likeProduction });
   const people = securityOptions(values, process.env, new NodeFiles());
@@ -72,8 +72,8 @@ export function clusterCommandOf(args: readonly string[]): ClusterCommand | unde
     port,
     host,
     dataDir,
-    stopAtEof: values['stop-at-eof'] === true,
-    requests: values.requests === true,
+    stopAtEof: values['stop-at-eof'],
+    requests: values.requests,
     topics,
     overrides,
     likeProduction,

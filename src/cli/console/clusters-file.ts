@@ -7,6 +7,7 @@
  *     colour = red
  */
 import { dirname, resolve } from 'node:path';
+import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { propertiesIn, type Property } from '../../broker/settings/properties.ts';
 import { fileText } from '../../basics/file-text.ts';
@@ -63,8 +64,6 @@ interface Section {
   readonly line: number;
   readonly settings: Map<string, Property>;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Throws an Error that names the line. */
 export function clustersIn(file: string, environment: Environment): readonly NamedCluster[] {

@@ -6,51 +6,55 @@ import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { hostOf } from '../arguments.ts';
-import type { Command, Values } from '../client/command.ts';
-import { clusterRegistryLater, namedRegistry, REGISTRY_OPTIONS } from '../client/registry.ts';
+import { hostOf, single, toggle, type Values, wholeNumber } from '../flags.ts';
+import { clientCommand, WITHOUT_JSON } from '../client/command.ts';
+import { clusterRegistryLater, namedRegistry, REGISTRY_FLAGS } from '../client/registry.ts';
 import { clustersIn } from './clusters-file.ts';
-import { controlAddress, controlConfigOf } from '../start/control-options.ts';
-import { CONSOLE_HELP } from '../help.ts';
+import { CONTROL_FLAGS, controlAddress, controlConfigOf } from '../start/control-options.ts';
 import { onSignals } from '../signals.ts';
 
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 
-const BYTE_RATE = 10 * 1024 * 1024;
+const FLAGS = {
+  'allow-changes': toggle('lets the console change the cluster. Without this flag, it only reads'),
+  clusters: single('FILE', 'shows [several clusters](console.md#several-clusters), each in a section such as `[production]`'),
+  'consumer-byte-rate': single('N', 'bytes a second that all searches together read from a cluster', {
+    parse: wholeNumber(),
+    default: String(10 * 1024 * 1024),
+  }),
+  control: { ...CONTROL_FLAGS.control, about: 'port of the console; 0 selects a free port' },
+  'control-host': { ...CONTROL_FLAGS['control-host'], about: 'another host name for the console', otherwise: 'none' },
+  host: single('HOST', 'address to listen on; `0.0.0.0` selects all. Beyond this machine, every request needs the token', {
+    parse: hostOf,
+    default: 'localhost',
+  }),
+  'ready-file': single('FILE', 'file that exists while the console is ready, with its address'),
+  ...REGISTRY_FLAGS,
+  ...WITHOUT_JSON,
+};
 
 /** Flags that describe one cluster. */
-const OF_ONE = ['bootstrap-server', 'command-config', 'schema-registry', 'schema-registry-ca'];
+const OF_ONE = ['bootstrap-server', 'command-config', 'schema-registry', 'schema-registry-ca'] as const;
 
-function placeOf(values: Values): ControlConfig & { readonly isReachable: boolean } {
-  const control = values.text('control');
-  const flags = { ...(control === undefined ? {} : { control }), 'control-host': values.texts('control-host') };
+function placeOf(values: Values<typeof FLAGS>): ControlConfig & { readonly isReachable: boolean } {
+  const flags = { control: values.control, 'control-host': values['control-host'] };
   // `namedRegistry` reads the address of the registry.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
   const { port, names, token } = controlConfigOf(flags, environment) ?? {};
-  const host = hostOf(values.text('host') ?? 'localhost');
+  const { host } = values;
   return { port, names, token, host: host === '0.0.0.0' ? '' : host, isReachable: !LOOPBACK.test(host) };
 }
 
-export const CONSOLE: Command = {
-  help: CONSOLE_HELP,
-  options: {
-    'allow-changes': { type: 'boolean' },
-    clusters: { type: 'string' },
-    'consumer-byte-rate': { type: 'string' },
-    control: { type: 'string' },
-    'control-host': { type: 'string', multiple: true },
-    host: { type: 'string' },
-    'ready-file': { type: 'string' },
-    ...REGISTRY_OPTIONS,
-  },
+export const CONSOLE = clientCommand({
+  usage: '[options]',
+  about: 'shows any Kafka cluster in a browser',
+  flags: FLAGS,
   action(values, positionals) {
     if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
-    const allowsChanges = values.has('allow-changes');
-    const byteRate = values.count('consumer-byte-rate') ?? BYTE_RATE;
+    const { 'allow-changes': allowsChanges, 'consumer-byte-rate': byteRate, clusters: file, 'ready-file': readyFile } = values;
     const { isReachable, ...place } = placeOf(values);
-    const file = values.text('clusters');
-    const [readyFile, files] = [values.text('ready-file'), new NodeFiles()];
-    const other = OF_ONE.find((flag) => file !== undefined && values.has(flag));
+    const files = new NodeFiles();
+    const other = OF_ONE.find((flag) => file !== undefined && values[flag] !== undefined);
     if (other !== undefined) throw new Error(`--${other} is for a single cluster; write it into the file of --clusters`);
     const named = file === undefined ? undefined : clustersIn(file, process.env);
     const registry = namedRegistry(values, file === undefined ? process.env : {});
@@ -92,4 +96,4 @@ export const CONSOLE: Command = {
       process.exit();
     };
   },
-};
+});

@@ -1,4 +1,5 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
+import { counted } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { READ_COMMITTED } from '../../client/reader/fetch.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
@@ -6,24 +7,24 @@ import { BoundedRate } from '../../client/reader/read-rate.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from '../../broker/laboratory/registry-config.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { clientConfig, clientOf } from '../client/client-config.ts';
-import type { Command, Session, Values } from '../client/command.ts';
+import { clientCommand, type Session } from '../client/command.ts';
 import { Failure } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
 import { deliveryMsOf } from '../client/producer-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import { clusterRegistry, namedRegistry, REGISTRY_OPTIONS, registryOf } from '../client/registry.ts';
-import { positionOf } from '../client/start-position.ts';
+import { clusterRegistry, namedRegistry, REGISTRY_FLAGS, registryOf } from '../client/registry.ts';
+import { POSITIONS, positionOf } from '../client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
 import { maskedFieldOf, Unmaskable } from './fields.ts';
 import { Masks } from './masks.ts';
 import { rangesOf, type Read, type Start } from './ranges.ts';
 import { type CopyOptions, RecordCopier } from './records.ts';
-import { MaskReport, recordsIn } from './report.ts';
+import { MaskReport } from './report.ts';
 import { SchemaCopies, type TargetSchemas } from './schemas.ts';
 import { openTopic, planFor, requireTwo, type TopicPlan } from './topic.ts';
-import { COPY_HELP } from '../help.ts';
+import { repeated, single, toggle, type Values, wholeNumber } from '../flags.ts';
 
 /** With this variable, several runs create the same masks. */
 const MASK_KEY = 'BLUMFELD_MASK_KEY';
@@ -32,32 +33,35 @@ const MASK_KEY_BYTES = 32;
 /** Limits the load on the source. */
 const MOST_BYTES_PER_SECOND = 16_384_000;
 
-export const COPY: Command = {
-  help: COPY_HELP,
-  options: {
-    from: { type: 'string' },
-    'from-command-config': { type: 'string' },
-    'from-schema-registry': { type: 'string' },
-    'from-schema-registry-ca': { type: 'string' },
-    topic: { type: 'string', multiple: true },
-    last: { type: 'string' },
-    since: { type: 'string' },
-    mask: { type: 'string', multiple: true },
-    'mask-all-except': { type: 'string', multiple: true },
-    append: { type: 'boolean' },
-    ...REGISTRY_OPTIONS,
-  },
+const FLAGS = {
+  from: single('HOST:PORT', 'brokers of the source, separated by commas'),
+  'from-command-config': single('FILE', 'as `--command-config`, for the source'),
+  'from-schema-registry': single('URL', 'schema registry of the source', { otherwise: 'the schemas in its Kafka cluster' }),
+  'from-schema-registry-ca': single('FILE', 'PEM file with its CA'),
+  topic: repeated('NAME[:0,2]', "topic to copy, or only these partitions; `'orders-*'` copies all topics that match"),
+  last: single('N', 'copies the N records of each topic with the latest timestamps', { parse: wholeNumber() }),
+  since: single('POSITION', `instead, copies from this position on: ${POSITIONS}`),
+  mask: repeated('FIELD', 'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`'),
+  'mask-all-except': repeated('FIELD', 'replaces everything in keys, values and headers, except this field'),
+  append: toggle('also copies to topics that have records, if they have enough partitions'),
+  ...REGISTRY_FLAGS,
+};
+
+export const COPY = clientCommand({
+  usage: '--from HOST:PORT --topic NAME',
+  about: 'copies records from any Kafka cluster to a local one, to debug with real data',
+  flags: FLAGS,
   action(values, others) {
     const [other] = others;
     if (other !== undefined) throw new Error(`blumfeld copy takes no ${other}; write --topic ${other}`);
-    const [servers, file] = [values.text('from'), values.text('from-command-config')];
+    const { from: servers, 'from-command-config': file } = values;
     if (servers === undefined) throw new Error('From which cluster? Write --from HOST:PORT');
     const config = clientConfig({ servers, file }, process.env);
-    const topics = values.texts('topic').map(partitionsOf);
+    const topics = values.topic.map(partitionsOf);
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
     const start = startOf(values);
     const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
-      values.texts(flag).map((text) => maskedFieldOf(flag, text)),
+      values[flag].map((text) => maskedFieldOf(flag, text)),
     );
     const registries = { from: sourceRegistryOf(values), to: namedRegistry(values, process.env) };
     return async (session) => {
@@ -78,7 +82,7 @@ export const COPY: Command = {
         const read = readerOf(source);
         const ranges = await rangesOf(source, topics, start, read);
         const plans: TopicPlan[] = [];
-        for (const range of ranges) plans.push(await planFor(range, session.client, values.has('append')));
+        for (const range of ranges) plans.push(await planFor(range, session.client, values.append));
         await requireFields(ranges.map(read), { fields, masks, schemas });
         for (const plan of plans) {
           const finish = await openTopic(plan, clusters);
@@ -95,7 +99,7 @@ export const COPY: Command = {
       }
     };
   },
-};
+});
 
 function partitionsOf(text: string): TopicPartitions {
   const found = topicPartitionsOf(text);
@@ -103,18 +107,18 @@ function partitionsOf(text: string): TopicPartitions {
   return found;
 }
 
-function startOf(values: Values): Start {
-  const [last, since] = [values.count('last'), values.text('since')];
+function startOf(values: Values<typeof FLAGS>): Start {
+  const { last, since } = values;
   if ((last === undefined) === (since === undefined))
     throw new Error('How many records? Write either --last 1000, or --since 1h; --since beginning copies all');
   return last === undefined ? positionOf('--since', since ?? '', new NodeClock().now()) : { last };
 }
 
-function sourceRegistryOf(values: Values) {
-  const schemaRegistry = values.text('from-schema-registry');
+function sourceRegistryOf(values: Values<typeof FLAGS>) {
+  const schemaRegistry = values['from-schema-registry'];
   if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
     throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS}`);
-  return registryOf({ schemaRegistry, schemaRegistryCa: values.text('from-schema-registry-ca') });
+  return registryOf({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
 }
 
 /** Limits the load on the source, even if several topics are read in turns. */
@@ -211,7 +215,7 @@ async function copyTopic(
     await sender.close();
   }
   if (isJson) await out.json({ topic, copied, leftOut, ...report.counts() });
-  else for (const line of [`Copied ${recordsIn(copied)} of topic ${topic}`, ...report.lines()]) await out.line(line);
+  else for (const line of [`Copied ${counted(copied, 'record')} of topic ${topic}`, ...report.lines()]) await out.line(line);
   for (const warning of report.warnings()) warn(warning);
-  if (leftOut > 0) warn(`Left out ${recordsIn(leftOut)} of topic ${topic} that cannot be masked: ${why}`);
+  if (leftOut > 0) warn(`Left out ${counted(leftOut, 'record')} of topic ${topic} that cannot be masked: ${why}`);
 }

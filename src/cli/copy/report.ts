@@ -1,5 +1,6 @@
 /** Counts what the masks have replaced in the records of a topic, and finds what they have left readable. */
 import { unescape } from 'node:querystring';
+import { counted } from '../../basics/plural.ts';
 import { isSame, type MaskedField, type Traces } from './fields.ts';
 
 /** Values of fewer bytes occur within other text by chance. They count only as whole words, and numbers only as equal values. */
@@ -48,7 +49,8 @@ export class MaskReport {
 
   lines(): readonly string[] {
     const counts = [...this.#counts].map(
-      ([{ text, isKept }, count]) => `  ${text}: ${isKept ? 'kept' : 'masked'} in ${count} of ${recordsIn(this.#recordCount)}`,
+      ([{ text, isKept }, count]) =>
+        `  ${text}: ${isKept ? 'kept' : 'masked'} in ${count} of ${counted(this.#recordCount, 'record')}`,
     );
     return this.#hasMaskedKeys
       ? [...counts, '  masked keys are in the partitions that a Java producer chooses for them']
@@ -60,7 +62,7 @@ export class MaskReport {
     const unused = [...this.#counts].filter(([{ isKept }, count]) => !isKept && count === 0 && this.#recordCount > 0);
     return [
       ...unused.map(([{ text }]) => `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`),
-      ...[...this.#findings].map(([finding, count]) => `In ${recordsIn(count)} of topic ${this.#topic}, ${finding}`),
+      ...[...this.#findings].map(([finding, count]) => `In ${counted(count, 'record')} of topic ${this.#topic}, ${finding}`),
       ...(this.#hasMoreFindings ? [`Topic ${this.#topic} has more such places; use --mask-all-except`] : []),
     ];
   }
@@ -103,5 +105,3 @@ const keptNames = ({ withKeptNames }: Traces): readonly string[] =>
   [...withKeptNames].map(
     (path) => `the names within ${path} are not masked, because they look like fields and no schema describes them`,
   );
-
-export const recordsIn = (count: number): string => (count === 1 ? '1 record' : `${count} records`);

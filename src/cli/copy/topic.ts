@@ -1,4 +1,5 @@
 /** Prepares the topics of the target: their partitions, and the configs that matter to copied records. */
+import { counted } from '../../basics/plural.ts';
 import { alterConfigs, describedConfigs } from '../../admin/configs.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Topic } from '../../client/metadata.ts';
@@ -63,12 +64,10 @@ export async function planFor(range: CopyRange, target: Kafka, isAppending: bool
   // More partitions would change which partition the keys of existing records belong to.
   if (hasRecords && Math.max(...from.keys()) >= partitionCount)
     throw new Failure(
-      `Topic ${name} has records and ${partitionsIn(partitionCount)} in the target, but ${partitionsIn(topic.partitions.length)} in the source; add partitions, or delete the topic in the target`,
+      `Topic ${name} has records and ${counted(partitionCount, 'partition')} in the target, but ${counted(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
     );
   return { ...range, partitionCount, hasRecords };
 }
-
-const partitionsIn = (count: number): string => (count === 1 ? '1 partition' : `${count} partitions`);
 
 /**
  * Returns a function to call after the last record. It sets the timestamp type, because with LogAppendTime the broker would

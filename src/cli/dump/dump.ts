@@ -10,13 +10,12 @@ import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } fr
 import type { DumpItem } from './item.ts';
 import { dumpLog } from './log-file.ts';
 import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from './text.ts';
-import { DUMP_HELP } from '../help.ts';
-import { onePath } from '../arguments.ts';
+import { toggle } from '../flags.ts';
+import { command, plainComplaint } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { CLEANER_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
-import { isError } from '../../basics/thrown.ts';
 
 /** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
 const TEMPORARY_SUFFIX = /\.(deleted|cleaned|swap|part|tmp)$/;
@@ -60,28 +59,23 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
   yield* kind(files, path, offset ?? 0, topic);
 }
 
-export async function dump(args: readonly string[]): Promise<number> {
-  // A reader such as `head` may close the pipe early.
-  let isClosed = false;
-  process.stdout.on('error', () => {
-    isClosed = true;
-  });
-  try {
-    const given = onePath('dump', args, 'blumfeld dump FILE [--json] takes one file');
-    if (given === undefined) {
-      process.stdout.write(DUMP_HELP);
-      return 0;
-    }
-    const { path, json: asJson } = given;
+export const DUMP = command({
+  usage: 'FILE [--json]',
+  about: 'prints a log, index, snapshot or checkpoint file',
+  flags: { json: toggle('prints one JSON value per line, for programs') },
+  complaint: plainComplaint,
+  async run({ values: { json: asJson }, positionals: [path, ...more] }) {
+    if (path === undefined || more.length > 0) throw new Error('blumfeld dump FILE [--json] takes one file');
+    // A reader such as `head` may close the pipe early.
+    let isClosed = false;
+    process.stdout.on('error', () => {
+      isClosed = true;
+    });
     for (const { text, json } of dumpItems(new NodeFiles(), resolve(path))) {
       if (isClosed) return 0;
       const shown = `${asJson ? JSON.stringify(json) : text}\n`;
       if (!process.stdout.write(shown)) await new Promise((ready) => process.stdout.once('drain', ready).once('error', ready));
     }
     return 0;
-  } catch (error) {
-    if (!isError(error)) throw error;
-    process.stderr.write(`${error.message}\n`);
-    return 1;
-  }
-}
+  },
+});

@@ -4,6 +4,7 @@
  * id.
  */
 import { dirname } from 'node:path';
+import { plural } from '../../basics/plural.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { featureRecords, OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
@@ -75,10 +76,12 @@ function info(settings: Settings): number {
   const files = new NodeFiles();
   const directories = directoriesOf(settings);
   const isFormatted = directories.map((path) => readMetaProperties(files, path) !== undefined);
-  said(`Found log director${directories.length === 1 ? 'y' : 'ies'}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`);
+  said(
+    `Found log ${plural(directories.length, 'directory', 'directories')}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`,
+  );
   const missing = directories.filter((_path, i) => isFormatted[i] === false);
   if (missing.length === 0) return 0;
-  said(`Found problem${missing.length === 1 ? '' : 's'}:\n${missing.map((path) => `  ${path} is not formatted.`).join('\n')}\n`);
+  said(`Found ${plural(missing.length, 'problem')}:\n${missing.map((path) => `  ${path} is not formatted.`).join('\n')}\n`);
   return 1;
 }
 

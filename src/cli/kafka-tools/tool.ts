@@ -46,7 +46,6 @@ const PATIENCE_MS = 60_000;
 /** Returns the exit code. */
 export async function runTool(name: string, tool: Tool, args: readonly string[]): Promise<number> {
   const out = new Output(process.stdout);
-  process.stderr.on('error', () => undefined);
   const flags = TOOL_FLAGS[name] as ToolFlags;
   const kinds = { ...flags.options, ...COMMON };
   let client: KafkaClient | undefined;

@@ -1,5 +1,5 @@
 /** Parses the arguments of `blumfeld prove`. */
-import { parseArgs } from 'node:util';
+import type { Environment } from '../../basics/environment.ts';
 import { type Accepted, acceptedIn } from '../../prove/accepted.ts';
 import { EVENTS, type Event } from '../../prove/events.ts';
 import type { InputRecord } from '../../prove/setup.ts';
@@ -9,28 +9,34 @@ import { fileText } from '../../basics/file-text.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
-import { argumentsOf } from '../arguments.ts';
+import type { Arguments } from '../arguments.ts';
+import { repeated, single, toggle } from '../flags.ts';
 import { recordOfJson } from '../client/record-json.ts';
 import { JsonLines, lineText } from '../client/record-lines.ts';
-import { optionsFor, RUN_OPTIONS, type RunOptions, splitAtCommand } from '../run/options.ts';
+import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
 
-const { control: _control, ...OF_RUN } = RUN_OPTIONS;
+export const PROVE_FLAGS = {
+  input: repeated('TOPIC=FILE', 'records for a service, as `blumfeld consume --json` prints them', {
+    otherwise: 'COMMAND ends by itself, like tests',
+  }),
+  between: single('COMMAND', "runs before each run, for example to empty the application's database"),
+  promise: single('exactly-once|at-least-once', 'whether a record that is there twice is a fault', {
+    otherwise: 'exactly-once if the application uses transactions',
+  }),
+  only: repeated('EVENT', 'runs only this event, or several that are separated by commas', { otherwise: 'all events' }),
+  without: repeated('EVENT', 'leaves out this event, or several'),
+  list: toggle('lists the events'),
+  at: single('SHARE', 'when the event strikes, as a share of the writes: 0.1 is early, 0.9 late', { default: '0.5' }),
+  ignore: repeated('TOPIC.FIELD', 'does not compare this field', { otherwise: 'fields that differ between two runs' }),
+  json: toggle('prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report'),
+  junit: single('FILE', 'writes a JUnit report with one test for each event, and the notes'),
+  accept: single('FILE', 'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1'),
+  keep: single('DIR', "keeps the application's output in DIR"),
+  ...PROGRAM_FLAGS,
+};
 
-const OPTIONS = {
-  input: { type: 'string', multiple: true },
-  between: { type: 'string' },
-  promise: { type: 'string' },
-  only: { type: 'string', multiple: true },
-  without: { type: 'string', multiple: true },
-  list: { type: 'boolean' },
-  at: { type: 'string' },
-  ignore: { type: 'string', multiple: true },
-  json: { type: 'boolean' },
-  junit: { type: 'string' },
-  accept: { type: 'string' },
-  keep: { type: 'string' },
-  ...OF_RUN,
-} as const;
+/** The flags that select events or the form of the report. */
+const CHOICE: readonly (keyof typeof PROVE_FLAGS)[] = ['only', 'without', 'json', 'junit', 'accept'];
 
 const PROMISES = ['exactly-once', 'at-least-once'];
 
@@ -53,40 +59,36 @@ export interface ProveOptions extends RunOptions {
 
 /** Throws an Error whose message is one sentence. */
 export function proveOptions(
-  args: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
+  { values, positionals: command, given }: Arguments<typeof PROVE_FLAGS>,
+  environment: Environment,
   files: Files,
-): ProveOptions | 'help' | 'list' {
-  const [own, command] = splitAtCommand(args, OPTIONS);
-  const { values } = argumentsOf('prove', own, OPTIONS);
-  if (values.help === true) return 'help';
-  if (values.list === true) return 'list';
+): ProveOptions {
   const { promise } = values;
   if (promise !== undefined && !PROMISES.includes(promise))
     throw new Error(`--promise ${promise} is neither exactly-once nor at-least-once`);
-  const at = Number(values.at ?? 0.5);
+  const at = Number(values.at);
   if (!(at > 0 && at <= 1)) throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
   const events = eventsOf(values.only, values.without);
-  const input = (values.input ?? []).flatMap((text) => inputOf(text, files));
+  const input = values.input.flatMap((text) => inputOf(text, files));
   const options = optionsFor('prove', values, command, environment);
   return {
     ...options,
     broker: { ...options.broker, topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)] },
     input,
-    events: input.length > 0 ? events : forTests(events, values.only !== undefined),
+    events: input.length > 0 ? events : forTests(events, values.only.length > 0),
     between: values.between,
     isExactlyOnce: promise === undefined ? undefined : promise === 'exactly-once',
     at,
-    ignored: ignoredOf(values.ignore ?? []),
-    json: values.json === true,
+    ignored: ignoredOf(values.ignore),
+    json: values.json,
     junit: values.junit,
     accepted: values.accept === undefined ? new Map() : acceptedOf(values.accept, files),
-    again: (event) => shellCommand('blumfeld', 'prove', '--only', event, ...withoutChoice(own), '--', ...command),
+    again: (event) => shellCommand('blumfeld', 'prove', '--only', event, ...withoutChoice(given), '--', ...command),
     keep: values.keep,
   };
 }
 
-function eventsOf(only: readonly string[] | undefined, without: readonly string[] = []): readonly Event[] {
+function eventsOf(only: readonly string[], without: readonly string[]): readonly Event[] {
   const names = EVENTS.map(({ name }) => name);
   const listed = (texts: readonly string[], flag: string): readonly string[] =>
     texts
@@ -98,7 +100,7 @@ function eventsOf(only: readonly string[] | undefined, without: readonly string[
           `${flag} ${name} is not an event; ${nearest === undefined ? 'see' : `did you mean ${nearest}? See`} blumfeld prove --list`,
         );
       });
-  const [wanted, unwanted] = [listed(only ?? names, '--only'), listed(without, '--without')];
+  const [wanted, unwanted] = [listed(only.length > 0 ? only : names, '--only'), listed(without, '--without')];
   return EVENTS.filter(({ name }) => wanted.includes(name) && !unwanted.includes(name));
 }
 
@@ -171,13 +173,8 @@ function acceptedOf(path: string, files: Files): Accepted {
   }
 }
 
-/** Leaves out the options that select events or the form of the report. */
-function withoutChoice(args: readonly string[]): string[] {
-  const { tokens } = parseArgs({ args: [...args], options: OPTIONS, tokens: true });
-  const left = tokens.filter((token) => token.kind === 'option' && !CHOICE.has(token.name));
-  return left.flatMap((token) =>
-    token.kind === 'option' ? [`--${token.name}`, ...(token.value === undefined ? [] : [token.value])] : [],
-  );
+function withoutChoice(given: Arguments<typeof PROVE_FLAGS>['given']): string[] {
+  return given
+    .filter(({ name }) => !CHOICE.some((flag) => flag === name))
+    .flatMap(({ name, value }) => (value === undefined ? [`--${name}`] : [`--${name}`, value]));
 }
-
-const CHOICE = new Set(['only', 'without', 'json', 'junit', 'accept']);

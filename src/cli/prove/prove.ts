@@ -16,37 +16,38 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Files } from '../../world/files.ts';
 import { shownLines } from '../client/output.ts';
-import { PROVE_HELP } from '../help.ts';
+import { command } from '../command.ts';
+import { splitAtCommand } from '../run/options.ts';
 import { setupOf } from './setup.ts';
-import { proveOptions, type ProveOptions } from './options.ts';
+import { PROVE_FLAGS, proveOptions, type ProveOptions } from './options.ts';
 import { onSignals } from '../signals.ts';
 
 const EXIT = { survived: 0, failed: 1, unusable: 2 } as const;
 
-/** Returns the exit code. */
-export async function prove(args: readonly string[]): Promise<number> {
-  const interruption = new AbortController();
-  try {
-    const files = new NodeFiles();
-    const options = proveOptions(args, process.env, files);
-    if (options === 'help' || options === 'list') {
-      process.stdout.write(
-        options === 'help' ? PROVE_HELP : EVENTS.map(({ name, about }) => `${name.padEnd(17)}${about}\n`).join(''),
-      );
+export const PROVE = command({
+  usage: '[options] -- COMMAND',
+  about:
+    'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
+  flags: PROVE_FLAGS,
+  split: splitAtCommand,
+  complaint: (error) => ({ line: `blumfeld: ${messageOf(error)}`, exitCode: EXIT.unusable }),
+  async run(args) {
+    if (args.values.list) {
+      process.stdout.write(EVENTS.map(({ name, about }) => `${name.padEnd(17)}${about}\n`).join(''));
       return EXIT.survived;
     }
+    const files = new NodeFiles();
+    const options = proveOptions(args, process.env, files);
+    const interruption = new AbortController();
     onSignals(() => interruption.abort(new Error('interrupted')));
     const clock = new NodeClock();
-    return await proveAll(
+    return proveAll(
       options,
       setupOf(options, { clock, files, interruption }, (sources) => Broker.startFrom(sources)),
       files,
     );
-  } catch (error) {
-    process.stderr.write(`blumfeld: ${messageOf(error)}\n`);
-    return EXIT.unusable;
-  }
-}
+  },
+});
 
 async function proveAll(options: ProveOptions, setup: Setup, files: Files): Promise<number> {
   const { json, junit, accepted, command, again } = options;

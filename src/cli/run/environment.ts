@@ -1,15 +1,14 @@
 /** The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to reach its broker. */
+import type { Environment } from '../../basics/environment.ts';
 import type { Broker } from '../../broker/broker.ts';
 import type { RunOptions } from './options.ts';
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Adds the variables to those of this process. */
 export function environmentFor(
   broker: Broker,
   { variables, broker: { users } }: Pick<RunOptions, 'variables' | 'broker'>,
-  environment: Variables,
-): Variables {
+  environment: Environment,
+): Environment {
   return {
     // A registry that the user has already chosen keeps its address.
     ...registryVariables(broker),

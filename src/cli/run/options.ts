@@ -1,26 +1,31 @@
 /** Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run` and `blumfeld prove`. */
+import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
 import { topicOfText } from '../../broker/settings/environment.ts';
-import { argumentsOf } from '../arguments.ts';
+import { type Flags, portOf, repeated, single, type Values } from '../flags.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { controlConfigOf, schemasOf } from '../start/control-options.ts';
-import { SECURITY_OPTIONS, securityOptions } from '../start/security-options.ts';
-import { likeOf, overrideOf } from '../start/options.ts';
+import { CONTROL_FLAGS, controlConfigOf, schemasOf } from '../start/control-options.ts';
+import { securityOptions } from '../start/security-options.ts';
+import { BROKER_FLAGS, likeOf, overrideOf } from '../start/options.ts';
 
-export const RUN_OPTIONS = {
-  env: { type: 'string', multiple: true },
-  topic: { type: 'string', multiple: true },
-  schema: { type: 'string', multiple: true },
-  override: { type: 'string', multiple: true },
-  control: { type: 'string' },
-  like: { type: 'string' },
-  'like-production': { type: 'boolean' },
-  ...SECURITY_OPTIONS,
-} as const;
+/** Flags of `blumfeld run` and `blumfeld prove`. */
+export const PROGRAM_FLAGS = {
+  env: repeated('NAME', "another variable for the broker's address, or several that are separated by commas"),
+  schema: CONTROL_FLAGS.schema,
+  ...BROKER_FLAGS,
+};
+
+export const RUN_FLAGS = {
+  ...PROGRAM_FLAGS,
+  control: single(
+    'PORT',
+    'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and ' +
+      '`BLUMFELD_CONTROL_TOKEN` contain its URL and token',
+    { parse: portOf },
+  ),
+};
 
 const VARIABLE = 'KAFKA_BOOTSTRAP_SERVERS';
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 export interface RunOptions {
   readonly broker: BrokerSources;
@@ -29,39 +34,32 @@ export interface RunOptions {
   readonly command: readonly string[];
 }
 
-/** Returns undefined if the user asks for help. Throws an Error whose message is one sentence. */
-export function runOptions(args: readonly string[], environment: Variables): RunOptions | undefined {
-  const [own, command] = splitAtCommand(args, RUN_OPTIONS);
-  const { values } = argumentsOf('run', own, RUN_OPTIONS);
-  return values.help === true ? undefined : optionsFor('run', values, command, environment);
-}
-
-/** `values`: the options that `RUN_OPTIONS` describes. */
+/** Throws an Error whose message is one sentence. */
 export function optionsFor(
   name: string,
-  values: Partial<ReturnType<typeof argumentsOf<typeof RUN_OPTIONS>>['values']>,
+  values: Values<typeof PROGRAM_FLAGS> & Partial<Values<typeof RUN_FLAGS>>,
   command: readonly string[],
-  environment: Variables,
+  environment: Environment,
 ): RunOptions {
   if (command.length === 0) throw new Error(`There is no command to run; write blumfeld ${name} -- npm test`);
-  const variables = [VARIABLE, ...(values.env ?? []).flatMap((names) => names.split(','))];
+  const variables = [VARIABLE, ...values.env.flatMap((names) => names.split(','))];
   const wrong = variables.find((one) => !/^[^=\s\0]+$/.test(one));
   if (wrong !== undefined)
     throw new Error(`--env ${wrong} is not the name of a variable; its value will be the address of the broker`);
-  const control = controlConfigOf({ ...values, 'no-control': values.control === undefined }, environment);
+  const control = values.control === undefined ? undefined : controlConfigOf(values, environment);
   return {
     broker: {
       ...securityOptions(values, environment, new NodeFiles()),
       ...(control === undefined ? {} : { control }),
       ...likeOf(values.like, environment),
-      likeProduction: values['like-production'] === true,
+      likeProduction: values['like-production'],
       port: 0,
       schemaRegistry: { port: 0, schemas: schemasOf(values.schema) },
       sources: [
         { origin: 'default', values: new Map([['listeners', 'PLAINTEXT://127.0.0.1:0']]) },
-        { origin: '--override', values: new Map((values.override ?? []).map(overrideOf)) },
+        { origin: '--override', values: new Map(values.override.map(overrideOf)) },
       ],
-      topics: (values.topic ?? []).map((text) => topicOfText(text, '--topic')),
+      topics: values.topic.map((text) => topicOfText(text, '--topic')),
     },
     variables,
     command,
@@ -69,16 +67,13 @@ export function optionsFor(
 }
 
 /** Splits the arguments at `--`, or before the first argument that is neither an option nor an option's value. */
-export function splitAtCommand(
-  args: readonly string[],
-  options: Readonly<Record<string, { readonly type: string }>>,
-): readonly [own: readonly string[], command: readonly string[]] {
+export function splitAtCommand(args: readonly string[], flags: Flags) {
   let at = 0;
   while (at < args.length) {
     const arg = args[at] ?? '';
-    if (arg === '--') return [args.slice(0, at), args.slice(at + 1)];
-    if (!arg.startsWith('-')) return [args.slice(0, at), args.slice(at)];
-    at += Object.hasOwn(options, arg.slice(2)) && options[arg.slice(2)]?.type === 'string' ? 2 : 1;
+    if (arg === '--') return { own: args.slice(0, at), positionals: args.slice(at + 1) };
+    if (!arg.startsWith('-')) return { own: args.slice(0, at), positionals: args.slice(at) };
+    at += flags[arg.slice(2)]?.value === undefined ? 1 : 2;
   }
-  return [args, []];
+  return { own: args, positionals: [] };
 }

@@ -3,19 +3,29 @@
  * environment variables. `blumfeld run` exits with the exit status of the command.
  */
 import { Broker } from '../../broker/broker.ts';
-import { messageOf } from '../../basics/thrown.ts';
 import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
-import { RUN_HELP } from '../help.ts';
+import { command } from '../command.ts';
 import { environmentFor } from './environment.ts';
-import { runOptions } from './options.ts';
+import { optionsFor, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
 
 /** This process forwards these signals to the command. */
 const FOR_COMMAND = ['SIGTERM', 'SIGHUP'] as const;
 /** A terminal sends these signals to both processes. So this process forwards them only if it has no terminal. */
 const OF_KEYBOARD = ['SIGINT', 'SIGQUIT'] as const;
 
+export const RUN = command({
+  usage: '[options] -- COMMAND',
+  about:
+    "runs a command together with a temporary broker. `KAFKA_BOOTSTRAP_SERVERS` contains the broker's address, and " +
+    '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
+    '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
+  flags: RUN_FLAGS,
+  split: splitAtCommand,
+  run: ({ values, positionals }, name) => run(optionsFor(name, values, positionals, process.env)),
+});
+
 /** Returns the exit code of the command. */
-export async function run(args: readonly string[]): Promise<number> {
+async function run(options: RunOptions): Promise<number> {
   let broker: Broker | undefined;
   let program: Program | undefined;
   let early: NodeJS.Signals | undefined;
@@ -24,11 +34,6 @@ export async function run(args: readonly string[]): Promise<number> {
     else program.signal(signal);
   };
   try {
-    const options = runOptions(args, process.env);
-    if (options === undefined) {
-      process.stdout.write(RUN_HELP);
-      return 0;
-    }
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
     for (const signal of FOR_COMMAND) process.on(signal, pass);
     for (const signal of OF_KEYBOARD) process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : pass(name)));
@@ -43,9 +48,6 @@ export async function run(args: readonly string[]): Promise<number> {
       process.stderr.write(`blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`);
     });
     return await program.status;
-  } catch (error) {
-    process.stderr.write(`blumfeld: ${messageOf(error)}\n`);
-    return 1;
   } finally {
     await broker?.stop();
   }

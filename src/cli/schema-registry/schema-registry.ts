@@ -9,9 +9,8 @@ import { workerThreads } from '../../broker/storage/worker-threads.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { hostOf, portOf } from '../arguments.ts';
-import type { Command, Values } from '../client/command.ts';
-import { SCHEMA_REGISTRY_HELP } from '../help.ts';
+import { hostOf, portOf, single, type Values } from '../flags.ts';
+import { clientCommand, WITHOUT_JSON } from '../client/command.ts';
 import { loginIn } from './login.ts';
 import {
   kafkaSettings,
@@ -24,24 +23,32 @@ import {
 } from './settings.ts';
 import { onSignals } from '../signals.ts';
 
+const FLAGS = {
+  port: single('N', 'port of the registry; 0 selects a free port', { parse: portOf, otherwise: '8081' }),
+  host: single('HOST', 'address to listen on', { parse: hostOf, otherwise: 'all addresses of this machine' }),
+  topic: single('NAME', 'topic that stores the schemas', { otherwise: '`_schemas`' }),
+  'ready-file': single('FILE', 'file that exists while the registry is ready, with its address'),
+  ...WITHOUT_JSON,
+};
+
 /** Flags override the variables. */
-function placeOf(values: Values, settings: RegistrySettings) {
+function placeOf(values: Values<typeof FLAGS>, settings: RegistrySettings) {
   const listener = listenerIn(settings);
-  const given = values.text('host');
-  const host = given === undefined ? listener.host : hostOf(given);
-  return { port: portOf(values.text('port') ?? listener.port), host: host === '0.0.0.0' ? '' : host };
+  const host = values.host ?? listener.host;
+  return { port: values.port ?? portOf(listener.port), host: host === '0.0.0.0' ? '' : host };
 }
 
-export const SCHEMA_REGISTRY: Command = {
-  help: SCHEMA_REGISTRY_HELP,
-  options: { port: { type: 'string' }, host: { type: 'string' }, topic: { type: 'string' }, 'ready-file': { type: 'string' } },
+export const SCHEMA_REGISTRY = clientCommand({
+  usage: '[options]',
+  about: 'runs a schema registry for any Kafka cluster until SIGTERM, SIGINT or SIGHUP',
+  flags: FLAGS,
   properties: (environment) => kafkaSettings(registrySettings(environment)),
   action(values, positionals) {
     if (positionals.length > 0) throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
     const settings = registrySettings(process.env);
     const [place, { usesTls }, defaultLevel] = [placeOf(values, settings), listenerIn(settings), levelIn(settings)];
-    const topic = values.text('topic') ?? kafkaSettings(settings).get('topic');
-    const [readyFile, files] = [values.text('ready-file'), new NodeFiles()];
+    const topic = values.topic ?? kafkaSettings(settings).get('topic');
+    const [readyFile, files] = [values['ready-file'], new NodeFiles()];
     return async ({ client }) => {
       const stopped = new Promise<void>((resolve) => onSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without this code.
@@ -68,4 +75,4 @@ export const SCHEMA_REGISTRY: Command = {
       }
     };
   },
-};
+});

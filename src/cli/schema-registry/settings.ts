@@ -1,4 +1,5 @@
 /** Settings of `blumfeld schema-registry`, with the names of Confluent's registry and of its image `cp-schema-registry`. */
+import type { Environment } from '../../basics/environment.ts';
 import { configsOfListener } from '../../config/listener-configs.ts';
 import { type Level, LEVELS } from '../../registry/entities.ts';
 import type { TlsServerTerms } from '../../world/network.ts';
@@ -14,7 +15,6 @@ const SEPARATORS: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-'
 const KNOWN =
   /^(?:listeners|kafkastore\..*|ssl\..*|authentication\..*|host\.name|debug|url|opts|heap\.opts|jvm\..*|jmx\..*|log4j\..*|(?:leader|master)\.eligibility|schema\.registry\..*|inter\.instance\..*|port.*|service\..*)$/;
 
-export type Environment = Readonly<Record<string, string | undefined>>;
 export type RegistrySettings = ReadonlyMap<string, string>;
 
 /** The image derives the names of settings from variables: `SCHEMA_REGISTRY_HOST_NAME` is `host.name`. */

@@ -1,10 +1,9 @@
 /** `blumfeld schema diff`: compares versions of a subject, or a version and a file. */
 import type { NewSchema } from '../../registry/client/schema-registry.ts';
 import { comparedLines, type Line, readable } from '../../registry/schema-text.ts';
-import type { Values } from '../client/command.ts';
 import { Failure } from '../client/failure.ts';
 import type { RegistrySession } from '../client/registry.ts';
-import { schemaIn } from '../client/schema-file.ts';
+import { type FileValues, schemaIn } from '../client/schema-file.ts';
 
 /** Unchanged lines around each change. */
 const CONTEXT = 3;
@@ -15,7 +14,11 @@ interface Compared {
 }
 
 /** Compares the last two versions, or the given ones. A single version or file is compared with the latest version. */
-export async function diff(call: RegistrySession, [subject = '', ...given]: readonly string[], values: Values): Promise<void> {
+export async function diff(
+  call: RegistrySession,
+  [subject = '', ...given]: readonly string[],
+  values: FileValues,
+): Promise<void> {
   const { registry, signal, out, isJson } = call;
   const compared = async (text: string): Promise<Compared> => {
     if (!/^(?:\d+|latest)$/.test(text)) return { name: text, schema: await schemaIn(text, values, call) };

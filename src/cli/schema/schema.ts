@@ -3,25 +3,28 @@ import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { NewSchema, RegisteredSchema } from '../../registry/client/schema-registry.ts';
 import { problemsIn } from '../../registry/schema-problems.ts';
 import { readable } from '../../registry/schema-text.ts';
-import { type Action, checkOtherFlags, type Command, type Values } from '../client/command.ts';
+import { clientCommand } from '../client/command.ts';
 import { EXIT, Failure } from '../client/failure.ts';
-import {
-  clusterRegistry,
-  missingAsUndefined,
-  namedRegistry,
-  REGISTRY_OPTIONS,
-  type RegistrySession,
-} from '../client/registry.ts';
-import { schemaIn } from '../client/schema-file.ts';
-import { SCHEMA_HELP } from '../help.ts';
+import { clusterRegistry, missingAsUndefined, namedRegistry, REGISTRY_FLAGS, type RegistrySession } from '../client/registry.ts';
+import { FILE_FLAGS, schemaIn } from '../client/schema-file.ts';
+import { toggle, type Values } from '../flags.ts';
 import { diff } from './differences.ts';
+
+const FLAGS = {
+  deleted: toggle('includes what is deleted, but not permanently', { of: 'list' }),
+  permanent: toggle('makes it impossible to restore the schema, or to read its records', { of: 'delete' }),
+  ...FILE_FLAGS,
+  ...REGISTRY_FLAGS,
+};
+
+type Given = Values<typeof FLAGS>;
 
 interface Subcommand {
   /** How to write the arguments, which follow the subcommand. */
   readonly usage: string;
   readonly least: number;
   readonly most: number;
-  run(call: RegistrySession, names: readonly string[], values: Values): Promise<void>;
+  run(call: RegistrySession, names: readonly string[], values: Given): Promise<void>;
 }
 
 const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
@@ -32,29 +35,22 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   delete: { usage: 'SUBJECT [VERSION]', least: 1, most: 2, run: remove },
   diff: { usage: 'SUBJECT [VERSION|FILE] [VERSION|FILE]', least: 1, most: 3, run: diff },
 };
-const OF_FILES = ['type', 'reference'];
-const FLAGS = { list: ['deleted'], delete: ['permanent'] };
 
 /** Number of requests at the same time. */
 const AT_ONCE = 8;
 
-export const SCHEMA: Command = {
-  help: SCHEMA_HELP,
-  options: {
-    deleted: { type: 'boolean' },
-    permanent: { type: 'boolean' },
-    type: { type: 'string' },
-    reference: { type: 'string', multiple: true },
-    ...REGISTRY_OPTIONS,
-  },
-  action(values, [name = '', ...names]): Action {
-    const subcommand = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
-    if (subcommand === undefined)
-      throw new Error(`Write blumfeld schema ${Object.keys(SUBCOMMANDS).join('|')}; see blumfeld schema --help`);
-    checkOtherFlags('schema', name, FLAGS, values, () => true);
-    const forFiles = ['register', 'check', 'diff'].includes(name) ? undefined : OF_FILES.find((flag) => values.has(flag));
-    if (forFiles !== undefined) throw new Error(`--${forFiles} describes a file, and blumfeld schema ${name} takes none`);
-    const { usage, least, most, run } = subcommand;
+export const SCHEMA = clientCommand({
+  choices: [Object.keys(SUBCOMMANDS)],
+  usage: '[SUBJECT] [VERSION|FILE]',
+  about: 'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
+  flags: FLAGS,
+  refuses: () => true,
+  action(values, [name = '', ...names]) {
+    if (!['register', 'check', 'diff'].includes(name) && (values.type !== undefined || values.reference.length > 0))
+      throw new Error(
+        `--${values.type === undefined ? 'reference' : 'type'} describes a file, and blumfeld schema ${name} takes none`,
+      );
+    const { usage, least, most, run } = SUBCOMMANDS[name] as Subcommand;
     if (names.length < least || names.length > most) throw new Error(`Write blumfeld schema ${name} ${usage}`);
     const named = namedRegistry(values, process.env);
     return async (session) => {
@@ -62,12 +58,12 @@ export const SCHEMA: Command = {
       await run({ ...session, registry, signal: new AbortController().signal }, names, values);
     };
   },
-};
+});
 
-async function list(call: RegistrySession, [subject]: readonly string[], values: Values): Promise<void> {
+async function list(call: RegistrySession, [subject]: readonly string[], values: Given): Promise<void> {
   const { registry, signal, out, isJson } = call;
-  if (subject !== undefined) return listVersions(call, subject, values.has('deleted'));
-  const subjects = await registry.subjects(values.has('deleted'), signal);
+  if (subject !== undefined) return listVersions(call, subject, values.deleted);
+  const subjects = await registry.subjects(values.deleted, signal);
   const rows = await allOf(subjects, async ({ subject: name, isDeleted }) => {
     const latest = isDeleted ? undefined : await registry.version(name, 'latest', signal);
     return { subject: name, version: latest?.version ?? null, id: latest?.id ?? null, type: latest?.schemaType ?? null };
@@ -136,7 +132,7 @@ function versionOf(text = 'latest'): number | 'latest' {
   return Number(text);
 }
 
-async function register(call: RegistrySession, [subject = '', file = '']: readonly string[], values: Values): Promise<void> {
+async function register(call: RegistrySession, [subject = '', file = '']: readonly string[], values: Given): Promise<void> {
   const { registry, signal, out, isJson } = call;
   const schema = await schemaIn(file, values, call);
   try {
@@ -150,7 +146,7 @@ async function register(call: RegistrySession, [subject = '', file = '']: readon
   }
 }
 
-async function check(call: RegistrySession, [subject = '', file = '']: readonly string[], values: Values): Promise<void> {
+async function check(call: RegistrySession, [subject = '', file = '']: readonly string[], values: Given): Promise<void> {
   const { registry, signal, out, isJson } = call;
   const level = await requireCompatible(call, subject, file, await schemaIn(file, values, call));
   const exists = (await missingAsUndefined(() => registry.versions(subject, signal))) !== undefined;
@@ -184,9 +180,9 @@ async function requireCompatible(
 async function remove(
   { registry, signal, out, isJson }: RegistrySession,
   [subject = '', text]: readonly string[],
-  values: Values,
+  values: Given,
 ): Promise<void> {
-  const isPermanent = values.has('permanent');
+  const isPermanent = values.permanent;
   const given = text === undefined ? undefined : versionOf(text);
   const version = given === 'latest' ? (await registry.version(subject, given, signal)).version : given;
   await registry.delete({ subject, version }, isPermanent, signal);

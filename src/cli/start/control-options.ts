@@ -1,21 +1,33 @@
 /** Parses the flags of the control interface, which several commands share. */
+import type { Environment } from '../../basics/environment.ts';
 import type { ControlConfig, RegistryConfig } from '../../broker/laboratory/control-config.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from '../../broker/laboratory/registry-config.ts';
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { PublishedAddress } from '../../world/node-addresses.ts';
-import { type argumentsOf, portOf } from '../arguments.ts';
+import { portOf, repeated, single, toggle, type Values } from '../flags.ts';
 
-export const CONTROL_OPTIONS = {
-  control: { type: 'string' },
-  'no-control': { type: 'boolean' },
-  'control-host': { type: 'string', multiple: true },
-  'schema-registry': { type: 'string' },
-  'schema-registry-ca': { type: 'string' },
-  schema: { type: 'string', multiple: true },
-} as const;
+export const REGISTRY_CA_FLAG = single('FILE', 'PEM file with the CA of a registry that uses https', {
+  otherwise: '`BLUMFELD_SCHEMA_REGISTRY_CA`, else the CAs that Node.js trusts',
+});
 
-type Flags = Partial<ReturnType<typeof argumentsOf<typeof CONTROL_OPTIONS>>['values']>;
+export const CONTROL_FLAGS = {
+  control: single('PORT', 'port of [the control interface](console.md#the-control-interface); 0 selects a free port', {
+    parse: portOf,
+    otherwise: '9080, or the next free port',
+  }),
+  'no-control': toggle('disables the control interface'),
+  'control-host': repeated('NAME', 'another host name for the control interface', {
+    otherwise: '`localhost` and the hosts in `advertised.listeners`',
+  }),
+  'schema-registry': single('PORT', "port of the broker's own registry (0: a free one), or the URL of one for the console", {
+    otherwise: '`BLUMFELD_SCHEMA_REGISTRY`, else 8081 with `--schema` or in a container',
+  }),
+  'schema-registry-ca': REGISTRY_CA_FLAG,
+  schema: repeated('SUBJECT=FILE', 'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)'),
+};
+
+type Flags = Values<typeof CONTROL_FLAGS>;
 
 interface ContainerOptions {
   readonly isInContainer?: boolean;
@@ -31,8 +43,8 @@ export const REGISTRY_PORT = 8081;
 
 /** Returns undefined if the control interface is disabled. */
 export function controlConfigOf(
-  flags: Flags,
-  environment: Readonly<Record<string, string | undefined>>,
+  flags: Partial<Flags>,
+  environment: Environment,
   { isInContainer = false, published }: ContainerOptions = {},
 ): ControlConfig | undefined {
   if (flags['no-control'] === true) return undefined;
@@ -40,7 +52,7 @@ export function controlConfigOf(
   if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token))
     throw new SettingsError(`${TOKEN} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`);
   return {
-    port: flags.control === undefined ? undefined : portOf(flags.control, '--control'),
+    port: flags.control,
     host: isInContainer ? '' : undefined,
     names: [
       ...(flags['control-host'] ?? []).flatMap((names) => names.split(',')),
@@ -50,8 +62,6 @@ export function controlConfigOf(
     ...registryConfigOf(flags['schema-registry'], flags['schema-registry-ca'], environment),
   };
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Another registry than the broker's own. */
 export const registryConfigOf = (
@@ -90,8 +100,8 @@ export function ownRegistryOf(
 }
 
 /** Parses the values of `--schema`. Returns the paths of the files by subject, and undefined if there are none. */
-export function schemasOf(texts: readonly string[] | undefined): Readonly<Record<string, string>> | undefined {
-  if (texts === undefined) return undefined;
+export function schemasOf(texts: readonly string[]): Readonly<Record<string, string>> | undefined {
+  if (texts.length === 0) return undefined;
   return Object.fromEntries(
     texts.map((text) => {
       const [, subject, file] = /^([^=]+)=(.+)$/.exec(text) ?? [];

@@ -3,12 +3,13 @@
  * sources.
  */
 import { resolve } from 'node:path';
+import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
 import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { sourceOfEnvironment, topicOfText, topicsOfEnvironment } from '../../broker/settings/environment.ts';
 import { withProvidedValues } from '../../broker/settings/config-providers.ts';
 import { withImageSecurity } from '../../broker/security/image-security.ts';
-import { LOG_LEVELS, type LogLevel } from '../../broker/logger.ts';
+import { LOG_LEVELS } from '../../broker/logger.ts';
 import { withListeners } from '../../broker/connections/older-listeners.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
@@ -16,40 +17,50 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { hostInAddress } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import { argumentsOf, hostOf, portOf } from '../arguments.ts';
+import type { Arguments } from '../arguments.ts';
+import { hostOf, oneOf, portOf, repeated, single, toggle } from '../flags.ts';
 import { publishedOf } from './container.ts';
-import { CONTROL_OPTIONS, controlConfigOf, ownRegistryOf } from './control-options.ts';
+import { CONTROL_FLAGS, controlConfigOf, ownRegistryOf } from './control-options.ts';
 import { dataDirectory, volumeWarnings } from './data-volumes.ts';
 import { readNodeControl } from '../cluster/node-control.ts';
 import { withOneController } from './one-controller.ts';
-import { SECURITY_OPTIONS, securityOptions } from './security-options.ts';
+import { SECURITY_FLAGS, securityOptions } from './security-options.ts';
 
 const DEFAULT_DATA_DIR = './data';
 
-/** Options of `blumfeld start` and `blumfeld cluster`. */
-export const NODE_OPTIONS = {
-  port: { type: 'string' },
-  host: { type: 'string' },
-  'data-dir': { type: 'string' },
-  temporary: { type: 'boolean' },
-  'stop-at-eof': { type: 'boolean' },
-  requests: { type: 'boolean' },
-  topic: { type: 'string', multiple: true },
-  override: { type: 'string', multiple: true },
-  like: { type: 'string' },
-  'like-production': { type: 'boolean' },
-  'log-level': { type: 'string' },
-  ...CONTROL_OPTIONS,
-  ...SECURITY_OPTIONS,
-} as const;
+/** Flags of all commands that start brokers. */
+export const BROKER_FLAGS = {
+  topic: repeated('NAME[:PARTITIONS]', 'creates this topic at startup, if it does not exist'),
+  override: repeated('KEY=VALUE', "sets one of Apache Kafka's settings"),
+  like: single('kafka:2.8', 'behaves like [an older release](older-releases.md) of Apache Kafka, from 0.11 to 3.9', {
+    otherwise: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
+  }),
+  'like-production': toggle("uses Apache Kafka's defaults instead of [those for development](settings.md)"),
+  ...SECURITY_FLAGS,
+};
 
-const OPTIONS = {
-  ...NODE_OPTIONS,
-  'ready-file': { type: 'string' },
-  'in-container': { type: 'boolean' },
-  published: { type: 'string' },
-  'write-settings': { type: 'string' },
-} as const;
+/** Flags of `blumfeld start` and `blumfeld cluster`. */
+export const NODE_FLAGS = {
+  temporary: toggle('keeps the data in a new temporary directory, and deletes it at the end'),
+  'stop-at-eof': toggle('also stops when standard input ends, and so with the program that started it'),
+  requests: toggle('[records requests](testing.md#requests) from startup on, instead of from the first call that returns them'),
+  ...BROKER_FLAGS,
+  'log-level': single('LEVEL', '`error`, `warn`, `info` or `debug`', { parse: oneOf(LOG_LEVELS), default: 'warn' }),
+  ...CONTROL_FLAGS,
+};
+
+export const START_FLAGS = {
+  port: single('N', 'port of the first listener; 0 selects a free port', { parse: portOf, otherwise: '`listeners`, else 9092' }),
+  host: single('HOST', 'address or name of this machine for all listeners', { otherwise: '`listeners`, else all addresses' }),
+  'data-dir': single('DIR', 'data directory', { otherwise: `\`log.dirs\` or \`log.dir\`, else \`${DEFAULT_DATA_DIR}\`` }),
+  ...NODE_FLAGS,
+  'ready-file': single('FILE', 'file that exists while the broker serves clients, with its addresses'),
+  'in-container': toggle('behaves like [the image](image.md): variables override the file, and outside clients get `localhost`'),
+  published: single('HOST[:PORT]', 'address to advertise to clients that connect through a published port of the container', {
+    otherwise: '`localhost`, and the port to which the client connected',
+  }),
+  'write-settings': single('FILE', 'writes all settings to this properties file instead of starting a broker'),
+};
 
 export type StartOptions = BrokerSources & {
   readonly clock: NodeClock;
@@ -68,20 +79,11 @@ export type StartOptions = BrokerSources & {
   readonly isIdle: boolean;
 };
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-/** Returns undefined if the user asks for help. Throws an Error whose message is one sentence. */
-export function startOptions(args: readonly string[], environment: Environment): StartOptions | undefined {
-  const { values, positionals } = argumentsOf('start', args, OPTIONS);
-  if (values.help === true) return undefined;
-  const level = values['log-level'] ?? 'warn';
-  if (!(LOG_LEVELS as readonly string[]).includes(level))
-    throw new SettingsError(`--log-level ${level} is not one of ${LOG_LEVELS.join(', ')}`);
-  const likeProduction = values['like-production'] === true;
-  const port = values.port === undefined ? undefined : portOf(values.port);
-  const isInContainer = values['in-container'] === true;
+/** Throws an Error whose message is one sentence. */
+export function startOptions({ values, positionals }: Arguments<typeof START_FLAGS>, environment: Environment): StartOptions {
+  const { 'log-level': logLevel, 'like-production': likeProduction, port, 'in-container': isInContainer } = values;
   const files = new NodeFiles();
-  const written = sourcesOf(environment, positionals, values.override ?? [], isInContainer);
+  const written = sourcesOf(environment, positionals, values.override, isInContainer);
   const given = withProvidedValues(written, environment, files);
   const node = isInContainer ? withOneController(given) : { sources: given, isIdle: false };
   const sources = [...withImageSecurity(withListeners(node.sources, port), environment, files)];
@@ -99,15 +101,15 @@ export function startOptions(args: readonly string[], environment: Environment):
     file === undefined || control === undefined || control.token !== undefined ? undefined : readNodeControl(files, file);
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
-    topics: [...topicsOfEnvironment(environment), ...(values.topic ?? []).map((text) => topicOfText(text, '--topic'))],
+    topics: [...topicsOfEnvironment(environment), ...values.topic.map((text) => topicOfText(text, '--topic'))],
     clock: new NodeClock(),
-    logLevel: level as LogLevel,
+    logLevel,
     likeProduction,
     ...likeOf(values.like, environment),
     readyFile: values['ready-file'],
     isInContainer,
-    stopAtEof: values['stop-at-eof'] === true,
-    requests: values.requests === true,
+    stopAtEof: values['stop-at-eof'],
+    requests: values.requests,
     settingsFile: values['write-settings'],
     isIdle: node.isIdle,
     ...securityOptions(values, environment, files),
@@ -154,10 +156,10 @@ export function overrideOf(text: string): [string, string] {
 }
 
 /** Whether the data goes to a temporary directory. */
-export function isTemporaryOf(values: { readonly temporary?: boolean; readonly 'data-dir'?: string }): boolean {
-  if (values.temporary === true && values['data-dir'] !== undefined)
+export function isTemporaryOf(values: { readonly temporary: boolean; readonly 'data-dir': string | undefined }): boolean {
+  if (values.temporary && values['data-dir'] !== undefined)
     throw new SettingsError(`--temporary deletes the data at the end; leave it out to keep the data in ${values['data-dir']}`);
-  return values.temporary === true;
+  return values.temporary;
 }
 
 /** A broker without a data directory in its settings uses a temporary one. */

@@ -1,20 +1,20 @@
 /** Parses `--tls auto` and `--user` for the commands that start brokers. */
+import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
 import { fileText } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
+import { repeated, single, type Values } from '../flags.ts';
 
-export const SECURITY_OPTIONS = { tls: { type: 'string' }, user: { type: 'string', multiple: true } } as const;
-
-interface Given {
-  readonly tls?: string | undefined;
-  readonly user?: readonly string[] | undefined;
-}
+export const SECURITY_FLAGS = {
+  tls: single('auto', '[enables TLS](security.md) with a CA and certificates that the first start creates'),
+  user: repeated('NAME[:PASSWORD]', 'user for SASL. Without PASSWORD, reads `BLUMFELD_PASSWORD_NAME`; `:@FILE` reads a file'),
+};
 
 /** Throws SettingsError, which never repeats a password. */
 export function securityOptions(
-  { tls, user = [] }: Given,
-  environment: Readonly<Record<string, string | undefined>>,
+  { tls, user }: Values<typeof SECURITY_FLAGS>,
+  environment: Environment,
   files: Files,
 ): Pick<BrokerSources, 'tls' | 'users'> {
   if (tls !== undefined && tls !== 'auto')
@@ -31,11 +31,7 @@ export function securityOptions(
 }
 
 /** Parses `NAME:PASSWORD`, `NAME:@FILE`, or `NAME` with the password in an environment variable. */
-function userOf(
-  text: string,
-  environment: Readonly<Record<string, string | undefined>>,
-  files: Files,
-): readonly [string, string] {
+function userOf(text: string, environment: Environment, files: Files): readonly [string, string] {
   const [, name = '', given] = /^([^:]*)(?::([\s\S]*))?$/.exec(text) ?? [];
   if (name === '') throw new SettingsError('--user has no name; write --user NAME or NAME:PASSWORD');
   const variable = `BLUMFELD_PASSWORD_${name.toUpperCase().replaceAll(/[^A-Z\d]/g, '_')}`;

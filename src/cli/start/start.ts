@@ -7,17 +7,16 @@ import { isWildcard, listenerConfigs } from '../../broker/connections/listener-c
 import { withKnownHosts } from '../../broker/connections/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
-import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { kafkaReadyLines } from './container.ts';
 import { controlAddress } from './control-options.ts';
-import { SETTINGS_HELP, START_HELP } from '../help.ts';
+import { command } from '../command.ts';
 import { writeNodeControl } from '../cluster/node-control.ts';
 import { type ReadyFacts, readyMessage } from './ready-message.ts';
 import { onEndOfInput, onSignals } from '../signals.ts';
-import { type StartOptions, startOptions } from './options.ts';
+import { START_FLAGS, type StartOptions, startOptions } from './options.ts';
 
 /**
  * If a signal arrives or the disk fails during startup, the process waits this long for the startup to complete, and then exits.
@@ -27,16 +26,15 @@ const START_GRACE_MS = 1000;
 /** A process without a timer or an open socket would exit. */
 const KEEP_ALIVE_MS = 86_400_000;
 
-/** Returns the exit code. */
-export async function start(args: readonly string[]): Promise<number> {
-  // The broker continues to run if the reader of these streams has closed them, or if the disk for its output is full.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  try {
+export const START = command({
+  usage: '[server.properties] [options]',
+  about: 'runs a broker until SIGTERM, SIGINT or SIGHUP',
+  note:
+    'Settings come from environment variables (KAFKA_LOG_RETENTION_MS, KAFKA_CFG_..., KAFKA_CREATE_TOPICS), then the ' +
+    'properties file, then the options; later ones override earlier ones.',
+  flags: START_FLAGS,
+  async run(args) {
     const options = startOptions(args, process.env);
-    if (options === undefined) {
-      process.stdout.write(START_HELP + SETTINGS_HELP);
-      return 0;
-    }
     if (options.settingsFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));
       await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
@@ -73,11 +71,8 @@ export async function start(args: readonly string[]): Promise<number> {
       if (options.readyFile !== undefined) new NodeFiles().remove(options.readyFile);
       await broker.stop();
     }
-  } catch (error) {
-    process.stderr.write(`${sentenceOf(error)}\n`);
-    return 1;
-  }
-}
+  },
+});
 
 function promiseOf<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
   let resolve: (value: T) => void = () => undefined;
@@ -123,9 +118,4 @@ function readyFacts(broker: Broker, options: StartOptions): ReadyFacts {
     control: controlAddress(broker, options.control),
     schemaRegistry: broker.schemaRegistryUrl,
   };
-}
-
-/** If the startup fails, the command prints this sentence, without a stack trace. */
-function sentenceOf(error: unknown): string {
-  return `blumfeld: ${messageOf(error)}`;
 }

@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { argumentsOf } from '../../../src/cli/arguments.ts';
+import { START } from '../../../src/cli/start/start.ts';
 import { dataDirSource } from '../../../src/broker/storage/data-dir-option.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { startOptions } from '../../../src/cli/start/options.ts';
@@ -27,7 +29,7 @@ describe('The option for data directories', () => {
   /** Returns the directories that the library derives from the text. The command has to derive the same directories. */
   const directoriesOf = (text: string): readonly string[] => {
     const ofLibrary = new Settings([dataDirSource(text, 'options', new NodeFiles())]).list('log.dirs');
-    const ofCommand = new Settings(startOptions(['--data-dir', text], {})?.sources ?? []).list('log.dirs');
+    const ofCommand = new Settings(startOptions(argumentsOf('start', START, ['--data-dir', text]), {}).sources).list('log.dirs');
     expect(ofCommand).to.deep.equal(ofLibrary);
     return ofLibrary;
   };
