@@ -422,9 +422,7 @@ describe('the code', () => {
           '~/\\.ca' + 'che',
         ].join('|'),
       );
-      const texts = [...codeFiles, ...documents, ...filesBelow('compat', 'run'), 'Makefile', '.ci/run'].filter((one) =>
-        existsSync(one),
-      );
+      const texts = [...codeFiles, ...documents, ...scripts].filter((one) => existsSync(one));
       expect(linesWith(texts, path, (one) => readFileSync(one, 'utf8'))).to.deep.equal([]);
     });
   });
