@@ -49,7 +49,7 @@ const CODEC = /wire\/generated\/(?!server-apis)[a-z-]+\.js$/;
 
 rmSync(bin, { recursive: true, force: true });
 const source = join(here, '../src');
-const ofLibrary = await bundleLibrary(COMMON, source, bin);
+const ofLibrary = await bundleLibrary(COMMON, bin);
 const entryPoints = {
   command: join(source, 'cli/main.js'),
   start: join(source, 'cli/start/start.js'),

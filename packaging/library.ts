@@ -4,17 +4,13 @@
  * program that uses both gets the same `Broker` class. The types also exist in both forms.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync } from 'esbuild';
-import { rolldown } from 'rolldown';
-import { dts } from 'rolldown-plugin-dts';
 import { inputsOf } from './notices.ts';
+import { bundleTypes } from './types.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
-
-/** The modules with a public class, as in classes.ts. */
-const ENTRIES = ['broker/broker', 'broker/cluster'];
 
 /**
  * Loads the classes from the parts. Bundlers also find the parts, because the path has a fixed beginning and end.
@@ -26,7 +22,7 @@ export const { Broker, Cluster } = library;
 const CODE_OF = 'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`);';
 
 /** Returns the paths of the bundled files. */
-export async function bundleLibrary(options: BuildOptions, compiled: string, bin: string): Promise<string[]> {
+export async function bundleLibrary(options: BuildOptions, bin: string): Promise<string[]> {
   mkdirSync(bin, { recursive: true });
   const { metafile } = buildSync({
     ...options,
@@ -37,33 +33,7 @@ export async function bundleLibrary(options: BuildOptions, compiled: string, bin
   });
   writeFileSync(join(bin, 'broker.js'), "export { Broker, Cluster } from './broker.cjs';\n");
 
-  const ofTypes = await bundleTypes(compiled, join(bin, 'types'));
+  const ofTypes = await bundleTypes(here, join(bin, 'types'));
   writeFileSync(join(bin, 'broker.d.ts'), "export * from './types/library.js';\n");
   return [...inputsOf(metafile), ...ofTypes];
-}
-
-/** Writes the declarations of the entries, and all that they refer to, into one file that TypeScript reads as CommonJS. */
-async function bundleTypes(compiled: string, types: string): Promise<string[]> {
-  const entry = join(compiled, 'library.d.ts');
-  const isDeclaration = /\.ts$/;
-  const bundle = await rolldown({
-    input: { library: entry },
-    external: /^node:/,
-    plugins: [
-      {
-        name: 'declarations',
-        resolveId: (id, importer) =>
-          id === entry
-            ? id
-            : isDeclaration.test(id)
-              ? join(dirname(importer ?? ''), id.replace(isDeclaration, '.d.ts'))
-              : undefined,
-        load: (id) => (id === entry ? ENTRIES.map((path) => `export * from './${path}.ts';`).join('\n') : undefined),
-      },
-      dts({ dtsInput: true, tsconfig: false }),
-    ],
-  });
-  const { output } = await bundle.write({ dir: types, format: 'es' });
-  writeFileSync(join(types, 'package.json'), '{ "type": "commonjs" }\n');
-  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 }

@@ -218,11 +218,15 @@ describe('the npm package', function () {
     const program = `
       type IsAny<T> = 0 extends 1 & T ? true : false;
       import { Broker, type BrokerOptions, Cluster, type ClusterOptions } from 'blumfeld';
+      import type { Condition, Faults, Message } from 'blumfeld';
       const options: BrokerOptions = { port: 0, topics: { orders: 3 }, clock: 'virtual' };
       export const started: Promise<Broker> = Broker.start(options);
       export const servers = started.then(({ bootstrapServers }) => bootstrapServers.split(','));
       const several: ClusterOptions = { brokers: 3, topics: { orders: { partitions: 6, replicas: 3 } } };
       export const killed = Cluster.start(several).then(({ brokers }) => brokers[1]?.kill());
+      const condition = { topic: 'orders', messages: 1 } satisfies Condition;
+      export const messages: Promise<readonly Message[]> = started.then((broker) => broker.waitFor(condition));
+      export const faults: Promise<Faults> = started.then((broker) => broker.faults);
       export const isTyped: IsAny<Broker> | IsAny<Cluster> = false;`;
     const files = ['program.mts', 'program.cts'];
     for (const name of files) writeFileSync(join(folder, name), program);
@@ -231,8 +235,8 @@ describe('the npm package', function () {
     expect(execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })).to.equal('');
   });
 
-  for (const name of ['first-release', 'second-release', 'third-release'])
-    it(`compiles and runs a program written for the ${name.replace('-', ' ')}`, () => {
+  for (const name of ['first-release', 'second-release', 'third-release', 'internals'])
+    it(`compiles and runs the kept program ${name}.mts`, () => {
       const program = resolve('test/fixtures/programs', `${name}.mts`);
       writeFileSync(join(folder, `${name}.mts`), readFileSync(program));
       // The test above checks the package's types.

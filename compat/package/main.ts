@@ -65,11 +65,12 @@ const RUNNERS: readonly (readonly [command: string, file: string, text: string])
   ['node --test own.mjs', 'own.mjs', `import { it } from 'node:test';\n${IMPORTED}${TEST}`],
 ];
 
-const PROGRAM = `import { Broker, type BrokerOptions } from 'blumfeld';
+const PROGRAM = `import { Broker, type BrokerOptions, type Message } from 'blumfeld';
 type IsAny<T> = 0 extends 1 & T ? true : false;
 const options: BrokerOptions = { port: 0, topics: { orders: 3 }, clock: 'virtual' };
 export const isTyped: IsAny<Broker> = false;
 export const started: Promise<Broker> = Broker.start(options);
+export const messages: Promise<readonly Message[]> = started.then((broker) => broker.messages('orders'));
 `;
 const RESOLUTIONS = ['commonjs node10', 'node16 node16', 'nodenext nodenext', 'esnext bundler'];
 

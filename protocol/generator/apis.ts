@@ -65,7 +65,8 @@ export function generateApis(apis: Api[]): void {
     ...apiTypes,
     '}',
     '',
-    'export type ApiName = keyof ApiTypes;',
+    // Not `keyof ApiTypes`, which would bring the types of all messages into the published types.
+    `export type ApiName = ${alive.map(({ name }) => `'${lower(name)}'`).join(' | ')};`,
     '',
     '/** One API with all its codecs. */',
     'export interface Api<N extends ApiName = ApiName> extends ServerApi<N> {',

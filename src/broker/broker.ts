@@ -40,9 +40,7 @@ import { openOwnRegistry, type OwnRegistry } from './registry/own-registry.ts';
 import type { RegistryHost } from './registry/registry-access.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
-export type { ForkOptions } from './laboratory/fork.ts';
-export type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
-export type { BrokerOptions, BrokerSources, TopicOptions } from './options.ts';
+export type { BrokerOptions, BrokerSources } from './options.ts';
 
 const examinerOfProcess = async (): Promise<Examiner> => new (await import('../world/node-vitals.ts')).NodeExaminer();
 
@@ -223,12 +221,12 @@ export class Broker {
     return this.#running.services.clusterId;
   }
 
-  /** Internal services, which may change in any release. All other members are for programs. */
+  /** @internal */
   get services(): Services {
     return this.#running.services;
   }
 
-  /** The broker's laboratory: faults, snapshots, recorded requests and explanations. The first call loads its code. */
+  /** @internal The broker's laboratory: faults, snapshots, recorded requests and explanations. The first call loads its code. */
   get laboratory(): Promise<Laboratory> {
     this.#laboratory ??= this.#openLaboratory();
     return this.#laboratory;
@@ -365,7 +363,8 @@ export class Broker {
     });
     laboratory.onReset(() => this.#time?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
-    return laboratory;
+    // Released programs know `snapshotStore` by this name.
+    return Object.defineProperty(laboratory, 'copies', { get: () => laboratory.snapshotStore });
   }
 
   /** Starts another broker with a copy of this broker's data, on another port and in another directory. */
@@ -399,12 +398,12 @@ export class Broker {
     return this.#time;
   }
 
-  /** What a clock that several brokers share needs to know about this broker. */
+  /** @internal What a clock that several brokers share needs to know about this broker. */
   get timed(): Timed {
     return this.#running;
   }
 
-  /** Internal, for the schema registry of a cluster, and may change in any release. */
+  /** @internal What the schema registry of a cluster needs to know about this broker. */
   get registryHost(): RegistryHost {
     return this.#running;
   }

@@ -22,8 +22,6 @@ import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 
 export type { ClusterBroker } from './clusters/cluster-broker.ts';
-export type { ClusterOptions } from './clusters/cluster-options.ts';
-export type { ClusterForkOptions } from './laboratory/fork.ts';
 
 /** Broker ids of a partition's leader and replicas. */
 export interface PartitionState {

@@ -16,8 +16,6 @@ import {
 } from './faults/checks.ts';
 import type {
   ActiveFault,
-  BasicFault,
-  BasicFaultPoint,
   Fault,
   FaultEffect,
   FaultFrequency,
@@ -37,8 +35,6 @@ interface Installation {
   loaded?: FaultyDispatch;
 }
 
-// `on` and `list` have three signatures each. The second keeps this class assignable to types that know only the basic effects.
-// Calls use the first, and `ReturnType` uses the last, so both have all effects.
 export class Faults {
   readonly #all = new Set<ActiveFault>();
   readonly #installations = new Map<FaultyBroker, Installation>();
@@ -47,14 +43,11 @@ export class Faults {
   #nextId = 1;
 
   /** `api` is Kafka's name of the API, such as `Produce`. */
-  on(api: string, scope?: FaultScope): FaultPoint;
-  on(api: string, scope?: FaultScope): BasicFaultPoint;
-  on(api: string, scope?: FaultScope): FaultPoint;
-  on(api: string, scope: FaultScope = {}): FaultPoint | BasicFaultPoint {
+  on(api: string, scope: FaultScope = {}): FaultPoint {
     return this.onEach(undefined, api, scope);
   }
 
-  /** Sets a part of a fault that several brokers have. `count`: they count their requests together. */
+  /** @internal Sets a part of a fault that several brokers have. `count`: they count their requests together. */
   onEach(count: SharedCount | undefined, api: string, scope: FaultScope = {}): FaultPoint {
     const name = checkedApi(api);
     checkScope(name, scope);
@@ -88,9 +81,6 @@ export class Faults {
   }
 
   /** In the order in which they were set. Finished faults stay with their hits until they are removed. */
-  list(): readonly Fault[];
-  list(): readonly BasicFault[];
-  list(): readonly Fault[];
   list(): readonly Fault[] {
     return [...this.#all];
   }
@@ -99,7 +89,7 @@ export class Faults {
     for (const fault of this.#all) fault.remove();
   }
 
-  /** Also applies the faults to this broker, until the returned function is called. */
+  /** @internal Also applies the faults to this broker, until the returned function is called. */
   holdIn(broker: FaultyBroker): () => void {
     this.#installations.set(broker, {});
     this.#arrange();

@@ -152,11 +152,6 @@ export class Laboratory {
     return this.#snapshotStore;
   }
 
-  /** The former name of `snapshotStore`, for programs written for earlier releases. */
-  get copies(): Promise<Snapshots> {
-    return this.snapshotStore;
-  }
-
   /** The steps that this node performs when its cluster is reset, saved or restored. */
   get nodeSnapshots(): Promise<NodeSnapshots> {
     this.#nodeSnapshots ??= import('./snapshots/node-snapshots.ts').then(

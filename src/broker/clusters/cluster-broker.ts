@@ -37,6 +37,7 @@ export class ClusterBroker {
   /** Removes the cluster's faults from the most recently started broker. */
   #releaseFaults: () => void = () => undefined;
 
+  /** @internal */
   constructor(o: ClusterBrokerOptions) {
     this.id = o.id;
     this.#o = o;
@@ -56,17 +57,17 @@ export class ClusterBroker {
     return this.#life?.world.isBusy === true;
   }
 
-  /** What the clock of the cluster needs to know about this node; undefined while the node does not run. */
+  /** @internal What the clock of the cluster needs to know about this node; undefined while the node does not run. */
   get timed(): Timed | undefined {
     return this.#life?.broker?.timed;
   }
 
-  /** What the schema registry of the cluster needs to know about this node; undefined while the node does not run. */
+  /** @internal What the schema registry of the cluster needs to know about this node; undefined while it does not run. */
   get registryHost(): RegistryHost | undefined {
     return this.#life?.broker?.registryHost;
   }
 
-  /** Works like `services` of `Broker`. Throws while the broker does not run. */
+  /** @internal Works like `services` of `Broker`. Throws while the broker does not run. */
   get services(): Services {
     const broker = this.#life?.broker;
     if (broker === undefined) throw new Error(`node ${this.id} does not run; call restart()`);
@@ -79,7 +80,7 @@ export class ClusterBroker {
     return broker === undefined ? Promise.resolve([]) : broker.requests(filter);
   }
 
-  /** The broker's laboratory; undefined while the broker does not run. */
+  /** @internal The broker's laboratory; undefined while the broker does not run. */
   get laboratory(): Promise<Laboratory> | undefined {
     return this.#life?.broker?.laboratory;
   }

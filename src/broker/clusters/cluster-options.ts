@@ -13,23 +13,7 @@ import {
 import { checkShared, MOST_BROKERS } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
-type Shared =
-  | 'topics'
-  | 'dataDir'
-  | 'settings'
-  | 'like'
-  | 'likeProduction'
-  | 'log'
-  | 'logLevel'
-  | 'clusterId'
-  | 'tls'
-  | 'users'
-  | 'requests'
-  | 'control'
-  | 'schemaRegistry'
-  | 'schemas';
-
-export interface ClusterOptions extends Pick<BrokerOptions, Shared> {
+export interface ClusterOptions extends Omit<BrokerOptions, 'port' | 'clock' | 'world' | 'onFatal' | 'onTransactionStep'> {
   /** Number of brokers, 3 by default. The controller is an additional node. */
   readonly brokers?: number;
   /** `virtual`: time advances only by `cluster.time.advance`, from the current time or from the given time. */

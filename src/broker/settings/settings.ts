@@ -1,5 +1,5 @@
 /** The broker's static configs. Types, defaults, valid values and messages come from `protocol/configs.json`. */
-import { type BrokerConfigs, ConfigValues } from '../../config/reader.ts';
+import { ConfigValues } from '../../config/reader.ts';
 import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
@@ -59,7 +59,7 @@ export interface SettingsSource {
   readonly warnings?: readonly string[];
 }
 
-export class Settings extends ConfigValues implements BrokerConfigs {
+export class Settings extends ConfigValues {
   /** One sentence for each setting that has no effect. */
   readonly warnings: readonly string[];
   readonly developmentDefaults: ReadonlyMap<string, string>;

@@ -175,12 +175,10 @@ export class MetadataLog implements Controller, Metadata {
   submit<K extends ControllerOperation>(
     operation: K,
     request: ControllerOperations[K]['request'],
-    origin?: RequestOrigin | PartitionChangeQuota,
+    origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
-    // Programs written for earlier releases pass only the quota.
-    const by = typeof origin === 'function' ? { mayChangePartitions: origin } : origin;
-    const { isControllerListener } = by ?? {};
-    return this.decide((around) => step(operation, request, { ...around, isControllerListener }), by?.mayChangePartitions);
+    const { isControllerListener, mayChangePartitions } = origin ?? {};
+    return this.decide((around) => step(operation, request, { ...around, isControllerListener }), mayChangePartitions);
   }
 
   /** Like `submit`, for decisions that no client requests. */

@@ -83,18 +83,16 @@ export interface Fault extends FaultPlan {
 }
 
 /** Selects which of the matching requests are hit. Each of these functions activates the fault. */
-export interface FrequencyOf<F extends Fault> {
-  once(): F;
+export interface FaultFrequency {
+  once(): Fault;
   /** Only the nth request. */
-  onCall(n: number): F;
+  onCall(n: number): Fault;
   /** The first n requests. */
-  times(n: number): F;
-  everyTime(): F;
+  times(n: number): Fault;
+  everyTime(): Fault;
   /** The same seed hits the same requests. */
-  withProbability(probability: number, seed?: number): F;
+  withProbability(probability: number, seed?: number): Fault;
 }
-
-export type FaultFrequency = FrequencyOf<Fault>;
 
 export interface FaultPoint {
   /** The fault acts before the broker processes the request, which then has no effect. This is the default. */
@@ -111,21 +109,6 @@ export interface FaultPoint {
   disconnect(): FaultFrequency;
   /** The client gets no response, and the connection stays open. */
   silence(): FaultFrequency;
-}
-
-/** A fault that neither holds requests nor pretends. */
-export interface BasicFault extends Fault {
-  readonly effect: Exclude<FaultEffect, { readonly kind: 'hold' | 'pretend' }>;
-}
-
-/** The functions of a `FaultPoint` that set a `BasicFault`. */
-export interface BasicFaultPoint {
-  before(): BasicFaultPoint;
-  after(): BasicFaultPoint;
-  error(error: string | number): FrequencyOf<BasicFault>;
-  delay(ms: number): FrequencyOf<BasicFault>;
-  disconnect(): FrequencyOf<BasicFault>;
-  silence(): FrequencyOf<BasicFault>;
 }
 
 /** A request that waits. */

@@ -49,6 +49,7 @@ export class RecordedRequest {
   #response: Kept;
   #error: string | undefined;
 
+  /** @internal */
   constructor(
     identity: { readonly id: number; readonly timeMs: number; readonly nodeId: number; readonly topics: readonly string[] },
     head: RequestHead,
@@ -99,7 +100,7 @@ export class RecordedRequest {
     return this.#error;
   }
 
-  /** Called once, with the response that the client gets. */
+  /** @internal Called once, with the response that the client gets. */
   answered(answer: Answer, durationMs: number): void {
     this.durationMs = durationMs;
     this.responseBytes = answer?.reduce((sum, { length }) => sum + length, 0) ?? 0;

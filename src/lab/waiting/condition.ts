@@ -1,5 +1,5 @@
 /** The conditions of `waitFor`, and their results. */
-import type { Assigned, GroupType, Member } from '../../admin/group-kinds.ts';
+import type { Assigned, GroupType } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import type { Fault, FaultScope, FaultHit } from '../faults/fault.ts';
 import type { Message } from '../messages/message.ts';
@@ -30,14 +30,21 @@ export interface GroupCondition {
   readonly autoOffsetReset?: 'earliest' | 'latest' | undefined;
 }
 
+export interface GroupMember {
+  readonly memberId: string;
+  readonly groupInstanceId: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly subscribed: readonly string[];
+  readonly assigned: readonly Assigned[];
+}
+
 export interface GroupView {
   readonly groupId: string;
   readonly type: GroupType;
   /** Kafka's name of the state: Stable, Empty, PreparingRebalance and so on. */
   readonly state: string;
-  readonly members: readonly (Pick<Member, 'memberId' | 'groupInstanceId' | 'clientId' | 'clientHost' | 'subscribed'> & {
-    readonly assigned: readonly Assigned[];
-  })[];
+  readonly members: readonly GroupMember[];
   /** The progress in each partition with a committed offset. */
   readonly offsets: readonly Progress[];
 }
@@ -63,7 +70,7 @@ export interface SeenRequest {
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
 export interface WaitOptions {
-  /** The timeout in real time, independent of the broker's clock. Default: `DEFAULT_TIMEOUT_MS`. */
+  /** The timeout in real time, independent of the broker's clock. Default: ten seconds. */
   readonly timeoutMs?: number | undefined;
   /** Ends the wait early, like a timeout. */
   readonly signal?: AbortSignal | undefined;

@@ -1,6 +1,6 @@
 /**
  * Lists what a program can reach from the exports of the npm package, as the compiler sees it. A member is named by its path,
- * such as `Broker.messages(2).limit` for an option in the second argument. So a type that is not exported may be renamed.
+ * such as `Broker.messages(2).limit` for an option in the second argument.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -14,11 +14,18 @@ const TYPES = 'build/bin/types/library.d.ts';
 const INTERNAL = new Set(['timed', 'registryHost', 'holdIn', 'onEach', 'answered']);
 /** Members that lead into the broker's implementation. Only their names are kept. */
 const OPAQUE = new Set(['services', 'laboratory', 'world', 'settings']);
-/** Types that are not exported, but to which many paths lead. Their members are listed once, under these names. */
-const SHARED = ['Faults', 'FaultPoint', 'FaultFrequency', 'Fault', 'Logger', 'Message', 'RecordedRequest', 'VirtualClock'];
+/** The members of these types are listed once, under these names. Other types are listed by the paths that lead to them. */
+const ROOTS = new Set([
+  ...['Broker', 'BrokerOptions', 'BrokerSources', 'ForkOptions', 'RestartOptions', 'TopicOptions', 'SnapshotInfo'],
+  ...['Cluster', 'ClusterBroker', 'ClusterOptions', 'ClusterForkOptions', 'PartitionState'],
+  ...['Faults', 'FaultPoint', 'FaultFrequency', 'Fault', 'Logger', 'Message', 'RecordedRequest', 'VirtualClock'],
+]);
+/** The classes that also exist at run time. */
+const CLASSES = new Set(['Broker', 'Cluster']);
 
-function pathsFrom(checker: Checker, exported: readonly Symbol[], shared: readonly Symbol[]): string[] {
-  const roots = [...exported, ...shared].map((symbol) => {
+function pathsFrom(checker: Checker, exported: readonly Symbol[]): string[] {
+  const named = exported.filter(({ name }) => ROOTS.has(name));
+  const roots = named.map((symbol) => {
     const target = symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     return { name: symbol.name, target, type: checker.getDeclaredTypeOfSymbol(target) };
   });
@@ -60,7 +67,7 @@ function pathsFrom(checker: Checker, exported: readonly Symbol[], shared: readon
 
   for (const { name, target, type } of roots) {
     visit(name, type, []);
-    if (target.flags & SymbolFlags.Value && !SHARED.includes(name)) visit(`static ${name}`, checker.getTypeOfSymbol(target), []);
+    if (CLASSES.has(name)) visit(`static ${name}`, checker.getTypeOfSymbol(target), []);
   }
   return paths;
 }
@@ -79,8 +86,7 @@ function declaredPaths(): string[] {
     const library = file && project?.checker.getSymbolAtLocation(file);
     if (project === undefined || library === undefined) throw new Error(`The compiler finds no module in ${TYPES}`);
     const { checker } = project;
-    const shared = SHARED.flatMap((name) => checker.resolveName(name, SymbolFlags.Type, file) ?? []);
-    return pathsFrom(checker, checker.getExportsOfModule(library), shared);
+    return pathsFrom(checker, checker.getExportsOfModule(library));
   } finally {
     api.close();
     rmSync(folder, { recursive: true, force: true });
