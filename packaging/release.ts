@@ -89,7 +89,7 @@ for (const [name, target] of Object.entries(TARGETS)) {
   else say(path, 'not tried, it is for another system');
 }
 
-run('compat/testing/run', 'maven', 'python');
+run('compat/run', 'testing', 'maven', 'python');
 
 const sums = await Promise.all(
   readdirSync(folder, { withFileTypes: true })
