@@ -1,10 +1,13 @@
 /** Tests the layers and the archive of the container image. `compat/containers` runs the image itself. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { unpackTar } from 'modern-tar';
 import { archiveOf, type ContainerConfig } from '../packaging/image/archive.ts';
 import { digestOf, layerOf } from '../packaging/image/layer.ts';
-import { dockerfileOf } from '../packaging/image/public-base.ts';
+import { buildOn, dockerfileOf } from '../packaging/image/public-base.ts';
 
 const CONFIG: ContainerConfig = {
   User: '1000:0',
@@ -76,5 +79,21 @@ describe('the image', () => {
       'CMD ["/run"]',
       '',
     ]);
+  });
+
+  it('gets all of its names if it is built on another base image', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'blumfeld-image-'));
+    const path = process.env['PATH'];
+    try {
+      writeFileSync(join(folder, 'docker'), '#!/bin/sh\necho "$@" > "$0.arguments"\n', { mode: 0o755 });
+      process.env['PATH'] = folder;
+      expect(buildOn('base', ['one:latest', 'one:8.4.0'], [], CONFIG, folder)).to.equal(true);
+      expect(readFileSync(join(folder, 'docker.arguments'), 'utf8')).to.equal(
+        `build --tag one:latest --tag one:8.4.0 ${folder}\n`,
+      );
+    } finally {
+      process.env['PATH'] = path;
+      rmSync(folder, { recursive: true });
+    }
   });
 });

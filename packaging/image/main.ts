@@ -78,7 +78,8 @@ const hasApt = spawnSync('apt-get', ['--version']).status === 0;
 const base = process.env['BASE'] || (hasApt ? undefined : USUAL_BASE);
 if (process.argv[2] === '--archive') await archive();
 else if (base === undefined) load(await archive());
-else if (!buildOn(base, NAME, await ownLayers(own, MODEST_RELEASE), CONFIG, join(FOLDER, 'context'))) process.exitCode = 1;
+else if (!buildOn(base, [NAME, NAME_WITH_VERSION], await ownLayers(own, MODEST_RELEASE), CONFIG, join(FOLDER, 'context')))
+  process.exitCode = 1;
 
 function load(archive: string): void {
   const { status } = spawnSync('docker', ['load', '--input', archive], { stdio: 'inherit' });

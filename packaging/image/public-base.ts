@@ -11,14 +11,21 @@ import type { Layer } from './layer.ts';
 export const USUAL_BASE = 'debian:stable-slim';
 
 /** Returns whether `docker build` succeeded. `layers` do not include system files. */
-export function buildOn(base: string, name: string, layers: readonly Layer[], config: ContainerConfig, folder: string): boolean {
+export function buildOn(
+  base: string,
+  names: readonly string[],
+  layers: readonly Layer[],
+  config: ContainerConfig,
+  folder: string,
+): boolean {
   mkdirSync(folder, { recursive: true });
   const files = layers.map(({ blob }, i) => {
     writeFileSync(join(folder, `${i}.tar.gz`), blob);
     return `${i}.tar.gz`;
   });
   writeFileSync(join(folder, 'Dockerfile'), dockerfileOf(base, files, config));
-  return spawnSync('docker', ['build', '--tag', name, folder], { stdio: 'inherit' }).status === 0;
+  const tags = names.flatMap((name) => ['--tag', name]);
+  return spawnSync('docker', ['build', ...tags, folder], { stdio: 'inherit' }).status === 0;
 }
 
 export function dockerfileOf(base: string, files: readonly string[], config: ContainerConfig): string {
