@@ -73,7 +73,10 @@ function entitiesOf(options: ToolOptions): readonly [ConfigEntity, ...ConfigEnti
   const named = ALL_TYPES.flatMap((type) =>
     options.values(type === 'client-metrics' ? type : type.slice(0, -1)).map((name) => ({ type, name })),
   );
-  const defaults = DEFAULTS.filter((type) => options.has(`${type.slice(0, -1)}-defaults`)).map((type) => ({ type, name: '' }));
+  const defaults = DEFAULTS.filter((type) => options.has<string>(`${type.slice(0, -1)}-defaults`)).map((type) => ({
+    type,
+    name: '',
+  }));
   const flags = [...named, ...defaults];
   const names = options.all('entity-name', 'entity-default');
   const typed = options.values('entity-type').map((type, index) => ({ type, name: names[index] }));

@@ -66,7 +66,7 @@ function formatterOf(options: ToolOptions): (record: TopicRecord) => Buffer {
   if (formatter.endsWith('NoOpMessageFormatter')) return () => Buffer.alloc(0);
   if (!/(?:Default|Logging)MessageFormatter$/.test(formatter)) throw new Error(`The formatter ${formatter} is not supported`);
   const config = options.value('formatter-config');
-  const classes = ['key', 'value'].flatMap((what) => {
+  const classes = (['key', 'value'] as const).flatMap((what) => {
     const name = options.value(`${what}-deserializer`);
     return name === undefined ? [] : [[`${what}.deserializer`, name] as const];
   });

@@ -35,28 +35,30 @@ export const acceptedFlags = (options: OptionKinds): readonly string[] =>
     .toSorted();
 
 /** Options of every tool. */
-export const COMMON: OptionKinds = { help: 'flag', version: 'flag' };
+export const COMMON = { help: 'flag', version: 'flag' } as const;
+
+type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text;
 
 /** Options of the same kind. The names are separated by blanks. */
-const all = (kind: OptionKind, ...names: readonly string[]): OptionKinds =>
-  Object.fromEntries(names.flatMap((text) => text.split(' ')).map((name) => [name, kind]));
+const all = <Names extends string>(kind: OptionKind, names: Names) =>
+  Object.fromEntries(names.split(' ').map((name) => [name, kind])) as Record<Words<Names>, OptionKind>;
 
 const CLIENT = all('value', 'bootstrap-server command-config');
-const NO_CONTROLLER: OptionKinds = {
+const NO_CONTROLLER = {
   'bootstrap-controller': { instead: '--bootstrap-server; brokers forward requests to the controller' },
 };
 const NO_TRANSACTIONS = { instead: 'a test without transactions, or the tool of Apache Kafka' };
-const GROUP_ACTIONS: OptionKinds = {
+const GROUP_ACTIONS = {
   ...all('flag', 'list describe delete reset-offsets delete-offsets all-groups all-topics members offsets verbose'),
   ...all('flag', 'execute dry-run to-earliest to-latest'),
   ...all('value', 'timeout to-datetime'),
   ...all('repeatable', 'group topic'),
   state: 'optional',
-};
+} as const;
 
 const LATEST_CLIENT = all('latest', 'bootstrap-server command-config');
 
-export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = {
+const TOOLS = {
   'kafka-topics': {
     about: 'This tool helps to create, delete, describe, or change a topic.',
     options: {
@@ -219,10 +221,12 @@ export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = {
     },
     required: ['topic', 'num-records', 'throughput'],
   },
-};
+} satisfies Record<string, ToolFlags>;
+
+export const TOOL_FLAGS: Readonly<Record<string, ToolFlags>> = TOOLS;
 
 /** `kafka-storage` works on files, not on a cluster, and prints its own usage. */
-export const STORAGE_FLAGS: ToolFlags = {
+export const STORAGE_FLAGS = {
   about: 'The Kafka storage tool.',
   commands: { format: [], info: [], 'version-mapping': [], 'feature-dependencies': [], 'random-uuid': [] },
   options: {
@@ -238,4 +242,10 @@ export const STORAGE_FLAGS: ToolFlags = {
     help: 'flag',
     version: 'flag',
   },
-};
+} satisfies ToolFlags;
+
+type OptionsOf<Tool> = Tool extends { readonly options: infer Options } ? keyof Options : never;
+type AnyOption = OptionsOf<(typeof TOOLS)[keyof typeof TOOLS] | typeof STORAGE_FLAGS>;
+
+/** A literal name compiles only if some tool has this option. Names that are computed at run time are not checked. */
+export type Declared<Name extends string> = string extends Name ? Name : Name & AnyOption;

@@ -2,7 +2,7 @@
  * Parses command lines like Apache Kafka's tools: `--name value`, `--name=value`, `-name`, and abbreviations such as `--nam`.
  */
 
-import type { OptionKind, OptionKinds } from './tool-flags.ts';
+import type { Declared, OptionKind, OptionKinds } from './tool-flags.ts';
 
 /** An error that is printed with the options of the tool. */
 export class UsageError extends Error {
@@ -43,39 +43,39 @@ export class ToolOptions {
     this.words = words;
   }
 
-  has(name: string): boolean {
+  has<Name extends string>(name: Declared<Name>): boolean {
     return this.#given.has(name);
   }
 
-  values(name: string): readonly string[] {
+  values<Name extends string>(name: Declared<Name>): readonly string[] {
     return this.#given.get(name) ?? [];
   }
 
   /** Returns the values of several options in the order of the command line. Flags have an empty value. */
-  all(...names: readonly string[]): readonly string[] {
-    return this.#order.filter(([name]) => names.includes(name)).map(([, value]) => value);
+  all<Name extends string>(...names: readonly Declared<Name>[]): readonly string[] {
+    return this.#order.filter(([name]) => names.some((one) => one === name)).map(([, value]) => value);
   }
 
   /** Throws UsageError if the option `name` is combined with one of the `others`. */
-  exclude(name: string, ...others: readonly string[]): void {
+  exclude<Name extends string>(name: Declared<Name>, ...others: readonly Declared<Name>[]): void {
     const other = this.has(name) ? others.find((one) => this.has(one)) : undefined;
     if (other !== undefined) throw new UsageError(`Option "[${name}]" can't be used with option "[${other}]"`);
   }
 
   /** The only value of the option. Throws UsageError if there are several. */
-  value(name: string): string | undefined {
+  value<Name extends string>(name: Declared<Name>): string | undefined {
     const [value, ...others] = this.values(name);
     if (others.length > 0) throw severalValues(name);
     return value;
   }
 
   /** Parses an integer of 32 bits. Throws UsageError. */
-  int(name: string): number | undefined {
+  int<Name extends string>(name: Declared<Name>): number | undefined {
     return this.#whole(name, (value) => value >= -(2 ** 31) && value < 2 ** 31);
   }
 
   /** Parses a longer integer. Throws UsageError. */
-  long(name: string): number | undefined {
+  long<Name extends string>(name: Declared<Name>): number | undefined {
     return this.#whole(name, Number.isSafeInteger);
   }
 
@@ -88,7 +88,7 @@ export class ToolOptions {
   }
 
   /** Parses options like `--property key=value`. If a key is repeated, the last value applies. */
-  pairs(...names: readonly string[]): ReadonlyMap<string, string> {
+  pairs<Name extends string>(...names: readonly Declared<Name>[]): ReadonlyMap<string, string> {
     return new Map(
       names
         .flatMap((name) => this.values(name))

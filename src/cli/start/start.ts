@@ -53,7 +53,7 @@ export const START = command({
     if (options.stopAtEof) onEndOfInput(stop);
     if (options.isIdle) {
       isStarted = true;
-      return await idle(options, stopRequested);
+      return idle(options, stopRequested);
     }
     const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host));
     const onFatal = (): void => {
