@@ -47,8 +47,10 @@ export async function bundleTypes(compiled: string, folder: string): Promise<str
 
 /** Throws if the bundle declares a type that programs cannot import. */
 function checkAllPublished(bundle: string): void {
-  const code = bundle.replaceAll(/\/\*\*[^]*?\*\//g, '');
-  const exported = new Set(/^export \{.*/m.exec(code)?.[0].match(/[\w$]+/g));
+  // Comments and string literals refer to no type.
+  const code = bundle.replaceAll(/\/\*\*[^]*?\*\/|(?<=['"])\w+(?=['"])/g, '');
+  // In `Message$1 as Message`, only the first name is that of a declaration.
+  const exported = new Set(/^export \{.*/m.exec(code)?.[0].match(/(?<![\w$]| as )[\w$]+/g));
   const declarations = code.split(/^(?=[a-z])/m).flatMap((text) => {
     const name = /^(?:(?:declare|abstract) )*(?:class|interface|type|const|function|namespace) ([\w$]+)/.exec(text)?.[1];
     return name === undefined || LIST_OF_VALUES.test(text) ? [] : [{ name, words: new Set(text.match(/[\w$]+/g)) }];

@@ -9,9 +9,10 @@ import { bundleTypes } from '../packaging/types.ts';
 async function bundled(member: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-types-'));
   try {
+    const imports = "import type { Log, Broker as Namesake } from './log.ts';\n";
     const broker = `export declare class Broker {\n${member}\n    stop(): void;\n}\n`;
-    writeFileSync(join(folder, 'published.d.ts'), `import type { Log } from './log.ts';\n${broker}`);
-    writeFileSync(join(folder, 'log.d.ts'), 'export declare class Log {\n}\n');
+    writeFileSync(join(folder, 'published.d.ts'), `${imports}${broker}`);
+    writeFileSync(join(folder, 'log.d.ts'), 'export declare class Log {\n}\nexport interface Broker {\n}\n');
     writeFileSync(join(folder, 'deprecated.d.ts'), '');
     await bundleTypes(folder, folder);
     return readFileSync(join(folder, 'library.d.ts'), 'utf8');
@@ -25,6 +26,10 @@ async function bundled(member: string): Promise<string> {
 describe('the published types', () => {
   it('fail the build if they refer to a type that is not published', async () => {
     expect(await bundled('    get log(): Log;')).to.include('Broker refers to Log');
+  });
+
+  it('fail the build even if that type has the name of a published one', async () => {
+    expect(await bundled('    other: Namesake;')).to.match(/Broker\S* refers to Broker/);
   });
 
   it('leave out internal members and their types', async () => {
