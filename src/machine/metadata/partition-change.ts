@@ -61,7 +61,8 @@ export function partitionChanges(
         { ...partition, isr },
         changeRules(around, partition, event, onlineElection(rules), rules),
       );
-      if (!isNothing(change)) records.push(changeRecord(around, topic, partition, change));
+      const record = changeRecord(around, topic, partition, change);
+      if (record !== undefined) records.push(record);
     }
   }
   return records;
@@ -90,7 +91,17 @@ export function partitionChange(
 ): MetadataRecordDraft | undefined {
   const rules = rulesOf(around, topic, layersOf(around));
   const events = changeRules(around, partition, NO_EVENT, election ?? onlineElection(rules), rules);
-  const change = changeOf(partition, { ...partition, ...to }, events);
+  return changeRecord(around, topic, partition, changeOf(partition, { ...partition, ...to }, events), directory);
+}
+
+/** The record of a change, with the directories that its replicas have afterwards. Undefined if nothing changes. */
+function changeRecord(
+  around: Surroundings,
+  topic: TopicImage,
+  partition: PartitionImage,
+  change: PartitionChange,
+  directory?: Change['directory'],
+): MetadataRecordDraft | undefined {
   const directoryIn = (broker: number): string => {
     const known = partition.replicas.indexOf(broker);
     return known < 0 ? directoryFor(broker, around) : (partition.directories[known] ?? DIRECTORY_MIGRATING);
@@ -99,21 +110,11 @@ export function partitionChange(
   const directories = (change.replicas ?? partition.replicas).map((broker) =>
     broker === directory?.brokerId ? directory.id : directoryIn(broker),
   );
-  if (directories.join() !== known.join() && hasDirectories(around.image)) {
-    return changeRecord(around, topic, partition, { ...change, directories });
-  }
-  return isNothing(change) ? undefined : changeRecord(around, topic, partition, change);
-}
-
-function changeRecord(
-  around: Surroundings,
-  topic: TopicImage,
-  partition: PartitionImage,
-  change: PartitionChange & { readonly directories?: readonly string[] },
-): MetadataRecordDraft {
+  const isMoved = directories.join() !== known.join() && hasDirectories(around.image);
+  if (!isMoved && isNothing(change)) return undefined;
   return {
     kind: 'PartitionChangeRecord',
-    value: { topicId: topic.id, partitionId: partition.index, ...change },
+    value: { topicId: topic.id, partitionId: partition.index, ...change, ...(isMoved && { directories }) },
     version: recordVersions(around.image).partitionChangeRecord,
   };
 }

@@ -90,6 +90,16 @@ describe('partition reassignments', () => {
     expect(alter(cluster, null)).to.deep.equal([ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null]);
   });
 
+  it('keep only the directories of the remaining replicas if an unclean election completes them', () => {
+    const cluster = new Cluster({ brokers: [1, 2], elr: false });
+    cluster.create('a', { assignments: { 0: [1] }, configs: { 'unclean.leader.election.enable': 'true' } });
+    expect(alter(cluster, [2])).to.deep.equal(OK);
+    cluster.perform('fenceBroker', { brokerId: 1 });
+    cluster.perform('fenceBroker', { brokerId: 2 });
+    cluster.perform('unfenceBroker', { brokerId: 2 });
+    expect(partition(cluster)).to.deep.include({ replicas: [2], directories: cluster.image.brokers.get(2)?.logDirs });
+  });
+
   it('can require an unchanged replication factor, even during another reassignment', () => {
     const cluster = clusterOf([1]);
     const refused = [ErrorCode.INVALID_REPLICATION_FACTOR, 'The replication factor is changed from 1 to 2'];
