@@ -23,6 +23,7 @@ const PATIENCE_MS = 120_000;
 const TOPIC = 'orders';
 const GROUP = 'billing';
 const TOKEN = 'a-token-for-this-test';
+const SCHEMAS = apiSchemas();
 const INDEXES = Array.from({ length: PARTITIONS }, (_, index) => index);
 const BROKEN = new Set<unknown>([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.UNKNOWN_SERVER_ERROR]);
 /** These operations remove the topic, so they run last. */
@@ -112,7 +113,7 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
   }
 
   function ask(name: ApiName, changes: object = {}): Promise<unknown> {
-    const schema = apiSchemas().find(({ key }) => key === APIS[name].key);
+    const schema = SCHEMAS.find(({ key }) => key === APIS[name].key);
     if (schema === undefined) throw new Error(`${name} has no schema`);
     const version = versions.get(schema.key) ?? 0;
     return client.call(name, { ...requestFor(schema.request, version, topicId), ...changes }, version, 'test');

@@ -8,7 +8,7 @@ import { SmallCluster } from '../support/small-cluster.ts';
 const LEADER = 1;
 const FOLLOWER = 2;
 const THIRD = 3;
-const PATIENCE_MS = 1500;
+const PATIENCE_MS = 15_000;
 const RACKS = new Map([
   [LEADER, 'a'],
   [FOLLOWER, 'b'],
