@@ -36,6 +36,10 @@ describe('the summary of a test run', () => {
     expect(run.status).to.equal(2);
   });
 
+  it('names a failure as soon as its file has ended', () => {
+    expect(run.stdout).to.include('failed in bad.cjs: bad fails\n  the cause\n');
+  });
+
   it('shows each failure with its cause and its seed', () => {
     expect(run.stdout).to.include('Error: the cause').and.include('Error: cannot be loaded');
     expect(run.stdout).to.include('bad.cjs failed. Its random tests used SEED=42');

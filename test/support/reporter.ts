@@ -59,10 +59,11 @@ export default class Reporter extends Mocha.reporters.Base {
     runner.on('suite end', (suite) => {
       if (suite.root) finishedFiles++;
     });
-    runner.on('fail', (test) => {
+    runner.on('fail', (test, error: Error) => {
       const file = test.file === undefined ? 'a hook' : relative('.', test.file);
       failedFiles.add(file);
-      print(`failed in ${file}: ${test.fullTitle()}`);
+      // The summary has the details, but a run that is interrupted never gets there.
+      print(`failed in ${file}: ${test.fullTitle()}\n  ${error.message.split('\n', 1)[0]?.slice(0, 200)}`);
     });
     runner.once('end', () => {
       clearInterval(timer);
