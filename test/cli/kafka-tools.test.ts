@@ -15,6 +15,13 @@ import { runCommand } from '../support/child-broker.ts';
 import { runClient } from '../support/client-command.ts';
 import { KEEPS_OLD_RECORDS } from '../support/old-records.ts';
 
+/** Stops the monotonic clock of a command until SIGUSR2, because its startup would count towards `--timeout-ms`. */
+const CLOCK_WAITS = `data:text/javascript,${encodeURIComponent(`
+  const { hrtime } = process;
+  let stopped = hrtime();
+  process.hrtime = () => stopped ?? hrtime();
+  process.on('SIGUSR2', () => (stopped = undefined));`)}`;
+
 describe('the Kafka tools', function () {
   this.timeout(60_000);
   let broker: Broker;
@@ -52,7 +59,12 @@ describe('the Kafka tools', function () {
     expect(await tool(producer, 'k:v\n')).to.deep.equal([0, '', '']);
     const consumer = 'kafka-console-consumer --topic x --from-beginning --property print.key=true';
     expect(await tool(`${consumer} --max-messages 1 --group g`)).to.deep.equal([0, 'k\tv\n', 'Processed a total of 1 messages']);
-    expect(await tool(`${consumer} --timeout-ms 500`)).to.deep.equal([0, 'k\tv\n', 'Processed a total of 1 messages']);
+    const args = `${consumer} --timeout-ms 500 --bootstrap-server ${broker.bootstrapServers}`.split(' ');
+    const waiting = runCommand(args, {}, undefined, ['--import', CLOCK_WAITS]);
+    waiting.process.stdout?.once('data', () => waiting.process.kill('SIGUSR2'));
+    const timedOut = await waiting.ended;
+    expect(timedOut).to.include({ code: 0, stdout: 'k\tv\n' });
+    expect(timedOut.stderr.split('\n')[0]).to.equal('Processed a total of 1 messages');
     const [code, described] = await tool('kafka-consumer-groups --describe --group g');
     expect([code, described]).to.satisfy(([, text]: string[]) => /^g +x +\d +1 +1 +0 +- +- +-$/m.test(text ?? ''));
     const reset = await tool('kafka-consumer-groups --reset-offsets --group g --all-topics --to-earliest --execute');
