@@ -7,7 +7,6 @@ DATA ?= ./data
 SECONDS ?= 3600
 
 installed := node_modules/.package-lock.json
-wasm := build/lz4-block.wasm build/zstd-block.wasm
 codecs := build/.codecs
 compiled := build/.compiled
 built := build/.built
@@ -34,7 +33,7 @@ run: $(built) ## runs the broker on localhost:9092 with its data in ./data, afte
 test: $(built) check ## runs `make check`, then the tests in test/, except those that need a browser
 	@MAKEFLAGS= $(path) mocha --ignore build/test/house.test.js
 
-quick: $(compiled) $(wasm) ## runs the tests that use no broker, process, socket or random input
+quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
 	@$(path) mocha --no-config --parallel --jobs 2 --timeout 60000 --reporter build/test/support/reporter.js \
 		--require build/test/support/end-of-run.js $$(node build/test/support/quick.js)
 
@@ -82,7 +81,7 @@ $(installed): package-lock.json
 build/%.wasm: src/wire/compression/%.as.ts src/wire/compression/match.as.ts asconfig.json $(installed)
 	@$(path) asc $< --outFile $@
 
-$(codecs): $(installed) $(contract)
+$(codecs): build/lz4-block.wasm build/zstd-block.wasm $(contract)
 	@echo "Generating the codecs for Kafka's protocol" >&2
 	@$(path) npm run --silent codecs
 	@touch $@
@@ -98,7 +97,7 @@ $(compiled): $(codecs) $(sources) tsconfig.json
 	@touch $@
 
 # The bundles do not depend on the tests, so a change of tests does not rebuild them.
-$(built): $(codecs) $(wasm) $(shipped) tsconfig.json | $(compiled)
+$(built): $(codecs) $(shipped) tsconfig.json | $(compiled)
 	@echo "Bundling the command line, the library and the console" >&2
 	@npm run --silent bundle
 	@touch $@
