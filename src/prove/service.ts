@@ -28,6 +28,7 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, even
     if (quiet !== undefined) await trial.commitStart(quiet.readers);
     trial.start();
     await reads(trial, setup);
+    await trial.noteStart();
     const startedMs = clock.monotonic();
     const cut = Math.ceil(input.length * BEFORE_EVENT);
     let faults: readonly Fault[] = [];
@@ -48,6 +49,7 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, even
         for (const fault of faults) fault.release();
       };
       const moment = { trial, before: input.slice(0, fed), after: input.slice(fed), release };
+      trial.isAfterEvent = true;
       if (faults.some(isHit)) await event.happen?.(moment);
       release();
       if (event.pass !== undefined) await catchesUp(trial, setup, quiet);

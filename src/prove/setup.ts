@@ -25,6 +25,8 @@ export interface Setup {
   readonly input: readonly InputRecord[];
   /** Parts of records that never count. */
   readonly ignored: Varying;
+  /** Topics in which the order of records never counts. */
+  readonly unordered: ReadonlySet<string>;
   /** The place of the events, as a share of the writes. */
   readonly at: number;
   /** A service without writes and commits for this time is done, if it has read everything. */
@@ -35,6 +37,8 @@ export interface Setup {
   prepare(run: string): Promise<string>;
   /** Starts the application. Its output goes to a file in the folder. */
   launch(broker: Broker, folder: string): Launched;
+  /** Runs the command of `--check`, and returns the rows that it prints. Throws an Error if it fails. Absent without the flag. */
+  readonly check?: ((broker: Broker, folder: string) => Promise<readonly string[]>) | undefined;
   /** The last lines that the application printed in this folder. */
   output(folder: string): string;
   printedBytes(folder: string): number;

@@ -23,6 +23,7 @@ export async function runTests(setup: Setup, name: string, quiet?: Quiet, event?
   const trial = await Trial.open(setup, name);
   try {
     const faults = event === undefined || quiet === undefined ? [] : arm(trial, event, quiet, at);
+    await trial.noteStart();
     const startedMs = clock.monotonic();
     trial.start();
     let happen = event?.happen;

@@ -12,6 +12,7 @@ import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
 import { type Lag, lagOf, type Reader } from './lag.ts';
+import type { Rows } from './run.ts';
 import type { InputRecord, Launched, Setup } from './setup.ts';
 import { Traffic } from './traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -34,6 +35,9 @@ const OF_STREAMS = /-(?:changelog|repartition)$/;
 export interface Exit {
   readonly status: number;
   readonly timeMs: number;
+  readonly isAfterEvent: boolean;
+  /** The last lines that the application had printed by then. */
+  readonly printed: string;
 }
 
 export class Trial {
@@ -45,6 +49,10 @@ export class Trial {
   /** When the application ended by itself. */
   readonly exits: Exit[] = [];
   readonly #fed = new Set<string>();
+  /** Whether the event has happened. */
+  isAfterEvent = false;
+  outputsBefore = 0;
+  #rowsBefore: readonly string[] = [];
   #program: Launched | undefined;
   #ended: Promise<void> = Promise.resolve();
   #second: Launched | undefined;
@@ -131,7 +139,7 @@ export class Trial {
   async #onExit(program: Launched, status: number): Promise<void> {
     if (this.#program !== program) return;
     this.#program = undefined;
-    this.exits.push({ status, timeMs: this.#setup.clock.now() });
+    this.exits.push({ status, timeMs: this.#setup.clock.now(), isAfterEvent: this.isAfterEvent, printed: this.output });
     if (this.isTest || this.hasGivenUp) return;
     await this.pause(RESTART_MS);
     if (this.#isClosed) return;
@@ -218,6 +226,26 @@ export class Trial {
         if (!this.#fed.has(`${topic}-${partition}@${offset}`))
           all.push({ topic, key: textOf(keyBytes), value: textOf(valueBytes) });
     return all;
+  }
+
+  /** For each input topic, the number of partitions that got records. */
+  get partitions(): ReadonlyMap<string, number> {
+    const places = new Set([...this.#fed].map((record) => record.replace(/@\d+$/, '')));
+    const byTopic = groupedBy([...places], (place) => place.replace(/-\d+$/, ''));
+    return new Map([...byTopic].map(([topic, all]) => [topic, all.length]));
+  }
+
+  /** Remembers what is there before the application works. */
+  async noteStart(): Promise<void> {
+    this.outputsBefore = (await this.outputs()).length;
+    // The application may create its table only with the first row.
+    this.#rowsBefore = (await this.#setup.check?.(this.broker, this.#folder).catch(() => [])) ?? [];
+  }
+
+  /** Runs the command of `--check`. Returns undefined if there is none. */
+  async rows(): Promise<Rows | undefined> {
+    const after = await this.#setup.check?.(this.broker, this.#folder);
+    return after === undefined ? undefined : { before: this.#rowsBefore, after };
   }
 
   /** The last lines that the application printed. */

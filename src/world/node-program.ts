@@ -44,24 +44,24 @@ function statusIn(child: ChildProcess, fail: (code: string) => void): Promise<nu
 }
 
 /**
- * Runs a program without a terminal, and appends its output to a file. Signals also reach the programs that it started, such as
+ * Runs a program without a terminal, and appends its output to files. Signals also reach the programs that it started, such as
  * the service behind `npm start`. When the program ends, they are killed.
  */
 export function runBeside(
   command: readonly string[],
   environment: Environment,
-  outputPath: string,
+  paths: string | { readonly output: string; readonly errors: string },
   fail: (code: string) => void,
 ): Program {
   const isWindows = process.platform === 'win32';
-  const output = openSync(outputPath, 'a');
+  const outputs = (typeof paths === 'string' ? [paths, paths] : [paths.output, paths.errors]).map((path) => openSync(path, 'a'));
   const child = spawnCommand(command, {
     env: environment,
-    stdio: ['ignore', output, output],
+    stdio: ['ignore', ...outputs],
     detached: !isWindows,
     windowsHide: true,
   });
-  closeSync(output);
+  for (const output of outputs) closeSync(output);
   let hasEnded = false;
   const signalAll = (signal: NodeJS.Signals): void => {
     const { pid } = child;

@@ -32,6 +32,7 @@ function setupFor(handle: Handle, options: { readonly idempotent: boolean }, fro
   return {
     input: INPUT,
     ignored: new Map(),
+    unordered: new Set(),
     at: 0.5,
     settledMs: 100,
     clock: new NodeClock(),

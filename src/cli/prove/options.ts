@@ -10,7 +10,7 @@ import { nearestName } from '../../basics/nearest-name.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
 import type { Arguments } from '../arguments.ts';
-import { repeated, single, toggle } from '../flags.ts';
+import { portOf, repeated, single, toggle } from '../flags.ts';
 import { recordOfJson } from '../client/record-json.ts';
 import { JsonLines, lineText } from '../client/record-lines.ts';
 import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
@@ -20,6 +20,11 @@ export const PROVE_FLAGS = {
     otherwise: 'COMMAND ends by itself, like tests',
   }),
   between: single('COMMAND', "runs before each run, for example to empty the application's database"),
+  check: single('COMMAND', 'runs after each run and prints what the application has stored elsewhere, one row on each line'),
+  port: single('PORT', "the broker's port in every run, for an application whose address is in a file", {
+    parse: portOf,
+    otherwise: 'a free port',
+  }),
   promise: single('exactly-once|at-least-once', 'whether a record that is there twice is a fault', {
     otherwise: 'exactly-once if the application uses transactions',
   }),
@@ -28,6 +33,7 @@ export const PROVE_FLAGS = {
   list: toggle('lists the events'),
   at: single('SHARE', 'when the event strikes, as a share of the writes: 0.1 is early, 0.9 late', { default: '0.5' }),
   ignore: repeated('TOPIC.FIELD', 'does not compare this field', { otherwise: 'fields that differ between two runs' }),
+  'ignore-order': repeated('TOPIC', 'does not compare the order of the records in this topic'),
   json: toggle('prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report'),
   junit: single('FILE', 'writes a JUnit report with one test for each event, and the notes'),
   accept: single('FILE', 'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1'),
@@ -44,10 +50,12 @@ export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
   readonly events: readonly Event[];
   readonly between: string | undefined;
+  readonly check: string | undefined;
   /** Undefined: exactly-once if the application writes in transactions. */
   readonly isExactlyOnce: boolean | undefined;
   readonly at: number;
   readonly ignored: Varying;
+  readonly unordered: ReadonlySet<string>;
   readonly json: boolean;
   /** The file for a JUnit report. */
   readonly junit: string | undefined;
@@ -73,13 +81,19 @@ export function proveOptions(
   const options = optionsFor('prove', values, command, environment);
   return {
     ...options,
-    broker: { ...options.broker, topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)] },
+    broker: {
+      ...options.broker,
+      port: values.port ?? 0,
+      topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)],
+    },
     input,
     events: input.length > 0 ? events : forTests(events, values.only.length > 0),
     between: values.between,
+    check: values.check,
     isExactlyOnce: promise === undefined ? undefined : promise === 'exactly-once',
     at,
     ignored: ignoredOf(values.ignore),
+    unordered: new Set(values['ignore-order'].flatMap((text) => text.split(','))),
     json: values.json,
     junit: values.junit,
     accepted: values.accept === undefined ? new Map() : acceptedOf(values.accept, files),

@@ -1,18 +1,16 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
 import { join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import type { Broker, BrokerSources } from '../../broker/broker.ts';
 import { BROKER_SETTINGS, type Setup } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { runBeside } from '../../world/node-program.ts';
 import { forgetTemporary, temporaryPath } from '../../world/node-temporary.ts';
+import { lastLines, rowsOf, runBetween } from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
 import { environmentFor } from '../run/environment.ts';
 
 const OUTPUT = 'output.log';
-/** Enough for the summary of a test runner. */
-const KEPT_LINES = 300;
 const SETTLED_MS = 1500;
 const DEFAULTS = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
 
@@ -28,11 +26,13 @@ export function setupOf(
   { clock, files, interruption }: Machine,
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): Setup {
-  const { command, input, ignored, at, keep, between } = options;
+  const { command, input, ignored, unordered, at, keep, between, check } = options;
+  const machine = { clock, files, signal: interruption.signal };
   const variables = (folder: string) => ({ ...process.env, BLUMFELD_RUN_DIR: folder });
   return {
     input,
     ignored,
+    unordered,
     at,
     settledMs: SETTLED_MS,
     clock,
@@ -42,18 +42,17 @@ export function setupOf(
       const folder = keep === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${run}`) : join(keep, run);
       await files.removeLater(folder);
       files.makeDirectory(folder);
-      if (between === undefined) return folder;
-      const path = join(folder, 'between.log');
-      const shell = process.platform === 'win32' ? ['cmd', '/c', between] : ['sh', '-c', between];
-      const status = await runBeside(shell, variables(folder), path, () => undefined).status;
-      if (status !== 0)
-        throw new Error(`--between ${between} ended with exit code ${status}\n${lastLines(files, path)}`.trimEnd());
+      if (between !== undefined) await runBetween(between, variables(folder), folder, machine);
       return folder;
     },
     launch: (broker, folder) =>
       runBeside(command, environmentFor(broker, options, variables(folder)), join(folder, OUTPUT), (code) => {
         interruption.abort(new Error(`${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`));
       }),
+    check:
+      check === undefined
+        ? undefined
+        : (broker, folder) => rowsOf(check, environmentFor(broker, options, variables(folder)), folder, machine),
     output: (folder) => lastLines(files, join(folder, OUTPUT)),
     printedBytes: (folder) => files.stat(join(folder, OUTPUT))?.size ?? 0,
     async clear(folder) {
@@ -62,9 +61,4 @@ export function setupOf(
       forgetTemporary(folder);
     },
   };
-}
-
-function lastLines(files: Files, path: string): string {
-  if (files.stat(path) === undefined) return '';
-  return stripVTControlCharacters(files.readFile(path).toString()).trimEnd().split('\n').slice(-KEPT_LINES).join('\n');
 }

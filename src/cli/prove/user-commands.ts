@@ -1,0 +1,77 @@
+/** Runs the commands of `--between` and `--check`, and reads what programs have printed. */
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import type { Environment } from '../../basics/environment.ts';
+import { fileText } from '../../basics/file-text.ts';
+import { sleep } from '../../basics/sleep.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { Files } from '../../world/files.ts';
+import { type Program, runBeside } from '../../world/node-program.ts';
+
+/** Enough for the summary of a test runner. */
+const KEPT_LINES = 300;
+const SHOWN_LINES = 12;
+const CHECK_SECONDS = 60;
+const MS_PER_SECOND = 1000;
+const MOST_MEBIBYTES = 16;
+const MOST_BYTES = MOST_MEBIBYTES * 1024 * 1024;
+const TICK_MS = 20;
+
+interface Machine {
+  readonly clock: Clock;
+  readonly files: Files;
+  readonly signal: AbortSignal;
+}
+
+const inShell = (command: string): string[] => (process.platform === 'win32' ? ['cmd', '/c', command] : ['sh', '-c', command]);
+
+/** Throws an Error if the command fails. */
+export async function runBetween(command: string, variables: Environment, folder: string, machine: Machine): Promise<void> {
+  const path = join(folder, 'between.log');
+  const program = runBeside(inShell(command), variables, path, () => undefined);
+  const status = await statusOf(program, machine);
+  if (status !== 0)
+    throw new Error(`--between ${command} ended with exit code ${status}\n${lastLines(machine.files, path)}`.trimEnd());
+}
+
+/** Returns the lines of standard output. Throws an Error if the command fails, does not end, or prints too much. */
+export async function rowsOf(command: string, variables: Environment, folder: string, machine: Machine): Promise<string[]> {
+  const { clock, files } = machine;
+  const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
+  for (const path of Object.values(paths)) files.writeFile(path, '');
+  const deadlineMs = clock.monotonic() + CHECK_SECONDS * MS_PER_SECOND;
+  const program = runBeside(inShell(command), variables, paths, () => undefined);
+  const status = await statusOf(program, machine, () => {
+    if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MOST_BYTES))
+      throw new Error(`--check ${command} prints more than ${MOST_MEBIBYTES} MiB; select only the rows of this run`);
+    if (clock.monotonic() > deadlineMs)
+      throw new Error(`--check ${command} has not ended after ${CHECK_SECONDS} s; it has to print the rows and end`);
+  });
+  if (status !== 0)
+    throw new Error(
+      `--check ${command} ended with exit code ${status}\n${lastLines(files, paths.errors, SHOWN_LINES)}`.trimEnd(),
+    );
+  return fileText(files.readFile(paths.output))
+    .split(/\r?\n/)
+    .filter((line) => line.trim() !== '');
+}
+
+/** Waits until the program has ended. Kills it if the proof is interrupted, or if `checkLimits` throws. */
+async function statusOf(program: Program, { clock, signal }: Machine, checkLimits?: () => void): Promise<number> {
+  try {
+    for (;;) {
+      const status = await Promise.race([program.status, sleep(clock, TICK_MS)]);
+      signal.throwIfAborted();
+      checkLimits?.();
+      if (typeof status === 'number') return status;
+    }
+  } finally {
+    program.signal('SIGKILL');
+    await program.status;
+  }
+}
+
+export function lastLines(files: Files, path: string, count = KEPT_LINES): string {
+  if (files.stat(path) === undefined) return '';
+  return stripVTControlCharacters(files.readFile(path).toString()).trimEnd().split('\n').slice(-count).join('\n');
+}
