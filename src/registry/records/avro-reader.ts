@@ -5,13 +5,12 @@ import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts'
 import { timeText } from './avro-times.ts';
 import { pathOf, wrongAt } from './mismatch.ts';
 import { doubleText, floatText } from './numbers.ts';
+import { exactText, printableOf } from './utf8.ts';
 
 /** Items such as null take no bytes, so that a few bytes could describe an endless array. */
 const MOST_EMPTY_ITEMS = 10_000;
 /** Decimals with more digits are treated as bytes. */
 const MOST_DIGITS = 1000;
-/** Without `ignoreBOM`, the decoder would remove a byte-order mark from the text. */
-const EXACT_TEXT = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 export class AvroReader {
   readonly #bytes: Uint8Array;
@@ -45,12 +44,7 @@ export class AvroReader {
   }
 
   #text(): string {
-    const bytes = this.#next(this.#size());
-    try {
-      return EXACT_TEXT.decode(bytes);
-    } catch {
-      throw new Error('the data contains text that is not UTF-8');
-    }
+    return exactText(this.#next(this.#size()));
   }
 
   #value(type: AvroType): string {
@@ -209,14 +203,6 @@ function decimalText(bytes: Uint8Array, scale: number): string {
 }
 
 /** Text as text, and other bytes in hex. */
-function readableText(bytes: Uint8Array): string {
-  try {
-    const text = EXACT_TEXT.decode(bytes);
-    if (!/(?![\t\n\r])\p{Cc}/u.test(text)) return text;
-  } catch {
-    // Not valid UTF-8.
-  }
-  return hexOf(bytes).join(' ');
-}
+const readableText = (bytes: Uint8Array): string => printableOf(bytes) ?? hexOf(bytes).join(' ');
 
 const hexOf = (bytes: Uint8Array): string[] => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));

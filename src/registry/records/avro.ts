@@ -7,10 +7,11 @@ import { AvroWriter } from './avro-writer.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
 import { parseRecord } from './mismatch.ts';
 
-export function avroCodec({ schema, references }: WholeSchema): RecordCodec {
+/** `isOfRegistry`: whether the serializer of a schema registry writes the data, and not Avro's own library. */
+export function avroCodec({ schema, references }: WholeSchema, isOfRegistry = true): RecordCodec {
   const { type } = parseSchema(schema, new Map(references.map((one) => [one.name, one.schema])), 'any');
-  // With the schema `bytes`, serializers write the bytes without a length.
-  const isPlain = type.kind === 'bytes';
+  // With the schema `bytes`, these serializers write the bytes without a length.
+  const isPlain = isOfRegistry && type.kind === 'bytes';
   return {
     decode(data, { isReadable = false } = {}) {
       const reader = new AvroReader(data, isReadable);

@@ -23,7 +23,7 @@ export interface DecodeOptions {
 /** An example leaves out parts after this number of fields, because types that contain each other could have millions. */
 export const MOST_EXAMPLE_FIELDS = 1000;
 
-/** The data begins after the schema's id. For Protobuf, it begins with the message indexes. */
+/** With a schema of a registry, the data begins after the schema's id, and for Protobuf with the message indexes. */
 export interface RecordCodec {
   /** Returns JSON in one line. Throws an Error if the data does not match the schema. */
   decode(data: Uint8Array, options?: DecodeOptions): string;

@@ -8,8 +8,8 @@ import { messageOf } from '../../basics/thrown.ts';
 import { memberPath, wrongAt } from './mismatch.ts';
 import { doubleText, floatText } from './numbers.ts';
 import { formOf, type Message, type ProtobufTypes } from './protobuf-types.ts';
+import { utf8Of } from './utf8.ts';
 
-const TEXT = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 /** No valid text is decoded as half of a surrogate pair. */
 const NOT_UTF8 = '\ud800';
 /** The library limits the depth of each message, but an Any begins a new one. */
@@ -20,12 +20,7 @@ class ExactReader extends protobuf.Reader {
   override discardUnknown = false;
 
   override string(): string {
-    const bytes = this.bytes();
-    try {
-      return TEXT.decode(bytes);
-    } catch {
-      return NOT_UTF8;
-    }
+    return utf8Of(this.bytes()) ?? NOT_UTF8;
   }
 
   override stringVerify(): string {

@@ -1,9 +1,10 @@
 /** Converts records with a Protobuf schema. The indexes before the data identify the message type in the schema. */
 import protobuf from 'protobufjs/light.js';
+import { messageOf } from '../../basics/thrown.ts';
 import type { Declarations, Message, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseFile } from '../formats/protobuf/parser.ts';
 import type { RecordCodec, WholeSchema } from './codec.ts';
-import { parseRecord } from './mismatch.ts';
+import { anyOf, parseRecord } from './mismatch.ts';
 import { protobufExample } from './protobuf-example.ts';
 import { messageFromJson } from './protobuf-from-json.ts';
 import { ProtobufPrinter } from './protobuf-to-json.ts';
@@ -37,6 +38,42 @@ export function protobufCodec({ schema, references }: WholeSchema): RecordCodec 
   };
 }
 
+/** For data without indexes, as Protobuf's own libraries write it. `name` may be left out if the file has a single message. */
+export function messageCodec({ schema, references }: WholeSchema, name: string | undefined): RecordCodec {
+  const file = parseFile(schema);
+  if (file.messages.length === 0) throw new Error('the schema has no message');
+  if (name === undefined && file.messages.length > 1)
+    throw new Error(`the schema has several messages; choose ${anyOf(file.messages.map((message) => message.name))}`);
+  const types = typesOf(file, references);
+  const type = types.message(nameAt(file, name === undefined ? [0] : indexesOf(file, name)));
+  return {
+    decode: (data, { isReadable = false } = {}) => new ProtobufPrinter(types, isReadable).data(type, data, ''),
+    encode: (text) => Uint8Array.from(type.encode(messageFromJson(types, type, parseRecord(text), '')).finish()),
+    example: () => JSON.stringify(protobufExample(type)),
+  };
+}
+
+/** An import may be missing if the messages use none of its types, as with files that only declare options. */
+function typesOf(file: ProtoFile, references: WholeSchema['references']): ProtobufTypes {
+  try {
+    return new ProtobufTypes(file, references);
+  } catch (error) {
+    const imports = [file, ...references.map(({ schema }) => parseFile(schema))].flatMap(importsOf);
+    const missing = imports.filter((path) => !references.some(({ name }) => name === path));
+    if (missing.length === 0) throw error;
+    throw new Error(`${messageOf(error)}; these imports were not found: ${[...new Set(missing)].join(', ')}`, { cause: error });
+  }
+}
+
+/** The well-known types are built in. */
+const importsOf = (file: ProtoFile): readonly string[] =>
+  [...file.imports, ...file.publicImports].filter((path) => !path.startsWith('google/protobuf/'));
+
+export function outlineOf(schema: string): { messages: readonly string[]; imports: readonly string[] } {
+  const file = parseFile(schema);
+  return { messages: messageNames(file), imports: importsOf(file) };
+}
+
 function nameAt(file: ProtoFile, indexes: readonly number[]): string {
   let within: Declarations = file;
   const names = indexes.map((index) => {
@@ -54,7 +91,7 @@ function indexesOf(file: ProtoFile, name: string): readonly number[] {
   let messages: readonly Message[] = file.messages;
   return (name.startsWith(prefix) ? name.slice(prefix.length) : name).split('.').map((part) => {
     const index = messages.findIndex((message) => message.name === part);
-    if (index < 0) throw new Error(`the schema has no message ${name}`);
+    if (index < 0) throw new Error(`the schema has no message ${name}; choose ${anyOf(messageNames(file))}`);
     messages = messages[index]?.messages ?? [];
     return index;
   });

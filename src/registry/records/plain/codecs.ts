@@ -1,0 +1,48 @@
+/** The codec for each format of data that names no schema. */
+import type { RecordCodec, WholeSchema } from '../codec.ts';
+import type { DataFormat, WrapperName } from './data-format.ts';
+
+/** Loads only the code for this format. Rejects if the format's schema cannot be used. */
+export async function codecOfFormat(format: DataFormat): Promise<RecordCodec> {
+  let codec = await innerCodec(format);
+  for (const wrapper of format.wrappers.toReversed()) codec = await wrapped(wrapper, codec);
+  return codec;
+}
+
+/** What users choose from, and what they have to add, for the text of a `.proto` file. */
+export async function outlineOfProto(schema: string): Promise<{ messages: readonly string[]; imports: readonly string[] }> {
+  return (await import('../protobuf.ts')).outlineOf(schema);
+}
+
+async function innerCodec(format: DataFormat): Promise<RecordCodec> {
+  switch (format.name) {
+    case 'text':
+    case 'json':
+    case 'uuid':
+      return (await import('./texts.ts')).TEXT_CODECS[format.name];
+    case 'long':
+    case 'integer':
+    case 'short':
+    case 'double':
+    case 'float':
+      return (await import('./kafka-numbers.ts')).NUMBER_CODECS[format.name];
+    case 'msgpack':
+      throw new Error('MessagePack is not supported');
+    case 'raw-protobuf':
+      return (await import('./raw-protobuf.ts')).RAW_PROTOBUF_CODEC;
+    case 'protobuf':
+      return (await import('../protobuf.ts')).messageCodec(schemaOf(format, 'PROTOBUF'), format.message);
+    case 'avro':
+      return (await import('../avro.ts')).avroCodec(schemaOf(format, 'AVRO'), false);
+  }
+}
+
+async function wrapped(wrapper: WrapperName, inner: RecordCodec): Promise<RecordCodec> {
+  if (wrapper === 'gzip') return (await import('./gzip.ts')).gzipCodec(inner);
+  return (await import('./windows.ts')).windowCodec(wrapper, inner);
+}
+
+function schemaOf({ file, schema, references = [] }: DataFormat, schemaType: WholeSchema['schemaType']): WholeSchema {
+  if (schema === undefined) throw new Error(`the content of ${file ?? 'the schema'} is missing`);
+  return { schemaType, schema, references };
+}

@@ -1,0 +1,25 @@
+/** Decodes the text in records without replacing or removing anything. */
+
+/** Without `ignoreBOM`, the decoder would remove a byte-order mark from the text. */
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+
+/** Returns undefined for bytes that are not UTF-8. */
+export function utf8Of(bytes: Uint8Array): string | undefined {
+  try {
+    return DECODER.decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+export function exactText(bytes: Uint8Array): string {
+  const text = utf8Of(bytes);
+  if (text === undefined) throw new Error('the data contains text that is not UTF-8');
+  return text;
+}
+
+/** Returns undefined for binary data. Text has no control characters except tabs and line breaks. */
+export function printableOf(bytes: Uint8Array): string | undefined {
+  const text = utf8Of(bytes);
+  return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;
+}
