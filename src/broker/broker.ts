@@ -36,6 +36,7 @@ import { createTopics, withOneReplica } from './topics.ts';
 import { type Timed, timeOf } from './laboratory/time.ts';
 import { Settings, type SettingsSource } from './settings/settings.ts';
 import { ephemeralPath, loggersOf, networkOf, overrides, securedBy, shownHost, worldOf } from './setup.ts';
+import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openOwnRegistry, type OwnRegistry } from './registry/own-registry.ts';
 import type { RegistryHost } from './registry/registry-access.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -406,6 +407,11 @@ export class Broker {
   /** @internal What the schema registry of a cluster needs to know about this broker. */
   get registryHost(): RegistryHost {
     return this.#running;
+  }
+
+  /** @internal A client for the broker's own schema registry, which needs neither a password nor a certificate. */
+  async ownRegistry(): Promise<SchemaRegistry | undefined> {
+    return this.#servers.registry?.client();
   }
 
   /** False during a restart, and after `stop`. */

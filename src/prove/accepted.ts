@@ -25,7 +25,7 @@ export function acceptedIn(text: string): Accepted {
 type Shown = Pick<Outcome, 'event' | 'verdict' | (typeof KINDS)[number]> & { readonly stuck?: unknown };
 
 function outcomeIn(line: string): Shown | undefined {
-  const found = structureOf(line) as Partial<Shown> | undefined;
+  const found: Partial<Shown> | undefined = structureOf(line);
   const isOutcome = typeof found?.event === 'string' && KINDS.every((kind) => Array.isArray(found[kind]));
   return isOutcome ? (found as Shown) : undefined;
 }

@@ -63,7 +63,7 @@ export function compare(expected: readonly OutputRecord[], found: readonly Outpu
 const groupOf = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
 
 /** The records of `all` that are left after each record of `others` has removed one with its value. Keeps the first copies. */
-function without(all: readonly OutputRecord[], others: readonly OutputRecord[]): OutputRecord[] {
+export function without(all: readonly OutputRecord[], others: readonly OutputRecord[]): OutputRecord[] {
   const counts = new Map<string | null, number>();
   for (const { value } of others) counts.set(value, (counts.get(value) ?? 0) + 1);
   return all.filter(({ value }) => {

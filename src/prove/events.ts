@@ -126,7 +126,8 @@ export const EVENTS: readonly Event[] = [
     strikes: WORK,
     async happen({ trial, after }) {
       // Records with this key follow, so that a partition that stays blocked is noticed.
-      for (const one of after.slice(0, 1)) await trial.feed([{ ...one, value: BAD_VALUE }]);
+      for (const one of after.slice(0, 1))
+        await trial.feed([{ ...one, value: BAD_VALUE, decoded: { ...one.decoded, value: undefined } }]);
     },
   },
   {

@@ -12,17 +12,14 @@ export function junitOf(name: string, { baseline, outcomes, isKnown }: Reported)
   const total = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);
   const cases = outcomes.map((one) => {
     const start = `  <testcase classname="${escaped(name)}" name="${one.event}" time="${secondsOf(one.durationMs)}"`;
-    const result = isFailure(one)
-      ? failureOf(one)
-      : isSkipped(one)
-        ? skipOf(one)
-        : noted(one.note === undefined ? [] : [one.note]);
+    const result = resultOf(one, isKnown(one));
     return result === '' ? `${start}/>` : `${start}>${result}</testcase>`;
   });
   const counts = `tests="${outcomes.length}" failures="${outcomes.filter(isFailure).length}" skipped="${outcomes.filter(isSkipped).length}"`;
+  const errors = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuite name="blumfeld prove" ${counts} time="${secondsOf(total)}">`,
+    `<testsuite name="blumfeld prove" ${counts} time="${secondsOf(total)}" errors="${errors}">`,
     ...cases,
     ...(baseline.notes.length === 0 ? [] : [`  ${noted(baseline.notes)}`]),
     '</testsuite>\n',
@@ -31,10 +28,15 @@ export function junitOf(name: string, { baseline, outcomes, isKnown }: Reported)
 
 const secondsOf = (durationMs: number): string => (durationMs / MS_PER_SECOND).toFixed(3);
 
-const failureOf = (one: Outcome): string =>
-  `<failure message="${escaped(costOf(one))}">${escaped(detailsOf(one).join('\n'))}</failure>`;
-
-const skipOf = ({ verdict }: Outcome): string => `<skipped message="${verdict === 'missed' ? 'never struck' : 'known'}"/>`;
+function resultOf(one: Outcome, isKnown: boolean): string {
+  const { verdict, note, compared } = one;
+  if (verdict === 'missed') return '<skipped message="never struck"/>';
+  if (verdict === 'not-judged') return `<error message="${escaped(`not judged: ${note}`)}"/>`;
+  if (verdict !== 'failed')
+    return noted([...(compared === undefined ? [] : [`compared: ${compared}`]), ...(note === undefined ? [] : [note])]);
+  if (isKnown) return '<skipped message="known"/>';
+  return `<failure message="${escaped(costOf(one))}">${escaped(detailsOf(one).join('\n'))}</failure>`;
+}
 
 const noted = (notes: readonly string[]): string =>
   notes.length === 0 ? '' : `<system-out>${escaped(notes.join('\n'))}</system-out>`;

@@ -48,4 +48,11 @@ export async function lagOf(topics: readonly string[], kafka: Kafka): Promise<La
   return { behind, isRebalancing, groups: groups.map(({ groupId }) => groupId), readers };
 }
 
-export const totalOf = ({ behind }: Lag): number => [...behind.values()].reduce((sum, lag) => sum + lag, 0);
+export const totalOf = ({ behind }: Pick<Lag, 'behind'>): number => [...behind.values()].reduce((sum, lag) => sum + lag, 0);
+
+/** Names the partitions with a lag: `3 of orders-0, 1 of orders-2`. */
+export const placesIn = (behind: Lag['behind'] | undefined): string =>
+  [...(behind ?? [])]
+    .filter(([, lag]) => lag > 0)
+    .map(([place, lag]) => `${lag} of ${place}`)
+    .join(', ');

@@ -46,8 +46,9 @@ const WITHOUT_RUN = {
   durationMs: 0,
 };
 
-async function strikeOnce(setup: Setup, event: Event, { expected, quiet }: Baseline): Promise<Outcome> {
+async function strikeOnce(setup: Setup, event: Event, { expected, quiet, notJudged }: Baseline): Promise<Outcome> {
   const { name, about } = event;
+  if (notJudged !== undefined) return { ...WITHOUT_RUN, event: name, about, verdict: 'not-judged', note: notJudged };
   if (!canStrike(event, quiet)) return { ...WITHOUT_RUN, event: name, about };
   const startedMs = setup.clock.monotonic();
   const run = setup.input.length > 0 ? runService : runTests;

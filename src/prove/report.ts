@@ -1,9 +1,13 @@
 /** Writes the result of a proof for people, and as one JSON value for each event. */
+import { groupedBy } from '../basics/grouped-by.ts';
 import { counted } from '../basics/plural.ts';
 import { firstNames, shortened } from '../basics/shortened.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
+import { comparedIn, type Expected, ignoredIn } from './expected.ts';
+import { placesIn, totalOf } from './lag.ts';
 import type { Outcome } from './proof.ts';
+import { ROWS } from './rows.ts';
 
 const SHOWN_TOPICS = 5;
 const NAME_WIDTH = 17;
@@ -19,22 +23,38 @@ export interface Proof {
   again(event: string): string;
 }
 
+export const EXIT = { survived: 0, failed: 1, unusable: 2 } as const;
+
+export function exitCodeOf({ outcomes, isKnown }: Pick<Proof, 'outcomes' | 'isKnown'>): number {
+  if (outcomes.some((one) => one.verdict === 'failed' && !isKnown(one))) return EXIT.failed;
+  const isOpen =
+    outcomes.some(({ verdict }) => verdict === 'not-judged') || outcomes.every(({ verdict }) => verdict === 'missed');
+  return isOpen ? EXIT.unusable : EXIT.survived;
+}
+
 export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof): string {
-  const { expected, notes } = baseline;
+  const { expected, notes, notJudged } = baseline;
   const those = (verdict: Outcome['verdict']): readonly Outcome[] => outcomes.filter((one) => one.verdict === verdict);
   const namesOf = (some: readonly Outcome[]): string => some.map(({ event }) => event).join('  ');
   const failed = those('failed').filter((one) => !isKnown(one));
+  const events = notJudged === undefined ? `, ${counted(outcomes.length, 'event')}` : '';
   const lines = [
     '',
-    `${writtenIn(expected.outputs)}, ${counted(outcomes.length, 'event')}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
+    `${writtenIn(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
     '',
+    ...(notJudged === undefined
+      ? [...row('compared', comparedIn(expected)), ...row('ignored', ignoredIn(expected.varying) || 'no field')]
+      : []),
     ...row('survived', namesOf(those('survived'))),
     ...those('twice').flatMap((one) => row('twice', `${summaryOf(one)}   fine for at-least-once`)),
     ...row('no effect', namesOf(those('missed')), 'the application did nothing that they could hit'),
+    ...[...groupedBy(those('not-judged'), ({ note }) => note)].flatMap(([note, some]) =>
+      row('not judged', `${some.length === outcomes.length ? 'all events' : namesOf(some)}: ${note}`),
+    ),
     ...those('failed').flatMap((one) => row(isKnown(one) ? 'known' : 'FAILED', summaryOf(one))),
     ...notes.flatMap((note) => row('note', note)),
-    ...outcomes.flatMap(({ event, note, verdict }) =>
-      note === undefined || verdict === 'failed' ? [] : row('note', `${event}: ${note}`),
+    ...[...those('survived'), ...those('twice')].flatMap(({ event, note }) =>
+      note === undefined ? [] : row('note', `${event}: ${note}`),
     ),
     ...failed.flatMap((one) => ['', ...detailsOf(one), `  Again: ${again(one.event)}`]),
   ];
@@ -44,10 +64,17 @@ export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof)
 const row = (name: string, text: string, remark?: string): string[] =>
   text === '' ? [] : [`  ${name.padEnd(11)}${text}${remark === undefined ? '' : `   ${remark}`}`];
 
-function writtenIn(outputs: readonly OutputRecord[]): string {
-  const topics = [...new Set(outputs.map(({ topic }) => topic))];
-  if (topics.length === 0) return 'No records written';
-  return `${counted(outputs.length, 'record')} to ${firstNames(topics, SHOWN_TOPICS, 'more topics')}`;
+function writtenIn({ inputs, written }: Expected): string {
+  const topics = [...written].filter(([topic]) => topic !== ROWS);
+  const records = topics.reduce((sum, [, count]) => sum + count, 0);
+  const names = topics.map(([topic]) => topic);
+  const read = [...inputs].map(([topic, count]) => `${counted(count, 'record')} from ${topic}`);
+  const rows = written.get(ROWS);
+  return [
+    ...read,
+    records === 0 ? '0 records written' : `${counted(records, 'record')} to ${firstNames(names, SHOWN_TOPICS, 'more topics')}`,
+    ...(rows === undefined ? [] : [`${counted(rows, 'row')} of --check`]),
+  ].join(', ');
 }
 
 /** One line while the proof runs. */
@@ -56,32 +83,36 @@ export const lineOf = (one: Outcome): string => `${(one.durationMs / MS_PER_SECO
 /** The event and what it has cost. */
 const summaryOf = (one: Outcome): string => `${one.event.padEnd(NAME_WIDTH)}${costOf(one)}`;
 
-export function costOf({ verdict, note, lost, doubled, wrong, order, stuck }: Outcome): string {
-  const left = [...(stuck?.values() ?? [])].reduce((sum, lag) => sum + lag, 0);
+export function costOf({ verdict, note, compared, halt, lost, doubled, wrong, order, stuck }: Outcome): string {
+  if (verdict === 'survived') return compared === undefined ? verdict : `survived, compared: ${compared}`;
+  if (verdict === 'missed') return 'no effect';
+  if (verdict === 'not-judged') return 'not judged';
+  const left = totalOf({ behind: stuck ?? new Map() });
+  const uncommitted = left > 0 ? `, ${counted(left, 'input record')} not committed` : '';
   const costs = [
+    ...(halt === undefined ? [] : [`${halt}${uncommitted}`]),
     ...(lost.length > 0 ? [`${lost.length} lost`] : []),
     ...(wrong.length > 0 ? [`${wrong.length} wrong`] : []),
     ...(order.length > 0 ? [`${order.length} out of order`] : []),
     ...(doubled.length > 0 ? [`${doubled.length} twice`] : []),
-    ...(left > 0 ? [`${counted(left, 'input record')} never processed`] : []),
   ];
-  if (verdict === 'survived') return verdict;
-  if (verdict === 'missed') return 'no effect';
   return costs.length > 0 ? costs.join(', ') : (note ?? 'stuck');
 }
 
 export function detailsOf(one: Outcome): string[] {
   const { event, about, note, evidence, lost, wrong, order, doubled, stuck, exits, remedy, printed } = one;
-  const left = [...(stuck ?? [])].filter(([, lag]) => lag > 0).map(([place, lag]) => `${lag} of ${place}`);
+  const left = placesIn(stuck);
+  const replaced = wrong[0]?.expected;
   const found = wrong.map((each) => each.found);
   return [
     `${event}: ${about}.`,
     ...evidence.map((text) => `  ${text}`),
     ...sample('missing', lost),
     ...sample('wrong', found),
+    ...sample('instead of', replaced === undefined ? [] : [replaced]),
     ...sample('out of order', order),
     ...sample('twice', doubled),
-    ...(left.length === 0 ? [] : [`  never processed: ${left.join(', ')}`]),
+    ...(left === '' ? [] : [`  not committed: ${left}`]),
     ...(note === undefined ? [] : [`  ${note}`]),
     ...(exits.length === 0
       ? []
@@ -97,7 +128,8 @@ function sample(name: string, records: readonly OutputRecord[]): string[] {
   const [first] = records;
   if (first === undefined) return [];
   const more = records.length > 1 ? ` and ${records.length - 1} more` : '';
-  return [`  ${name}: ${short(`${first.topic} ${first.key ?? ''} ${first.value ?? 'null'}`)}${more}`];
+  const place = first.topic === ROWS ? 'row' : `${first.topic} ${first.key ?? ''}`;
+  return [`  ${name}: ${short(`${place} ${first.value ?? 'null'}`)}${more}`];
 }
 
 const MOST_CHARACTERS = 200;

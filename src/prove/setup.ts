@@ -8,6 +8,18 @@ export interface InputRecord extends NewRecord {
   readonly topic: string;
   /** Undefined: the key selects the partition. */
   readonly partition?: number | undefined;
+  /** The JSON of a key or value with a schema. */
+  readonly decoded?: { readonly key?: string | undefined; readonly value?: string | undefined } | undefined;
+}
+
+/** Input with schemas has the ids of another registry than that of a run. */
+export interface InputSchemas {
+  /** Copies the schemas, before the application looks for them. */
+  register(records: readonly InputRecord[], broker: Broker): Promise<void>;
+  /** Returns the records with the ids of this broker's registry. */
+  mapped(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]>;
+  /** Which records have kept their ids, and what to do. */
+  readonly notes: ReadonlySet<string>;
 }
 
 /** All records stay, so that they can be compared later, even if a week passes for the broker. */
@@ -23,6 +35,7 @@ export interface Launched {
 export interface Setup {
   /** The records to feed to a service. Without any, the application ends by itself. */
   readonly input: readonly InputRecord[];
+  readonly schemas?: InputSchemas;
   /** Parts of records that never count. */
   readonly ignored: Varying;
   /** Topics in which the order of records never counts. */

@@ -12,6 +12,7 @@ import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
 import { type Lag, lagOf, type Reader } from './lag.ts';
+import { outputOf } from './outputs.ts';
 import type { Rows } from './run.ts';
 import type { InputRecord, Launched, Setup } from './setup.ts';
 import { Traffic } from './traffic.ts';
@@ -196,7 +197,8 @@ export class Trial {
 
   /** Writes records in their order within each partition. */
   async feed(records: readonly InputRecord[]): Promise<void> {
-    for (const [name, ofTopic] of groupedBy(records, ({ topic }) => topic)) {
+    const mapped = (await this.#setup.schemas?.mapped(records, this.broker)) ?? records;
+    for (const [name, ofTopic] of groupedBy(mapped, ({ topic }) => topic)) {
       const [topic] = await topicsOf(this.kafka, [name]);
       const count = topic?.partitions.length ?? 1;
       let turn = 0;
@@ -222,9 +224,8 @@ export class Trial {
     const names = (await topicsOf(this.kafka)).filter(({ name, isInternal }) => !isInternal && !isOwn(name));
     const all: OutputRecord[] = [];
     for (const { name: topic } of names)
-      for (const { partition, offset, keyBytes, valueBytes } of await this.broker.messages(topic))
-        if (!this.#fed.has(`${topic}-${partition}@${offset}`))
-          all.push({ topic, key: textOf(keyBytes), value: textOf(valueBytes) });
+      for (const message of await this.broker.messages(topic, { decoded: true }))
+        if (!this.#fed.has(`${topic}-${message.partition}@${message.offset}`)) all.push(outputOf(topic, message));
     return all;
   }
 
@@ -274,10 +275,3 @@ export class Trial {
 }
 
 const isOwn = (topic: string): boolean => topic === SCHEMAS_TOPIC || OF_STREAMS.test(topic);
-
-/** Text stays readable. Other bytes are written in Base64, which no text contains after this prefix. */
-function textOf(bytes: Buffer | null): string | null {
-  if (bytes === null) return null;
-  const text = bytes.toString();
-  return Buffer.from(text).equals(bytes) ? text : `base64:${bytes.toString('base64')}`;
-}

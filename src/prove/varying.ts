@@ -10,7 +10,7 @@ import { compare, type Difference, type OutputRecord } from './comparison.ts';
 /** The varying parts of a topic: paths such as `value.created` or `value.items.*.id`. `key` and `value` stand for all of it. */
 export type Varying = ReadonlyMap<string, ReadonlySet<string>>;
 
-const MASK = '*';
+export const MASK = '*';
 /** Pairs of records with the same key can reveal further fields each time. */
 const ROUNDS = 4;
 
@@ -34,7 +34,29 @@ export function learn(first: readonly OutputRecord[], second: readonly OutputRec
       for (const path of differing(expected.value, found.value)) add(expected.topic, path);
     rest = compare(masked(first, varying), masked(second, varying));
   }
-  return { varying, rest };
+  for (const topic of new Set(rest.lost.map((one) => one.topic))) {
+    const path = exchangedIn(masked(before.get(topic) ?? [], varying), masked(after.get(topic) ?? [], varying));
+    if (path !== undefined) add(topic, path);
+  }
+  return { varying, rest: compare(masked(first, varying), masked(second, varying)) };
+}
+
+/** Finds a field whose values only change places among records that no key pairs, such as the name of a worker. */
+function exchangedIn(first: readonly OutputRecord[], second: readonly OutputRecord[]): string | undefined {
+  if (first.length !== second.length) return undefined;
+  const fewestFirst = [...valuesByPath(first)].sort(([, a], [, b]) => a.size - b.size).map(([path]) => path);
+  return fewestFirst.find((path) => {
+    const varying = new Map([[first[0]?.topic ?? '', new Set([path])]]);
+    const { lost, wrong } = compare(masked(first, varying), masked(second, varying));
+    return path.startsWith('value.') && lost.length + wrong.length === 0;
+  });
+}
+
+export function joined(...all: readonly Varying[]): Varying {
+  const varying = new Map<string, ReadonlySet<string>>();
+  for (const [topic, paths] of all.flatMap((one) => [...one]))
+    varying.set(topic, new Set([...(varying.get(topic) ?? []), ...paths]));
+  return varying;
 }
 
 /**
@@ -53,13 +75,12 @@ function varyingIn(first: readonly OutputRecord[], second: readonly OutputRecord
   });
 }
 
-function valuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
+export function valuesByPath(records: readonly OutputRecord[]): ReadonlyMap<string, ReadonlySet<unknown>> {
   const values = new Map<string, Set<unknown>>();
   const add = (path: string, value: unknown): void => {
     getOrAdd(values, path, () => new Set()).add(value);
   };
-  for (const { key, value } of records)
-    for (const [path, leaf] of [...leavesOf(key, 'key'), ...leavesOf(value, 'value')]) add(path, leaf);
+  for (const record of records) for (const [path, leaf] of leavesIn(record)) add(path, leaf);
   return values;
 }
 
@@ -87,11 +108,16 @@ function without(content: unknown, path: string, paths: ReadonlySet<string>): un
   if (paths.has(path)) return MASK;
   if (Array.isArray(content)) return (content as unknown[]).map((one) => without(one, `${path}.*`, paths));
   if (typeof content !== 'object' || content === null) return content;
-  const fields = Object.entries(content).sort(([a], [b]) => (a < b ? -1 : 1));
+  // Protobuf leaves out a field that has its default value, so that a varying field is missing at times.
+  const ignored = [...paths].filter((one) => one.startsWith(`${path}.`)).map((one) => one.slice(path.length + 1));
+  const missing = Object.fromEntries(ignored.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]));
+  const fields = Object.entries({ ...missing, ...content }).sort(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(fields.map(([field, one]) => [field, without(one, `${path}.${field}`, paths)]));
 }
 
 type Leaf = readonly [path: string, value: unknown];
+
+export const leavesIn = ({ key, value }: OutputRecord): Leaf[] => [...leavesOf(key, 'key'), ...leavesOf(value, 'value')];
 
 function leavesOf(text: string | null, name: string): Leaf[] {
   return leaves(text === null ? null : (structureOf(text) ?? text), name);

@@ -1,32 +1,21 @@
-/** Decides what an event has cost, from the records that the application wrote. */
-import { compare, type Difference, type OutputRecord } from './comparison.ts';
+/** Decides what an event has cost, from the records that the application wrote and the rows of `--check`. */
+import { counted } from '../basics/plural.ts';
+import type { Difference, OutputRecord } from './comparison.ts';
 import type { Event } from './events.ts';
+import { comparedIn, countedByTopic, differenceOf, type Expected, fieldsIn, ignoredIn, type Kind } from './expected.ts';
+import { totalOf } from './lag.ts';
+import { reasonNotToPass } from './nothing-compared.ts';
+import { readable, ROWS } from './rows.ts';
 import type { Run } from './run.ts';
+import { detoursIn, mayBeDeadLetters } from './side-topics.ts';
 import { hasPassed, isReported, reasonIn } from './test-output.ts';
-import type { NameOf } from './topic-names.ts';
-import { masked, type Varying } from './varying.ts';
+import { joined } from './varying.ts';
 
-/** `twice`: records are there twice, which is fine for at-least-once. `missed`: the event never struck. */
-export type Verdict = 'survived' | 'twice' | 'failed' | 'missed';
-
-export interface Expected {
-  /** What the run without an event wrote, with the varying parts replaced. */
-  readonly outputs: readonly OutputRecord[];
-  readonly varying: Varying;
-  readonly nameOf: NameOf;
-  /** Topics that differ even between runs without an event, with the kinds of differences. They prove nothing. */
-  readonly unchecked: ReadonlyMap<string, ReadonlySet<string>>;
-  readonly isExactlyOnce: boolean;
-}
-
-/** Replaces everything that varies from run to run. */
-export const comparable = (
-  outputs: readonly OutputRecord[],
-  { varying, nameOf }: Pick<Expected, 'varying' | 'nameOf'>,
-): OutputRecord[] => masked(renamed(outputs, nameOf), varying);
-
-export const renamed = (outputs: readonly OutputRecord[], nameOf: NameOf): OutputRecord[] =>
-  outputs.map((one) => ({ ...one, topic: nameOf(one.topic) }));
+/**
+ * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event never struck. `not-judged`: nothing shows
+ * whether the application survived; the note says why.
+ */
+export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 
 export interface Wrong {
   /** Undefined if the record replaces none, such as one more sum. */
@@ -34,14 +23,23 @@ export interface Wrong {
   readonly found: OutputRecord;
 }
 
-export interface Judged {
-  readonly verdict: Verdict;
-  /** What else people should know. */
-  readonly note: string | undefined;
+interface Faults {
   readonly lost: readonly OutputRecord[];
   readonly doubled: readonly OutputRecord[];
   readonly wrong: readonly Wrong[];
   readonly order: readonly OutputRecord[];
+}
+
+export interface Judged extends Faults {
+  readonly verdict: Verdict;
+  /** What else people should know. */
+  readonly note: string | undefined;
+  /** What the verdict rests on. */
+  readonly compared?: string;
+  /** The fields that were not compared. */
+  readonly ignored?: readonly string[];
+  /** How a service has stopped before the end of its input. */
+  readonly halt?: 'stuck' | 'exits at a bad record' | 'exits again and again' | undefined;
 }
 
 /** The event never struck. */
@@ -49,38 +47,114 @@ export const MISSED: Judged = { verdict: 'missed', note: undefined, lost: [], do
 
 export function judge(run: Run, event: Event, expected: Expected): Judged {
   if (run.hit === undefined) return MISSED;
-  const difference = compare(expected.outputs, comparable(run.outputs, expected));
-  const isChecked = (kind: keyof Difference, { topic }: OutputRecord): boolean =>
-    expected.unchecked.get(topic)?.has(kind) !== true;
-  const lost = difference.lost.filter((one) => isChecked('lost', one));
-  const order = difference.misplaced.filter((one) => isChecked('misplaced', one));
-  const copies = difference.doubled.filter((one) => isChecked('doubled', one));
-  const doubled = event.hasMoreInput === true ? withoutFirst(copies) : copies;
-  const surplus = withKnownKeys(difference.added, expected.outputs).filter((one) => isChecked('added', one));
-  const wrong = [
-    ...difference.wrong.filter((one) => isChecked('wrong', one.found)),
-    ...(event.isUnreadable === true ? withoutFirst(surplus) : surplus).map((found) => ({ expected: undefined, found })),
-  ];
-  const found = { lost, doubled, wrong, order };
-  if (run.isTest) {
-    const ended = judgeEnd(run, event);
-    if (ended !== undefined) return { ...ended, ...found };
+  const { retries, slower } = detoursIn(run, expected.inputs);
+  // A run that loses records writes fewer of them to any topic, so that only its retries count.
+  const isOvertaken = expected.detours.slower.length > 0 || slower.some((topic) => retries.includes(topic));
+  const { difference, incidental } = differenceOf(expected, run, retries);
+  const notes = incidental.size === 0 ? [] : [`also ignored, because an event may change them: ${ignoredIn(incidental)}`];
+  const halt = haltOf(run, event);
+  let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, notes);
+  if (halt !== undefined) faults = withoutUnprocessed(faults, run, notes);
+  else if (!run.isTest && run.exits.length > 0) notes.push(exitsOf(run, event));
+  const basis = {
+    compared: comparedIn(expected),
+    ignored: fieldsIn(joined(expected.varying, incidental)),
+    halt,
+    ...shown(faults),
+  };
+  const ended = run.isTest ? judgeEnd(run, event) : undefined;
+  if (ended !== undefined) return { ...basis, ...ended };
+  const verdict = run.stuckAt === undefined ? verdictOf(faults, expected) : 'failed';
+  const reason = verdict === 'failed' ? undefined : reasonNotToPass(expected);
+  if (reason !== undefined) return { ...basis, verdict: 'not-judged', note: reason };
+  return { ...basis, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
+}
+
+function verdictOf({ lost, doubled, wrong, order }: Faults, { isExactlyOnce }: Expected): Verdict {
+  if (lost.length + order.length + wrong.length > 0) return 'failed';
+  if (doubled.length === 0) return 'survived';
+  return isExactlyOnce ? 'failed' : 'twice';
+}
+
+/** Leaves out the differences that also occur without an event. */
+function checked({ lost, doubled, wrong, misplaced, added }: Difference, expected: Expected, isOvertaken: boolean): Difference {
+  const { unchecked, unordered, merged } = expected;
+  const isChecked = (kind: Kind, { topic }: OutputRecord): boolean => unchecked.get(topic)?.has(kind) !== true;
+  const isOrdered = ({ topic }: OutputRecord): boolean => !isOvertaken && !unordered.has(topic) && !merged.has(topic);
+  return {
+    lost: lost.filter((one) => isChecked('lost', one)),
+    doubled: doubled.filter((one) => isChecked('doubled', one)),
+    wrong: wrong.filter(({ found }) => isChecked('wrong', found)),
+    misplaced: misplaced.filter((one) => isChecked('misplaced', one) && isOrdered(one)),
+    added: added.filter((one) => isChecked('added', one)),
+  };
+}
+
+/** Leaves out what follows from the event in a right application, and adds a note for it. */
+function faultsIn(difference: Difference, event: Event, expected: Expected, notes: string[]): Faults {
+  const { added, misplaced } = difference;
+  const doubled = event.hasMoreInput === true ? withoutFirst(difference.doubled) : difference.doubled;
+  if (doubled.length < difference.doubled.length && event.isUnreadable !== true)
+    notes.push('the record that arrived twice has its result twice');
+  const newRows = added.filter(isRow);
+  const letters = added.filter(({ topic }) => mayBeDeadLetters(topic));
+  const others = added.filter((one) => !isRow(one) && !letters.includes(one));
+  const surplus = withKnownKeys(others, expected.outputs);
+  for (const [topic, count] of countedByTopic(added.filter((one) => !isRow(one) && !surplus.includes(one))))
+    notes.push(`${counted(count, 'more record')} in ${topic} than without the event`);
+  // Rows have no key, so that any new row may replace a missing one.
+  const replaced = event.isUnreadable === true ? [] : difference.lost.filter(isRow).slice(0, newRows.length);
+  let lost = difference.lost.filter((one) => !replaced.includes(one));
+  const isParked = [...countedByTopic(lost).values()].every((count) => count <= letters.length);
+  if (event.isVisible === true && lost.length > 0 && isParked) {
+    notes.push(`the refused write became a dead letter, in place of ${counted(lost.length, 'result')}`);
+    lost = [];
   }
-  const isFailed = lost.length + order.length + wrong.length > 0 || run.stuckAt !== undefined;
-  const isDoubled = doubled.length > 0;
-  const verdict = isFailed || (isDoubled && expected.isExactlyOnce) ? 'failed' : isDoubled ? 'twice' : 'survived';
-  return { verdict, note: undefined, ...found };
+  const extra = event.isUnreadable === true ? withoutFirst([...surplus, ...newRows]) : [...newRows, ...surplus];
+  const wrong = [...difference.wrong, ...extra.map((found, index) => ({ expected: replaced[index], found }))];
+  return { lost, doubled, wrong, order: misplaced };
+}
+
+const isRow = ({ topic }: OutputRecord): boolean => topic === ROWS;
+
+const shown = ({ lost, doubled, wrong, order }: Faults): Faults => ({
+  lost: lost.map(readable),
+  doubled: doubled.map(readable),
+  wrong: wrong.map(({ expected, found }) => ({ expected: expected && readable(expected), found: readable(found) })),
+  order,
+});
+
+function haltOf({ isTest, stuckAt, hasGivenUp }: Run, { isUnreadable }: Event): Judged['halt'] {
+  if (isTest || stuckAt === undefined) return undefined;
+  if (!hasGivenUp) return 'stuck';
+  return isUnreadable === true ? 'exits at a bad record' : 'exits again and again';
+}
+
+/** Input that is not committed is read again later. So its results are late, and rows that sum it up are not final. */
+function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, notes: string[]): Faults {
+  if (stuckAt.size > 0 && totalOf({ behind: stuckAt }) === 0) return faults;
+  const wrong = faults.wrong.filter(({ found }) => !isRow(found));
+  const missing = faults.lost.length + faults.wrong.length - wrong.length;
+  if (missing > 0) notes.push(`${counted(missing, 'result is', 'results are')} missing, but not known to be lost: input is left`);
+  return { ...faults, lost: [], wrong };
+}
+
+function exitsOf({ exits }: Run, { isUnreadable }: Event): string {
+  const where = isUnreadable === true ? ' at the bad record' : '';
+  return `the application exited${where} with exit code ${exits.join(', then ')}, and was started again`;
 }
 
 /** Judges tests that do not pass or do not end. If they pass, only the records count. */
-function judgeEnd({ exits, printed }: Run, event: Event): Pick<Judged, 'verdict' | 'note'> | undefined {
-  const [status] = exits;
+function judgeEnd({ exits, printed }: Run, event: Event): Pick<Judged, 'verdict' | 'note' | 'compared'> | undefined {
+  const status = exits.at(-1);
   if (status === 0) return undefined;
   const isOpen = 'the process stayed: a client is probably still open';
-  if (status === undefined && hasPassed(printed)) return { verdict: 'survived', note: `the tests passed, but ${isOpen}` };
+  if (status === undefined && hasPassed(printed))
+    return { verdict: 'survived', note: `the tests passed, but ${isOpen}`, compared: 'the result of the tests' };
   const what = status === undefined && !isReported(printed) ? 'the command did not end' : reasonIn(printed);
   // Tests that hang are noticed, too.
-  if (event.isVisible === true) return { verdict: 'survived', note: `${what}, so the error was noticed` };
+  if (event.isVisible === true)
+    return { verdict: 'survived', note: `${what}, so the error was noticed`, compared: 'only how the command ended' };
   return { verdict: 'failed', note: what };
 }
 

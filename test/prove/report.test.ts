@@ -33,7 +33,7 @@ const LOST: Outcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 /** The advice for an application that loses a record and sends these requests. */
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
-  const run = { requests, hit: requests.find(({ api }) => api === 'Produce'), isTest: false } as unknown as Run;
+  const run = { requests, hit: requests.find(({ api }) => api === 'Produce'), exits: [], isTest: false } as unknown as Run;
   return remedyOf(EVENTS.find(({ name }) => name === event) as Event, LOST, run);
 }
 
@@ -68,7 +68,7 @@ describe('The report of a proof', () => {
 
   it('advises applications that commit nothing to use a group, and others to wait for their writes', () => {
     expect(adviceFor('killed', 'Fetch', 'Produce')).to.match(/^Commit offsets in a group/);
-    expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Handle the errors of each write/);
+    expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Probably offsets were committed/);
     expect(adviceFor('refused-write', 'Produce')).to.match(/^Handle the errors of each write/);
     expect(adviceFor('refused-write', 'Produce', 'OffsetCommit', 'JoinGroup')).to.match(/^Handle the errors of each write/);
     expect(adviceFor('refused-write', 'OffsetCommit', 'Produce', 'JoinGroup', 'OffsetCommit')).to.match(/commit after it/);
@@ -80,7 +80,7 @@ describe('The report of a proof', () => {
     const isKnown = ({ event }: Outcome): boolean => event === 'bad-record';
     const report = junitOf('node "a&b".js', { baseline: { notes: [] }, outcomes, isKnown });
     expect(report).to.match(
-      /^<\?xml version="1.0" encoding="UTF-8"\?>\n<testsuite .*tests="3" failures="1" skipped="1" time="4.500">/,
+      /^<\?xml version="1.0" encoding="UTF-8"\?>\n<testsuite .*tests="3" failures="1" skipped="1" time="4.500" errors="0">/,
     );
     expect(report).to.include('classname="node &quot;a&amp;b&quot;.js" name="killed" time="1.500"/>');
     expect(report)

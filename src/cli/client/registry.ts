@@ -5,7 +5,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { RegistryConfig } from '../../broker/laboratory/control-config.ts';
-import { registryCa } from '../../broker/laboratory/registry-config.ts';
+import { isRegistryAddress, REGISTRY_ADDRESS, registryCa } from '../../broker/laboratory/registry-config.ts';
 import { callerOf } from '../../broker/registry/own-caller.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
@@ -48,6 +48,17 @@ export function registryAt(
 ): SchemaRegistry | undefined {
   const address = /^\d+$/.test(given ?? '') ? `http://localhost:${given}` : given;
   return registryOf(registryConfigOf(address, ca, environment));
+}
+
+/** The registry whose ids the records of another cluster contain. */
+export function sourceRegistryOf(values: {
+  readonly 'from-schema-registry': string | undefined;
+  readonly 'from-schema-registry-ca': string | undefined;
+}): SchemaRegistry | undefined {
+  const schemaRegistry = values['from-schema-registry'];
+  if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
+    throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS}`);
+  return registryOf({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
 }
 
 /** Returns undefined if the config contains no address. */

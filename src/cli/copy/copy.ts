@@ -4,7 +4,6 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { READ_COMMITTED } from '../../client/reader/fetch.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { BoundedRate } from '../../client/reader/read-rate.ts';
-import { isRegistryAddress, REGISTRY_ADDRESS } from '../../broker/laboratory/registry-config.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { clientConfig, clientOf } from '../client/client-config.ts';
 import { clientCommand, type Session } from '../client/command.ts';
@@ -14,7 +13,7 @@ import { deliveryMsOf } from '../client/producer-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
-import { clusterRegistry, namedRegistry, REGISTRY_FLAGS, registryOf } from '../client/registry.ts';
+import { clusterRegistry, namedRegistry, REGISTRY_FLAGS, sourceRegistryOf } from '../client/registry.ts';
 import { POSITIONS, positionOf } from '../client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
 import { maskedFieldOf, Unmaskable } from './fields.ts';
@@ -112,13 +111,6 @@ function startOf(values: Values<typeof FLAGS>): Start {
   if ((last === undefined) === (since === undefined))
     throw new Error('How many records? Write either --last 1000, or --since 1h; --since beginning copies all');
   return last === undefined ? positionOf('--since', since ?? '', new NodeClock().now()) : { last };
-}
-
-function sourceRegistryOf(values: Values<typeof FLAGS>) {
-  const schemaRegistry = values['from-schema-registry'];
-  if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry))
-    throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS}`);
-  return registryOf({ schemaRegistry, schemaRegistryCa: values['from-schema-registry-ca'] });
 }
 
 /** Limits the load on the source, even if several topics are read in turns. */

@@ -1,6 +1,7 @@
 /** Converts records of the source to records for the target: masks fields, and replaces the ids of schemas. */
 import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
 import { messageOf } from '../../basics/thrown.ts';
+import type { KafkaRecord } from '../../wire/record.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import type { KnownSchema, RecordSchemas } from '../client/record-schemas.ts';
@@ -55,16 +56,10 @@ export class RecordCopier {
     const data = fields.length > 0 ? await this.#masked(part, json, named, known, masks) : named.data;
     const id = await (await targetSchemas())?.idOf(named.id, `${topic}-${part}`);
     if (id === undefined) this.keptIds++;
-    // The id is before the data, or in a header that belongs before the data.
+    const copy = withSchema(record, part, named, id, data);
     const index = record.headers.findLastIndex(({ key }) => key === schemaHeaderName(part));
-    const header = record.headers[index]?.value ?? Buffer.alloc(0);
-    const whole = Buffer.concat([header, bytes]);
-    const prefix = whole.subarray(0, whole.length - named.data.length);
-    if (typeof id === 'number') prefix.writeInt32BE(id, 1);
-    else if (id !== undefined) prefix.write(id.replaceAll('-', ''), 1, 'hex');
-    const copy = Buffer.concat([prefix, data]);
-    if (index >= 0) headers[index] = [Buffer.from(schemaHeaderName(part)), copy.subarray(0, header.length)];
-    return copy.subarray(header.length);
+    if (index >= 0) headers[index] = [Buffer.from(schemaHeaderName(part)), copy.header];
+    return copy.bytes;
   }
 
   #keep(part: RecordPart, bytes: Buffer, masks: RecordMasker, why: string): Buffer {
@@ -91,8 +86,25 @@ export class RecordCopier {
   }
 }
 
+/** Replaces the id and the data of a key or value. The id is before the data, or in a header that belongs before the data. */
+export function withSchema(
+  record: Pick<KafkaRecord, RecordPart | 'headers'>,
+  part: RecordPart,
+  named: SchemaOfBytes,
+  id: number | string | undefined,
+  data: Uint8Array,
+): { readonly header: Buffer; readonly bytes: Buffer } {
+  const header = record.headers.findLast(({ key }) => key === schemaHeaderName(part))?.value ?? Buffer.alloc(0);
+  const whole = Buffer.concat([header, record[part] ?? Buffer.alloc(0)]);
+  const prefix = whole.subarray(0, whole.length - named.data.length);
+  if (typeof id === 'number') prefix.writeInt32BE(id, 1);
+  else if (id !== undefined) prefix.write(id.replaceAll('-', ''), 1, 'hex');
+  const copy = Buffer.concat([prefix, data]);
+  return { header: copy.subarray(0, header.length), bytes: copy.subarray(header.length) };
+}
+
 /** Returns undefined if the data does not match the schema. The error could contain values that have to be masked. */
-function decodedBy({ codec }: KnownSchema, data: Uint8Array): string | undefined {
+export function decodedBy({ codec }: Pick<KnownSchema, 'codec'>, data: Uint8Array): string | undefined {
   try {
     return codec.decode(data);
   } catch {

@@ -2,7 +2,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import { type Accepted, acceptedIn } from '../../prove/accepted.ts';
 import { EVENTS, type Event } from '../../prove/events.ts';
-import type { InputRecord } from '../../prove/setup.ts';
+import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
 import type { Varying } from '../../prove/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import { fileText } from '../../basics/file-text.ts';
@@ -13,12 +13,18 @@ import type { Arguments } from '../arguments.ts';
 import { portOf, repeated, single, toggle } from '../flags.ts';
 import { recordOfJson } from '../client/record-json.ts';
 import { JsonLines, lineText } from '../client/record-lines.ts';
+import { sourceRegistryOf } from '../client/registry.ts';
+import { decodedIn, SchemaMapping, WITHOUT_DATA } from './schemas.ts';
 import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
 
 export const PROVE_FLAGS = {
   input: repeated('TOPIC=FILE', 'records for a service, as `blumfeld consume --json` prints them', {
     otherwise: 'COMMAND ends by itself, like tests',
   }),
+  'from-schema-registry': single('URL', 'schema registry from which [the schemas of the input](prove.md#schemas) are copied', {
+    otherwise: 'those of `--schema`',
+  }),
+  'from-schema-registry-ca': single('FILE', 'PEM file with its CA'),
   between: single('COMMAND', "runs before each run, for example to empty the application's database"),
   check: single('COMMAND', 'runs after each run and prints what the application has stored elsewhere, one row on each line'),
   port: single('PORT', "the broker's port in every run, for an application whose address is in a file", {
@@ -48,6 +54,7 @@ const PROMISES = ['exactly-once', 'at-least-once'];
 
 export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
+  readonly schemas: InputSchemas;
   readonly events: readonly Event[];
   readonly between: string | undefined;
   readonly check: string | undefined;
@@ -87,6 +94,7 @@ export function proveOptions(
       topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)],
     },
     input,
+    schemas: new SchemaMapping(sourceRegistryOf(values), environment['SCHEMA_REGISTRY_URL'] !== undefined),
     events: input.length > 0 ? events : forTests(events, values.only.length > 0),
     between: values.between,
     check: values.check,
@@ -142,13 +150,14 @@ function inputOf(text: string, files: Files): InputRecord[] {
 function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
   try {
     const line = lineText(bytes);
-    const { key, value, headers } = recordOfJson(line);
+    const { key, value, headers } = recordOfJson(line, { key: () => WITHOUT_DATA, value: () => WITHOUT_DATA });
     const { partition } = JSON.parse(line) as { readonly partition?: unknown };
     return {
       topic,
       key,
       value,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
+      decoded: decodedIn(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };
   } catch (error) {

@@ -9,7 +9,7 @@ import { junitOf } from '../../prove/junit.ts';
 import { baselineOf } from '../../prove/baseline.ts';
 import { type Outcome, strike } from '../../prove/proof.ts';
 import { EVENTS } from '../../prove/events.ts';
-import { jsonOf, lineOf, reportOf } from '../../prove/report.ts';
+import { EXIT, exitCodeOf, jsonOf, lineOf, reportOf } from '../../prove/report.ts';
 import type { Setup } from '../../prove/setup.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -21,8 +21,6 @@ import { splitAtCommand } from '../run/options.ts';
 import { setupOf } from './setup.ts';
 import { PROVE_FLAGS, proveOptions, type ProveOptions } from './options.ts';
 import { onSignals } from '../signals.ts';
-
-const EXIT = { survived: 0, failed: 1, unusable: 2 } as const;
 
 export const PROVE = command({
   usage: '[options] -- COMMAND',
@@ -68,6 +66,5 @@ async function proveAll(options: ProveOptions, setup: Setup, files: Files): Prom
   const proof = { baseline, outcomes, totalMs, isKnown, again };
   if (!json) process.stdout.write(shownLines(reportOf(proof)));
   if (junit !== undefined) files.writeFile(junit, junitOf(command.join(' '), proof));
-  if (outcomes.every(({ verdict }) => verdict === 'missed')) return EXIT.unusable;
-  return outcomes.some((one) => one.verdict === 'failed' && !isKnown(one)) ? EXIT.failed : EXIT.survived;
+  return exitCodeOf(proof);
 }

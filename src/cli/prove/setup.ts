@@ -31,13 +31,23 @@ export function setupOf(
   const variables = (folder: string) => ({ ...process.env, BLUMFELD_RUN_DIR: folder });
   return {
     input,
+    schemas: options.schemas,
     ignored,
     unordered,
     at,
     settledMs: SETTLED_MS,
     clock,
     signal: interruption.signal,
-    startBroker: () => startBroker({ ...options.broker, sources: [DEFAULTS, ...options.broker.sources], requests: true }),
+    async startBroker() {
+      const broker = await startBroker({ ...options.broker, sources: [DEFAULTS, ...options.broker.sources], requests: true });
+      try {
+        await options.schemas.register(input, broker);
+      } catch (error) {
+        await broker.stop();
+        throw error;
+      }
+      return broker;
+    },
     async prepare(run) {
       const folder = keep === undefined ? temporaryPath(`blumfeld-prove-${process.pid}-${run}`) : join(keep, run);
       await files.removeLater(folder);

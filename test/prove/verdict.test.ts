@@ -1,0 +1,248 @@
+/** Judges made-up runs. `proof.test.ts` runs applications. */
+import { expect } from 'chai';
+import type { OutputRecord } from '../../src/prove/comparison.ts';
+import { type Event, EVENTS } from '../../src/prove/events.ts';
+import { type Choices, expectedOf } from '../../src/prove/expected.ts';
+import { notesOn } from '../../src/prove/notes.ts';
+import { reasonNotToJudge } from '../../src/prove/nothing-compared.ts';
+import type { Outcome } from '../../src/prove/proof.ts';
+import { remedyOf } from '../../src/prove/remedy.ts';
+import { costOf, exitCodeOf, reportOf } from '../../src/prove/report.ts';
+import { quietOf, type Run } from '../../src/prove/run.ts';
+import { judge } from '../../src/prove/verdict.ts';
+
+const ORDERS = Array.from({ length: 12 }, (_unused, index) => index + 1);
+const keyOf = (order: number): string => `customer-${order % 3}`;
+const CHOICES: Choices = {
+  input: ORDERS.map((order) => ({ topic: 'orders', key: Buffer.from(keyOf(order)), value: Buffer.from(String(order)) })),
+  ignored: new Map(),
+  unordered: new Set(),
+};
+
+const runOf = (parts: Partial<Run>): Run =>
+  ({
+    outputs: [],
+    outputsBefore: 0,
+    partitions: new Map([['orders', 3]]),
+    requests: [],
+    hit: { api: 'Produce' },
+    exits: [],
+    hasGivenUp: false,
+    stuckAt: undefined,
+    printed: '',
+    isTest: false,
+    ...parts,
+  }) as Run;
+
+const records = (orders: readonly number[], topic = 'invoices', more: object = {}): OutputRecord[] =>
+  orders.map((order) => ({ topic, key: keyOf(order), value: JSON.stringify({ order, ...more }) }));
+const written = (...outputs: readonly OutputRecord[][]): Partial<Run> => ({ outputs: outputs.flat() });
+const printed = (after: readonly string[], before: readonly string[] = []): Partial<Run> => ({ rows: { before, after } });
+const reading = (...topics: readonly string[]): Partial<Run> => ({ requests: [{ api: 'Fetch', topics }] }) as unknown as Run;
+const except = (...left: readonly number[]): number[] => ORDERS.filter((order) => !left.includes(order));
+
+function proofOf(first: Partial<Run>, second = first, choices: Partial<Choices> = {}) {
+  const runs = [runOf(first), runOf(second)] as const;
+  const all = { ...CHOICES, ...choices };
+  const expected = expectedOf(...runs, all, undefined);
+  const baseline = {
+    expected,
+    notes: notesOn(expected, runs[0], all),
+    quiet: quietOf([], () => false),
+    notJudged: reasonNotToJudge(runs, expected),
+  };
+  const after = (name: string, parts: Partial<Run>): Outcome => {
+    const event = EVENTS.find((one) => one.name === name) as Event;
+    const run = runOf(parts);
+    const judged = judge(run, event, expected);
+    const remedy = remedyOf(event, judged, run);
+    return {
+      ...judged,
+      event: name,
+      stuck: run.stuckAt,
+      exits: run.exits,
+      evidence: [],
+      printed: [],
+      remedy,
+    } as unknown as Outcome;
+  };
+  const report = (...outcomes: readonly Outcome[]): string =>
+    reportOf({ baseline, outcomes, totalMs: 0, isKnown: () => false, again: () => '' });
+  return { ...baseline, after, report };
+}
+
+describe('An application with nothing to compare', () => {
+  it('is not judged if it writes nothing, or only what it writes at its start', () => {
+    expect(proofOf({}).notJudged).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
+    expect(proofOf({ ...written(records([1], 'status')), outputsBefore: 1 }).notJudged).to.include('wrote no record');
+    expect(proofOf(written(records([1], 'status'))).notJudged).to.equal(undefined);
+  });
+
+  it('is not judged if all its input becomes dead letters', () => {
+    for (const topic of ['orders.DLT', 'orders-dlq', 'ordersDeadLetter', 'order_errors'])
+      expect(proofOf(written(records(ORDERS, topic))).notJudged).to.include(
+        `only dead letters or retries for its 12 input records, to ${topic}`,
+      );
+    expect(proofOf(written(records([3, 4], 'payment-errors'))).notJudged).to.equal(undefined);
+    expect(proofOf(written(records(ORDERS, 'deadlines'))).notJudged).to.equal(undefined);
+  });
+
+  it('is not judged if --check shows no change, even if it writes records', () => {
+    const outputs = written(records(ORDERS));
+    expect(proofOf({ ...outputs, ...printed(['', '(0 rows)']) }).notJudged).to.match(
+      /^--check printed no row after a run without/,
+    );
+    expect(proofOf(printed(['0'], ['0'])).notJudged).to.include('had not printed before');
+    expect(proofOf(printed(['a']), printed(['a'], ['a'])).notJudged).to.match(/rows of the first run are left.*--between/);
+  });
+
+  it('is not judged if its runs without an event differ', () => {
+    expect(proofOf(written(records(ORDERS)), written(records(except(4)))).notJudged).to.include(
+      'wrote different records to invoices',
+    );
+  });
+
+  it('can fail, but not survive, if all of its values are ignored', () => {
+    const run = (seed: string, orders = ORDERS) =>
+      written(orders.map((order) => ({ topic: 'invoices', key: keyOf(order), value: `base64:${seed}${order}` })));
+    const { after, notes } = proofOf(run('a'), run('b'));
+    expect(notes.join()).to.include('invoices: the values vary between runs, and are binary data');
+    const outcomes = [after('killed', run('c'))];
+    expect(outcomes[0]?.verdict).to.equal('not-judged');
+    expect(exitCodeOf({ outcomes, isKnown: () => false })).to.equal(2);
+    expect(costOf(after('killed', run('c', except(5))))).to.equal('1 lost');
+  });
+
+  it('is judged by its tests, if it has any', () => {
+    expect(proofOf({ isTest: true, printed: '3 passing' }, undefined, { input: [] }).notJudged).to.equal(undefined);
+    expect(proofOf({ isTest: true, printed: 'done' }, undefined, { input: [] }).notJudged).to.include('wrote no record');
+  });
+});
+
+describe('The rows of --check', () => {
+  const FORMS: Readonly<Record<string, (id: number, order: number, time: string) => string>> = {
+    'columns with bars': (id, order, time) => ` ${id} | ${order} | Ann Lee | ${time}`,
+    'columns with tabs': (id, order, time) => `${id}\t${order}\t${time}`,
+    CSV: (id, order, time) => `${id},"Lee, Ann",${order},${time}`,
+    JSON: (id, order, time) => JSON.stringify({ id, order, time }),
+    'a log': (id, order, time) => `${time} #${id % 1} POST /invoices {"order": ${order}, "at": "${time}"}`,
+  };
+  for (const [form, rowOf] of Object.entries(FORMS))
+    it(`show losses and copies, whatever their order, times and serial ids: ${form}`, () => {
+      const run = (minute: number, orders: readonly number[]) =>
+        printed(orders.map((order, index) => rowOf(index + 1, order, `2026-01-01 10:0${minute}:${10 + index}`)));
+      for (const second of [ORDERS, ORDERS.toReversed()]) {
+        const { after, notJudged } = proofOf(run(1, ORDERS), run(2, second));
+        const cost = (orders: readonly number[]): string => costOf(after('killed', run(3, orders)));
+        expect(notJudged).to.equal(undefined);
+        expect(cost([...ORDERS.slice(5), ...ORDERS.slice(0, 5)])).to.equal('survived, compared: 12 rows of --check');
+        expect(cost(except(2, 7))).to.equal('2 lost');
+        expect(cost([3, ...ORDERS])).to.equal('1 twice');
+        expect(cost([3, ...except(7)])).to.equal('1 lost, 1 twice');
+      }
+    });
+
+  it('show a wrong sum, with the row that it replaces', () => {
+    const { after } = proofOf(printed(['ann|1', 'bob|2', 'eve|3']));
+    const [wrong] = after('killed', printed(['ann|1', 'bob|4', 'eve|3'])).wrong;
+    expect([wrong?.expected?.value, wrong?.found.value]).to.deep.equal(['bob | 2', 'bob | 4']);
+  });
+
+  it('count only if they are new, so that a log may grow', () => {
+    const { after } = proofOf(printed(['a', 'b']), printed(['a', 'b', 'a', 'b'], ['a', 'b']));
+    expect(costOf(after('killed', printed(['a', 'b', 'a', 'b', 'a'], ['a', 'b', 'a', 'b'])))).to.equal('1 lost');
+  });
+
+  it('may have another date, and columns that the user ignores', () => {
+    const run = (day: number, host: string) => printed(ORDERS.map((order) => `o${order}|2026-01-0${day}|${host}`));
+    const { after } = proofOf(run(1, 'a'), undefined, { ignored: new Map([['check', new Set(['value.3'])]]) });
+    expect(after('killed', run(2, 'b'))).to.deep.include({ verdict: 'survived', ignored: ['check.value.3', 'check.value.2'] });
+  });
+
+  it('are not judged if only their number is left', () => {
+    const run = (seed: string) => printed(ORDERS.map((order) => `${seed}${order}|paid`));
+    expect(proofOf(run('a'), run('b')).after('killed', run('c')).verdict).to.equal('not-judged');
+  });
+});
+
+describe('The order of records', () => {
+  const late = records([...except(1), 1]);
+
+  it('counts within a key, unless it varies without an event or the user ignores it', () => {
+    const quiet = written(records(ORDERS));
+    expect(costOf(proofOf(quiet).after('killed', written(late)))).to.equal('1 out of order');
+    expect(proofOf(quiet, written(records([...except(2), 2]))).after('killed', written(late)).verdict).to.equal('survived');
+    expect(proofOf(quiet, quiet, { unordered: new Set(['invoices']) }).after('killed', written(late)).verdict).to.equal(
+      'survived',
+    );
+  });
+
+  it('does not count if records are tried again, but their loss does', () => {
+    const loop = reading('orders', 'orders-retry');
+    const { after } = proofOf({ ...loop, ...written(records(ORDERS), records([1], 'orders-retry')) });
+    expect(after('killed', { ...loop, ...written(late, records([1, 1, 5], 'orders-retry')) }).verdict).to.equal('survived');
+    expect(costOf(after('killed', { ...loop, ...written(records(except(1))) }))).to.equal('1 lost');
+    const onlyAfterErrors = proofOf({ ...loop, ...written(records(ORDERS)) });
+    expect(onlyAfterErrors.after('refused-write', { ...loop, ...written(late, records([1], 'orders-retry')) }).verdict).to.equal(
+      'survived',
+    );
+  });
+
+  it('does not count for a key whose records come from several partitions', () => {
+    const run = (orders: readonly number[]) => written(records(orders).map((one) => ({ ...one, key: 'europe' })));
+    expect(proofOf(run(ORDERS)).after('killed', run(ORDERS.toReversed())).verdict).to.equal('survived');
+  });
+});
+
+describe('A verdict', () => {
+  const { after, report } = proofOf(
+    written(records(ORDERS, 'invoices', { at: 1 })),
+    written(records(ORDERS, 'invoices', { at: 2 })),
+  );
+  const some = (orders: readonly number[]) => records(orders, 'invoices', { at: 3 });
+  const stopped = { ...written(some([1, 2, 3])), stuckAt: new Map([['orders-0', 9]]) };
+
+  it('names the input, what was compared, and the ignored fields', () => {
+    expect(report(after('killed', written(some(ORDERS)))))
+      .to.include('12 records from orders, 12 records to invoices, 1 event')
+      .and.to.include('compared   12 records of invoices\n  ignored    invoices.value.at\n  survived   killed');
+  });
+
+  it('calls a consumer with uncommitted records stuck, and advises by that', () => {
+    for (const event of ['refused-write', 'record-twice', 'killed']) {
+      const outcome = after(event, stopped);
+      expect([costOf(outcome), outcome.lost]).to.deep.equal(['stuck, 9 input records not committed', []]);
+      expect(outcome.remedy).to.match(/^The process runs, but no longer works/);
+    }
+  });
+
+  it('says that an application exits at a bad record', () => {
+    const ended = { ...stopped, exits: [1, 1, 1, 1], hasGivenUp: true };
+    expect(costOf(after('bad-record', ended))).to.equal('exits at a bad record, 9 input records not committed');
+    expect(after('bad-record', { ...written(some(ORDERS)), exits: [1] }).note).to.include(
+      'exited at the bad record with exit code 1',
+    );
+  });
+
+  it('accepts a dead letter in place of a refused write, and of nothing else', () => {
+    const parked = written(some(except(4)), records([4], 'orders-dlq'));
+    expect(after('refused-write', parked).verdict).to.equal('survived');
+    expect(costOf(after('bad-record', parked))).to.equal('1 lost');
+  });
+
+  it('ignores an offset that the event has moved', () => {
+    const run = (offset: number) => written(records([4], 'orders-dlq', { offset }), records(except(4)));
+    expect(proofOf(run(3)).after('record-twice', run(4))).to.deep.include({
+      verdict: 'survived',
+      ignored: ['orders-dlq.value.offset'],
+    });
+  });
+
+  it('comes with a note if the input has one partition, or if --ignore names no field', () => {
+    const run = { ...written(records(ORDERS)), partitions: new Map([['orders', 1]]) };
+    const { notes } = proofOf(run, run, { ignored: new Map([['invoices', new Set(['value.odrer'])]]) });
+    expect(notes.join('\n'))
+      .to.match(/^orders: all input is in one partition\. This weakens second-instance/m)
+      .and.to.include('invoices.value.odrer: --ignore names it');
+  });
+});
