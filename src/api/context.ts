@@ -66,6 +66,8 @@ export interface ConnectionInfo {
   /** The name and version of the client's software, which clients send from ApiVersions version 3 on (KIP-511). */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
+  /** The timestamp of the latest ListOffsets request, which shows where a consumer has begun. */
+  lookedUp?: number | undefined;
   /** The group members whose heartbeats have arrived here. */
   memberIds?: Set<string> | undefined;
   /** The latest topic that the client requested and that did not exist. */

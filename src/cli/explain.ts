@@ -3,9 +3,9 @@
  * interface for details about clients that only Blumfeld records.
  */
 import type { KafkaClient } from '../client/kafka-client.ts';
-import type { Explanation } from '../inspect/explain/cause.ts';
+import { explained, type Explanation, paragraphsOf } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
-import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
+import { explainWithKafka, unreachableBrokers } from '../inspect/explain/with-kafka.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { messageOf } from '../basics/thrown.ts';
@@ -47,7 +47,8 @@ export const EXPLAIN = command({
     const parameter = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
     if (parameter === undefined || name === undefined || more.length > 0) throw new Error(USAGE);
     const answer = await answerOf({ [parameter]: name }, values);
-    process.stdout.write(values.json ? `${JSON.stringify(answer)}\n` : shownLines(`${answer.text}\nAsked ${answer.asked}.\n`));
+    const text = shownLines([...paragraphsOf(answer), `Asked ${answer.asked}.`].join('\n\n'));
+    process.stdout.write(`${values.json ? JSON.stringify(answer) : text}\n`);
     return 0;
   },
 });
@@ -62,10 +63,14 @@ async function answerOf(question: Question, places: Values<typeof FLAGS>): Promi
   const client = clientOf(clientConfig({ servers, file }, env));
   try {
     const { clusterId } = await client.cluster();
-    if (control === undefined)
-      return { ...(await explainWithKafka(question, client)), asked: `${addressesOf(client)}, cluster ${clusterId}` };
+    const asked = `${addressesOf(client)}, cluster ${clusterId}`;
+    if (control === undefined) return { ...(await explainWithKafka(question, client)), asked };
     const other = await clusterOf(control);
-    if (other === clusterId) return await answerOfControl(control, question);
+    if (other === clusterId) {
+      // Only a client can try the advertised addresses.
+      const unreachable = await unreachableBrokers(client);
+      return unreachable.length > 0 ? { ...explained(unreachable), asked } : await answerOfControl(control, question);
+    }
     throw new Error(
       `--control ${new URL(control).origin} belongs to cluster ${other}, and ${addressesOf(client)} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
     );

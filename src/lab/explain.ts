@@ -1,19 +1,19 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
-import { getOrAdd } from '../basics/map-entries.ts';
+import { findGroup, progressOf } from '../admin/groups.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
 import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import { explained, type Explanation } from '../inspect/explain/cause.ts';
+import { type Cause, explained, type Explanation } from '../inspect/explain/cause.ts';
 import { clearedOffsetsOf } from './clearing/lagging-consumers.ts';
 import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
-import { type MembershipEvent, MembershipLog } from './explain/membership-log.ts';
 import { watchMembers } from './explain/members.ts';
-import { answerTo, checkQuestion, type Insight, type Question } from '../inspect/explain/question.ts';
-import { causesOfEvictions, causesOfRebalances } from './explain/rebalances.ts';
+import { answerTo, checkQuestion, type Question } from '../inspect/explain/question.ts';
+import { Inquiry, type Insight } from '../inspect/explain/inquiry.ts';
+import { evictionsIn } from './explain/evictions.ts';
 import { formerMembers, withEffectsOfReset } from './explain/reset.ts';
 import { lastResetOf } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
@@ -23,8 +23,6 @@ export type { Explanation } from '../inspect/explain/cause.ts';
 export type { Question } from '../inspect/explain/question.ts';
 
 type Pause = (ms: number) => Promise<void>;
-
-const membershipLogs = new WeakMap<RunningBroker, MembershipLog>();
 
 /** `requests`: the recorded requests of clients. */
 export async function explain(
@@ -42,31 +40,45 @@ export async function explain(
       `broker ${coordinator} coordinates ${question.group ?? question.transactionalId}; send the request to it`,
     );
   const kafka = kafkaOf(running);
-  const revised: Insight['revised'] = (causes) => withEffectsOfReset(question, causes, running);
-  return answerTo(question, kafka, { ...insightOf(running, kafka, pause, requests), revised });
+  return answerTo(question, new Inquiry(kafka, insightOf(running, kafka, pause, requests)), {
+    told: async () => toldCauses(await subjectOf(question, kafka), running, kafka),
+    revised: (causes) => withEffectsOfReset(question, causes, running),
+  });
+}
+
+/** Adds the topics and the clients of a group. */
+async function subjectOf(question: Question, kafka: Kafka) {
+  const group = question.group === undefined ? undefined : await findGroup(question.group, kafka);
+  const members = group?.members ?? [];
+  const read = group === undefined ? [] : await progressOf(group, kafka);
+  const topics = new Set([...members.flatMap(({ subscribed }) => subscribed), ...read.map(({ topic }) => topic)]);
+  return { ...question, topics: [...topics], clientIds: members.map(({ clientId }) => clientId) };
+}
+
+async function toldCauses(
+  subject: Awaited<ReturnType<typeof subjectOf>>,
+  running: RunningBroker,
+  kafka: Kafka,
+): Promise<readonly Cause[]> {
+  const { group, topics, clientIds } = subject;
+  if (group === undefined) return [];
+  if (clientIds.length > 0)
+    return topics.flatMap((topic) => deniedTo('topic', [topic], running, ({ clientId }) => clientIds.includes(clientId)));
+  return [...deniedClients(group, running), ...(await missingTopics(running, kafka)), ...unreachableAddress(running)];
 }
 
 function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests: readonly RecordedRequest[]): Insight {
-  const watched = getOrAdd(membershipLogs, running, () => new MembershipLog(running));
-  const { clock } = running.services;
+  const { clock, groups } = running.services;
   const reset = lastResetOf(running);
   return {
     async watch(group, leastMs) {
       const before = throttled(group, running);
       if (before.length > 0) return { causes: before, positions: new Map(), unfetched: new Set() };
-      const { positions, unfetched, gone } = await watchMembers(group, running, kafka, pause, leastMs);
+      const seen = await watchMembers(group, running, kafka, pause, leastMs);
       const held = throttled(group, running);
-      const subscribed = new Set(group.members.flatMap((member) => member.subscribed));
-      const isMember = ({ clientId }: { readonly clientId: string }): boolean =>
-        group.members.some((member) => member.clientId === clientId);
-      const denied = [...subscribed].flatMap((topic) => deniedTo('topic', [topic], running, isMember));
-      return { causes: [...held, ...denied, ...(held.length > 0 ? [] : gone)], positions, unfetched };
+      // A throttled member sends nothing, like a dead one.
+      return held.length > 0 ? { ...seen, causes: held } : seen;
     },
-    absence: async (groupId) => [
-      ...deniedClients(groupId, running),
-      ...(await missingTopics(running, kafka)),
-      ...unreachableAddress(running),
-    ],
     readers: (topic) => {
       const former = formerMembers(running);
       return lateReaders(
@@ -76,30 +88,13 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
       );
     },
     cleared: (topic) => clearedOffsetsOf(running, topic),
-    rebalances: (groupId) =>
-      causesOfRebalances(sinceRecovery(watched.of(groupId), reset?.timeMs, formerMembers(running, groupId)), clock.now()),
-    evictions: (groupId, when) => {
-      const evicted = running.services.groups.evicted.filter(
-        (one) => one.groupId === groupId && reset?.evicted.has(one) !== true,
-      );
-      return causesOfEvictions(evicted, when, clock.now());
-    },
-    note: `Membership changes have been recorded since ${new Date(watched.sinceMs).toISOString()}.`,
+    evictions: (groupId) =>
+      evictionsIn(
+        groups.evicted.filter((one) => one.groupId === groupId && reset?.evicted.has(one) !== true),
+        clock.now(),
+      ),
+    sinceMs: reset?.timeMs ?? 0,
   };
-}
-
-/** Omits the events before a reset, and those of its former members until they have joined again. */
-function sinceRecovery(
-  all: readonly MembershipEvent[],
-  resetMs: number | undefined,
-  former: ReadonlySet<string>,
-): readonly MembershipEvent[] {
-  const away = new Set(former);
-  return all.filter(({ kind, timeMs, clientId }) => {
-    if (timeMs < (resetMs ?? 0)) return false;
-    if (kind === 'joined') away.delete(clientId);
-    return !away.has(clientId);
-  });
 }
 
 /** For a topic, returns this broker, because every broker can explain topics. */
@@ -112,8 +107,13 @@ function coordinatorOf({ group, transactionalId }: Question, { image, groups, tr
 export const isKnownElsewhere = (question: Question, services: Services): boolean =>
   ![services.nodeId, NO_LEADER].includes(coordinatorOf(question, services));
 
-/** Merges the explanations of several brokers. */
+const BASES: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
+
+/** Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the others unnecessary. */
 export function together(all: readonly Explanation[]): Explanation {
-  const causes = [...new Map(all.flatMap((one) => one.causes).map((one) => [one.cause, one])).values()];
-  return causes.length === 0 ? (all[0] ?? explained([])) : explained(causes);
+  const certain = all.filter(({ checked, causes }) => checked === undefined && causes.some(({ basis }) => basis !== 'guess'));
+  const causes = (certain.length > 0 ? certain : all).flatMap((one) => one.causes);
+  if (certain.length > 0) return explained(causes.toSorted((a, b) => BASES.indexOf(a.basis) - BASES.indexOf(b.basis)));
+  const { doubt, checked, unseen } = all.find((one) => one.checked !== undefined) ?? {};
+  return explained(causes, { doubt, checked, unseen });
 }

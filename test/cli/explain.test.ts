@@ -24,8 +24,8 @@ describe('blumfeld explain', () => {
   it('prints the explanation that the control interface returns', async () => {
     await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
     const control = ['--control', broker.controlUrl ?? ''];
-    expect(await said('topic', 'orders', ...control)).to.match(/^0: orders is empty\. /);
-    expect(await said('group', 'billing', ...control)).to.match(/^0: No consumer is in the group billing\. /);
+    expect(await said('topic', 'orders', ...control)).to.match(/^0: orders is empty\.\n/);
+    expect(await said('group', 'billing', ...control)).to.match(/^0: No consumer is in the group billing\.\n/);
     expect(await said('transaction', 'payments', ...control, '--json')).to.match(/^0: \{.*"causes":\[\{/);
   });
 
@@ -33,7 +33,9 @@ describe('blumfeld explain', () => {
     await using broker = await Broker.start({ port: 0, control: true, users: { alice: 'secret' }, topics: { orders: 1 } });
     const { controlUrl = '', controlToken = '' } = broker;
     expect(await said('topic', 'orders', '--control', controlUrl)).to.match(/^1: .* answers with status 401/);
-    expect(await said('topic', 'orders', '--control', `${controlUrl}/?token=${controlToken}`)).to.match(/^0: orders is empty\. /);
+    expect(await said('topic', 'orders', '--control', `${controlUrl}/?token=${controlToken}`)).to.match(
+      /^0: orders is empty\.\n/,
+    );
   });
 
   it("uses Kafka's protocol to explain problems in any Kafka cluster", async () => {
@@ -41,9 +43,9 @@ describe('blumfeld explain', () => {
     const servers = ['--bootstrap-server', broker.bootstrapServers];
     const asked = `Asked ${broker.bootstrapServers}, cluster ${broker.clusterId}.`;
     expect(await said('topic', 'orders', ...servers))
-      .to.match(/^0: orders is empty\. /)
+      .to.match(/^0: orders is empty\.\n/)
       .and.to.include(asked);
-    expect(await said('group', 'billing', ...servers)).to.match(/^0: No consumer is in the group billing\. /);
+    expect(await said('group', 'billing', ...servers)).to.match(/^0: No consumer is in the group billing\.\n/);
     expect(await said('transaction', 'payments', ...servers, '--json')).to.match(/^0: \{.*"causes":\[\{/);
   });
 
@@ -54,7 +56,7 @@ describe('blumfeld explain', () => {
     const transaction = await producer.transaction();
     await transaction.send({ topic: 'orders', messages: [0, 1].map((partition) => ({ value: 'held', partition })) });
     expect(await said('topic', 'orders', '--bootstrap-server', broker.bootstrapServers)).to.match(
-      /^0: An open transaction holds back orders-0, orders-1\. Transactional id payments began it at offset 0 of orders-0, 0 of orders-1, /,
+      /^0: An open transaction holds back orders-0, orders-1\.\n {2}Seen: Transactional id payments began it at offset 0 of orders-0, 0 of orders-1, /,
     );
     await transaction.abort();
     await producer.disconnect();
@@ -77,20 +79,22 @@ describe('blumfeld explain', () => {
     after(() => broker.stop());
 
     it('finds a group that no user may read', async () => {
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\. /);
+      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
       await allow('User:alice', 'GROUP', 'other');
-      expect(await explained('billing')).to.match(/^0: No user may read the group billing, so no consumer can join it\. /);
+      expect(await explained('billing')).to.match(
+        /^0: I cannot see for certain .*\n\nNo user may read the group billing, so no consumer can join it\.\n/,
+      );
     });
 
     it('finds a topic that the users of the group may not read', async () => {
       await allow('User:alice', 'GROUP', 'billing');
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\. /);
+      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
       await allow('User:bob', 'TOPIC', 'orders');
       expect(await explained('billing')).to.match(
-        /^0: User:alice may read the group billing, but not its topic orders\. .*--allow-principal User:alice --operation Read --topic orders/,
+        /\n\nUser:alice may read the group billing, but not its topic orders\.\n.*\n.*--allow-principal User:alice --operation Read --topic orders/,
       );
       await allow('User:alice', 'TOPIC', 'orders', 'ALL');
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\. /);
+      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
     });
   });
 
@@ -105,7 +109,7 @@ describe('blumfeld explain', () => {
     const settings = { 'advertised.listeners': `PLAINTEXT://127.0.0.1:${port}` };
     await using broker = await Broker.start({ port: 0, settings });
     expect(await said('group', 'billing', '--bootstrap-server', broker.bootstrapServers)).to.match(
-      new RegExp(`^0: Clients cannot reach the advertised address 127.0.0.1:${port}\\. `),
+      new RegExp(`^0: Clients cannot reach the advertised address 127.0.0.1:${port}\\.\n`),
     );
   });
 
@@ -114,7 +118,7 @@ describe('blumfeld explain', () => {
     await using other = await Broker.start({ port: 0 });
     const asking = (servers: string) =>
       said('topic', 'orders', '--bootstrap-server', servers, '--control', broker.controlUrl ?? '');
-    expect(await asking(broker.bootstrapServers)).to.match(/^0: orders is empty\. /);
+    expect(await asking(broker.bootstrapServers)).to.match(/^0: orders is empty\.\n/);
     expect(await asking(other.bootstrapServers)).to.match(/^1: --control .* belongs to cluster .*; leave --control out/);
   });
 

@@ -57,7 +57,7 @@ describe('explain', function () {
     const other = await join(kafka, 'shipping', { topics: ['orders'], fromBeginning: true });
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await other.stop();
-    expect(await first({ topic: 'orders' })).to.include('no problem with orders');
+    expect(await first({ topic: 'orders' })).to.match(/^I cannot see why a client of orders would fail\. Checked: /);
   });
 
   it('accepts a consumer that continues after its committed offset', async () => {
@@ -70,7 +70,7 @@ describe('explain', function () {
     const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await member.stop();
-    expect(await first({ topic: 'orders' })).to.include('no problem with orders');
+    expect(await first({ topic: 'orders' })).to.match(/^I cannot see why a client of orders would fail\. Checked: /);
   });
 
   it('finds a group with more members than partitions', async () => {
@@ -157,14 +157,13 @@ describe('explain', function () {
     plain.close();
   };
 
-  it('finds a committed offset beyond the end of the log, and a group without consumers', async () => {
+  it('finds a committed offset beyond the end of the log', async () => {
     await start();
     await send('one');
     await commit(100);
     const { text } = await broker.explain({ group: 'billing' });
-    expect(text).to.include('No consumer is in the group billing. It has committed offsets of 1 partition, and no members.');
     expect(text).to.include(
-      'committed an offset of orders-0 that does not exist. It committed 100, and the partition has offsets 0 to 1.',
+      'committed an offset of orders-0 that does not exist. It committed 100, and the partition has offsets 0 to 1,',
     );
   });
 
@@ -207,9 +206,8 @@ describe('explain', function () {
     await member.stop();
   });
 
-  it('finds static members that fence each other, and a member that polls too rarely', async () => {
+  it('finds a member that says that it polls too rarely', async () => {
     await start({ settings: { 'group.initial.rebalance.delay.ms': 0 } });
-    await broker.explain({ group: 'billing' });
     const plain = new PlainClient(address(broker.bootstrapServers));
     await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'test');
     const request = {
@@ -227,30 +225,21 @@ describe('explain', function () {
       ],
     };
     const { memberId } = await plain.call('joinGroup', request, 9, 'till');
-    const { memberId: other } = await plain.call('joinGroup', request, 9, 'till');
-    const beat = { groupId: 'billing', generationId: 1, memberId, groupInstanceId: 'till-1' };
-    await plain.call('heartbeat', beat, 4, 'till');
-    expect(await first({ group: 'billing' })).to.match(/^Several consumers have the group\.instance\.id till-1/);
     const reason = 'consumer poll timeout has expired.';
-    await plain.call(
-      'leaveGroup',
-      { groupId: 'billing', members: [{ memberId: other, groupInstanceId: 'till-1', reason }] },
-      5,
-      'till',
-    );
+    await plain.call('leaveGroup', { groupId: 'billing', members: [{ memberId, groupInstanceId: 'till-1', reason }] }, 5, 'till');
     const { causes } = await broker.explain({ group: 'billing' });
-    expect(causes[1]?.cause).to.include('longer between two polls than max.poll.interval.ms');
+    expect(causes[0]?.cause).to.include('longer between two polls than max.poll.interval.ms');
     plain.close();
   });
 
-  it('reports a group without lag', async () => {
+  it('reports a group without lag, unless its members often come and go', async () => {
     await start({ topics: { orders: 2 } });
     await send('one');
     const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: true });
     await broker.waitFor({ group: 'billing', lag: 0 });
     expect(await first({ group: 'billing' })).to.match(/^The group has read all of orders-0 \| It is at offset 1, the end \|/);
     await member.stop();
-    await (await join(kafka, 'billing', { topics: ['orders'] })).stop();
+    for (let run = 0; run < 2; run++) await (await join(kafka, 'billing', { topics: ['orders'] })).stop();
     const last = await join(kafka, 'billing', { topics: ['orders'] });
     const { causes } = await broker.explain({ group: 'billing' });
     expect(causes.map(({ cause }) => cause)).to.deep.equal([
@@ -309,7 +298,7 @@ describe('explain', function () {
       /^Consumers cannot decode the value at offset 2 of orders-0: it has no schema \| .* 2 other values nearby begin with the id/,
     );
     await commit(3);
-    expect(await first({ group: 'billing' })).to.match(/^No consumer is in the group/);
+    expect(await first({ group: 'billing' })).not.to.include('cannot decode');
   });
 
   it('finds a record that the consumer reads repeatedly, over another connection each time', async () => {
@@ -346,7 +335,7 @@ describe('explain', function () {
     // The Fetch request that was already waiting still returns the new records.
     const { causes } = await broker.explain({ group: 'billing' });
     expect(causes.map(({ cause }) => cause)).to.deep.equal([
-      'The consumer does not fetch orders-0, orders-1: it has paused, or is still processing earlier records',
+      'The consumer does not fetch orders-0, orders-1: it has paused, or does not get past offset 0',
     ]);
     await member.stop();
   });
@@ -424,7 +413,9 @@ describe('explain', function () {
 
 describe('an explanation', () => {
   it('contains at most three causes, the most likely first', () => {
-    const causes = ['a', 'b', 'c', 'd'].map((cause) => ({ cause, evidence: 'It was seen', remedy: 'Mend it' }));
+    const causes = ['a', 'b', 'c', 'd'].map(
+      (cause) => ({ basis: 'seen', cause, evidence: 'It was seen', remedy: 'Mend it' }) as const,
+    );
     expect(explained(causes).causes.map(({ cause }) => cause)).to.deep.equal(['a', 'b', 'c']);
   });
 });

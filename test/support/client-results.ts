@@ -36,8 +36,10 @@ const CLASSES: readonly ResultClass[] = [
 const ONLY_IN_JAVA = 'ProducedMessage';
 /** The libraries complete this class by hand. */
 const ABSTRACT = 'RecordedRequest';
-/** Only the console uses this field. */
-const LEFT_OUT = 'explain: causes[].action';
+/** Only the console uses the action, and the text of an explanation contains the other fields. */
+const LEFT_OUT = /^explain: (?:causes\[\]\.(?:action|error)|doubt|checked|unseen)$/;
+/** Fields that were added after a release have a default in Python, so that calls of the constructor keep working. */
+const DEFAULTS: Readonly<Record<string, string>> = { basis: '"seen"', possibilities: 'field(default_factory=list)' };
 const LONG = /offset|watermark|bytes$|^id$|connectionId/i;
 
 interface Field {
@@ -65,12 +67,12 @@ function fieldsOf({ place }: ResultClass): readonly Field[] {
   const { properties = {}, required = [] } = schemaAt(place);
   return Object.entries(properties).flatMap(([key, schema]) => {
     const at = `${place}${place.endsWith(' ') ? '' : '.'}${key}`;
-    if (at === LEFT_OUT) return [];
+    if (LEFT_OUT.test(at)) return [];
     const kinds = schema.anyOf ?? [schema];
     const kind = kinds.find(({ type }) => type !== 'null') ?? schema;
     const isList = kind.type === 'array';
     const type = typeOf(key, isList ? (kind.items ?? kind) : kind, isList ? `${at}[]` : at);
-    const isNullable = kinds.length > 1 || !required.includes(key);
+    const isNullable = !isList && (kinds.some((one) => one.type === 'null') || !required.includes(key));
     return [
       { key, name: key.replace(/Ms$/, ''), type, isList, isNullable, about: key.endsWith('Ms') ? undefined : schema.description },
     ];
@@ -139,7 +141,7 @@ const PYTHON_HEAD = `"""The results of calls. ${ORIGIN}"""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -167,10 +169,11 @@ const snake = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${l
 function pythonField({ name, type, isList, isNullable, about }: Field): string {
   const kind = typeof type === 'object' ? type.name : PYTHON_TYPES[type];
   const whole = `${isList ? `list[${kind}]` : kind}${isNullable ? ' | None' : ''}`;
-  return `${about === undefined ? '' : `    #: ${about}\n`}    ${name}: ${whole}\n`;
+  return `${about === undefined ? '' : `    #: ${about}\n`}    ${name}: ${whole}${name in DEFAULTS ? ` = ${DEFAULTS[name]}` : ''}\n`;
 }
 
-function pythonValue({ key, type, isNullable }: Field): string {
+function pythonValue({ key, type, isList, isNullable }: Field): string {
+  if (isList && key in DEFAULTS) return `data.get("${key}", [])`;
   const value = isNullable ? `data.get("${key}")` : `data["${key}"]`;
   if (typeof type === 'object') return `[${type.name}._of(one) for one in ${value}]`;
   return type === 'time' || type === 'duration' ? `${PYTHON_TYPES[type]}_of(${value})` : value;

@@ -1,7 +1,8 @@
 /** The broker's explanation of why a group receives no records, or receives them late. The most likely cause comes first. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, at, type RequestOptions } from '../control-client.ts';
+import type { Action, Explanation } from '../../inspect/explain/cause.ts';
+import { ask, at } from '../control-client.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
@@ -9,26 +10,10 @@ import { line, plain } from '../plain.ts';
 import { isAnyKafka, isReadOnly } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
 
-interface Action extends Pick<RequestOptions, 'body'> {
-  readonly label: string;
-  readonly effect: string;
-  readonly method: NonNullable<RequestOptions['method']>;
-  readonly path: string;
-  readonly lostRecords?: number;
-}
-
-interface Explanation {
-  readonly text: string;
-  readonly causes: readonly {
-    readonly cause: string;
-    readonly evidence: string;
-    readonly remedy: string;
-    readonly action?: Action;
-  }[];
-}
-
 /** Each explanation asks another cluster for the progress of the group several times. */
 const EVERY_MS = isAnyKafka ? 30_000 : 5000;
+
+const BASES = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
 
 const sentence = (text: string): string => plain(/[.!?]$/.test(text) ? text : `${text}.`);
 
@@ -42,12 +27,26 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
         <p class="well">{plain(value.text)}</p>
       ) : (
         <section class="why" aria-label="Likely causes">
-          {value.causes.map(({ cause, evidence, remedy, action }, index) => (
+          {value.causes.map(({ basis, cause, evidence, possibilities, remedy, action }, index) => (
             <div key={cause} class={index === 0 ? 'first-cause' : undefined}>
-              <strong>{sentence(cause)}</strong> {sentence(evidence)} <span class="remedy">{sentence(remedy)}</span>
+              <strong>{sentence(cause)}</strong> {BASES[basis]}: {sentence(evidence)}{' '}
+              {possibilities !== undefined && (
+                <>
+                  The reason is not visible. Possibilities, the most common first:
+                  <ol>
+                    {possibilities.map((one) => (
+                      <li key={one}>{sentence(one)}</li>
+                    ))}
+                  </ol>
+                </>
+              )}
+              <span class="remedy">{sentence(remedy)}</span>
               {action !== undefined && !isReadOnly && <button onClick={() => setChosen(action)}>{line(action.label)}</button>}
             </div>
           ))}
+          {value.doubt !== undefined && <div>{plain(value.doubt)}</div>}
+          {value.checked !== undefined && <div>Checked: {sentence(value.checked.join('; '))}</div>}
+          {value.unseen !== undefined && <div>Not visible: {sentence(value.unseen.join('; '))}</div>}
         </section>
       )}
       {chosen !== undefined && <Remedy action={chosen} groupId={groupId} onClose={() => setChosen(undefined)} onDone={refresh} />}

@@ -10,6 +10,13 @@ const Cause = Type.Object({
   cause: Type.String(),
   evidence: Type.String({ description: 'What the broker has observed' }),
   remedy: Type.String({ description: 'What to do, with the name of the setting' }),
+  basis: Type.Union([Type.Literal('told'), Type.Literal('seen'), Type.Literal('guess')], {
+    description: '`told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence',
+  }),
+  error: Type.Optional(Type.String({ description: 'The name of the error code that the client received' })),
+  possibilities: Type.Optional(
+    Type.Array(Type.String(), { description: 'Reasons that the evidence cannot tell apart, the most common first' }),
+  ),
   action: Type.Optional(
     Type.Object(
       {
@@ -39,8 +46,7 @@ export const EXPLAIN_OPERATIONS = [
     path: 'explain',
     summary: 'Why a consumer gets nothing, a group keeps rebalancing or a transaction stays open',
     description:
-      'Takes exactly one parameter. For a group, the broker observes the requests of its members for one to several seconds. ' +
-      'It records membership changes from the first call on.',
+      'Takes exactly one parameter. For a group, the broker observes the requests of its members for one to several seconds.',
     changes: false,
     parameters: {
       group: Type.Optional(Type.String()),
@@ -49,8 +55,11 @@ export const EXPLAIN_OPERATIONS = [
     },
     example: { parameters: { topic: 'orders' } },
     answer: Type.Object({
-      text: Type.String({ description: 'All causes in one paragraph, the most likely first' }),
+      text: Type.String({ description: 'The whole explanation in one paragraph, the most likely cause first' }),
       causes: Type.Array(Cause),
+      doubt: Type.Optional(Type.String({ description: 'A sentence that says that no certain cause was found' })),
+      checked: Type.Optional(Type.Array(Type.String(), { description: 'What was checked, if no cause is certain' })),
+      unseen: Type.Optional(Type.Array(Type.String(), { description: 'What could not be checked' })),
     }),
     run: (laboratory, { parameters }) => {
       checkOne(parameters);

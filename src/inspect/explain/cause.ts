@@ -1,6 +1,7 @@
-/** A request to the control interface that carries out the remedy of a cause. */
+/** The parts of an explanation, and its text. */
 import { firstNames } from '../../basics/shortened.ts';
 
+/** A request to the control interface that carries out the remedy of a cause. */
 export interface Action {
   /** What the request does, in a few words. */
   readonly label: string;
@@ -16,17 +17,29 @@ export interface Action {
 
 /** One cause. Each part is a sentence without a full stop. */
 export interface Cause {
+  /** `told`: the broker sent an error to a client. `seen`: the state of the cluster shows it. `guess`: it only fits the evidence. */
+  readonly basis: 'told' | 'seen' | 'guess';
+  /** The name of the error code that the client received. */
+  readonly error?: string | undefined;
   readonly cause: string;
   readonly evidence: string;
+  /** Reasons that the evidence cannot tell apart, the most common first, each with the way to check it. */
+  readonly possibilities?: readonly string[] | undefined;
   /** What to do, with the name of the setting. */
   readonly remedy: string;
   readonly action?: Action | undefined;
 }
 
 export interface Explanation {
-  /** The causes in one paragraph, the most likely first. */
+  /** The whole explanation in one paragraph. */
   readonly text: string;
   readonly causes: readonly Cause[];
+  /** A sentence that says that no certain cause was found. Absent if there is one. */
+  readonly doubt?: string | undefined;
+  /** What was checked. Absent if there is a certain cause. */
+  readonly checked?: readonly string[] | undefined;
+  /** What could not be checked. */
+  readonly unseen?: readonly string[] | undefined;
 }
 
 /** The causes that can also be effects of a reset. The last two are followed by their partitions. */
@@ -45,10 +58,53 @@ const MOST_NAMED = 5;
 /** Lists the first names, and the number of others. */
 export const some = (names: readonly string[]): string => firstNames(names, MOST_NAMED);
 
-/** The most likely cause comes first. `none`: the text without causes. `note`: the end of the text. */
-export function explained(causes: readonly Cause[], none = '', note = ''): Explanation {
-  const shown = causes.slice(0, MOST_CAUSES);
-  const sentences = shown.map(({ cause, evidence, remedy }) => `${cause}. ${evidence}. ${remedy}.`);
-  const text = [...(shown.length === 0 ? [none] : sentences), note].filter((one) => one !== '').join(' ');
-  return { text, causes: shown };
+export const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
+
+export const times = (count: number): string => (count === 1 ? 'once' : `${count} times`);
+
+export const clientsOf = (all: readonly { readonly clientId: string }[]): string =>
+  some([...new Set(all.map(({ clientId }) => clientId || 'a client without client.id'))]);
+
+const POSSIBILITIES = 'I cannot see why. Possibilities, the most common first:';
+const LABELS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
+
+type Limits = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
+
+/** The most likely cause comes first. */
+export function explained(causes: readonly Cause[], limits: Limits = {}): Explanation {
+  const shown = causes
+    .filter((one, index) => causes.findIndex(({ cause }) => cause === one.cause) === index)
+    .slice(0, MOST_CAUSES);
+  const sentences = shown.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
+    const open = possibilities.map((one, index) => `${index === 0 ? `${POSSIBILITIES} ` : ''}(${index + 1}) ${one}`);
+    return `${[`${basis === 'guess' ? 'A guess: ' : ''}${cause}`, evidence, ...open, remedy].join('. ')}.`;
+  });
+  const lists = listsOf(limits).map(([title, items]) => `${title}: ${items.join('; ')}.`);
+  return { text: [...withDoubt(sentences, shown, limits), ...lists].join(' '), causes: shown, ...limits };
 }
+
+/** Returns the explanation in paragraphs of short lines. */
+export function paragraphsOf({ causes, ...limits }: Explanation): readonly string[] {
+  const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
+    [
+      `${cause}.`,
+      // The control interface of an earlier release names no basis.
+      `  ${LABELS[basis] ?? 'Evidence'}: ${evidence}.`,
+      ...(possibilities.length === 0 ? [] : [`  ${POSSIBILITIES}`]),
+      ...possibilities.map((one) => `  - ${one}.`),
+      `  What to do: ${remedy}.`,
+    ].join('\n'),
+  );
+  const lists = listsOf(limits).map(([title, items]) => [`${title}:`, ...items.map((item) => `  - ${item}`)].join('\n'));
+  const all = [...withDoubt(paragraphs, causes, limits), ...lists];
+  return all.length === 0 ? [limits.text] : all;
+}
+
+/** The doubt follows what was seen, and precedes mere guesses. */
+function withDoubt(parts: readonly string[], causes: readonly Cause[], { doubt }: Limits): readonly string[] {
+  if (doubt === undefined) return parts;
+  return causes[0]?.basis === 'guess' ? [doubt, ...parts] : [...parts, doubt];
+}
+
+const listsOf = ({ checked = [], unseen = [] }: Limits): readonly (readonly [string, readonly string[]])[] =>
+  Object.entries({ Checked: checked, 'Not visible': unseen }).filter(([, items]) => items.length > 0);

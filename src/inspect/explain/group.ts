@@ -1,335 +1,242 @@
-/** Uses Kafka's protocol to find out why the consumers of a group get no records. */
-import type { Group, GroupType, Member } from '../../admin/group-kinds.ts';
+/** Observes a group for a few seconds, and puts the findings about its members and its offsets in order. */
+import type { Group } from '../../admin/group-kinds.ts';
 import { findGroup, type Progress, progressOf } from '../../admin/groups.ts';
-import { counted, plural } from '../../basics/plural.ts';
-import type { Kafka } from '../../client/kafka.ts';
-import { type Topic, topicsOf } from '../../client/metadata.ts';
+import { type Held, heldPartitions } from '../../admin/transactions.ts';
+import { sleep } from '../../basics/sleep.ts';
+import { topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import { heldPartitions } from '../../admin/transactions.ts';
-import { shellCommand } from '../../basics/shell-command.ts';
-import { groupedBy } from '../../basics/grouped-by.ts';
 import { type Unread, unreadIn } from '../messages/unread.ts';
-import { type Action, type Cause, some, SYMPTOMS } from './cause.ts';
+import { assignedByHand, noMembers, refusedBeside } from './absence.ts';
+import { type Cause, seconds } from './cause.ts';
+import { coordinatorOf, quotaGuesses } from './cluster.ts';
+import { historyOf, NO_HISTORY, recentFromMs } from './history.ts';
+import type { Findings, Inquiry, Seen } from './inquiry.ts';
+import {
+  causesOfLag,
+  goingBack,
+  hasAdvanced,
+  isBehind,
+  isLost,
+  isSteady,
+  kindOf,
+  lostOffsets,
+  nextOf,
+  type Observation,
+  readAll,
+} from './lag.ts';
+import {
+  comingAndGoing,
+  departuresIn,
+  differentSubscriptions,
+  misassigned,
+  rebalancing,
+  returnsIn,
+  subscribedBy,
+  timedOut,
+  withoutPartitions,
+  withoutRecords,
+} from './membership.ts';
+import { oddRecord, recordAt } from './odd-record.ts';
+import { deniedReaders } from './rights.ts';
+import { MOST_PARTITIONS, surroundingsOf } from './samples.ts';
 import { undecodable } from './schemas.ts';
-import { type Cleared, emptyTopic, missingTopic } from './topic.ts';
+import { findingsInTopics } from './topic.ts';
 import { openTransactions } from './transaction.ts';
-
-export interface Position {
-  readonly clientId: string;
-  readonly fetchOffset: number;
-  /** Whether the member has fetched the same records repeatedly. */
-  readonly isRepeated: boolean;
-}
-
-/** Observations about the members of a group that only the broker itself can make. */
-export interface Seen {
-  readonly causes: readonly Cause[];
-  /** Fetch positions by partition. The keys come from `placeOf`. */
-  readonly positions: ReadonlyMap<string, Position>;
-  /** Assigned partitions that no member fetches. */
-  readonly unfetched: ReadonlySet<string>;
-}
-
-export interface Watch {
-  /** Observes the members for at least this time, during which they continue to read. */
-  watch(group: Group, leastMs: number): Promise<Seen>;
-}
 
 /** Longer than the default auto.commit.interval.ms of 5 s, so that every consumer commits in this time. */
 const COMMITS_MS = 5500;
+const NOTHING_SEEN: Seen = { causes: [], positions: new Map(), unfetched: new Set() };
+const NO_EVICTIONS = { current: [], single: [], earlier: [] };
+/** A consumer that fails at a record may show any of these. */
+const STANDSTILLS = ['repeated', 'unfetched', 'stuck', 'uncommitted'];
+/** Fewer restarts are usual while people try a consumer. */
+const MANY_RETURNS = 3;
 
-/**
- * `evictions` come after the causes that are certain. They are also returned for a group that works and has read everything.
- * Without them, such a group has no causes.
- */
-export async function causesInGroup(
-  group: Group,
-  kafka: Kafka,
-  watch: Watch,
-  evictions: readonly Cause[],
-): Promise<readonly Cause[]> {
-  const before = new Map((await progressOf(group, kafka)).map((one) => [placeOf(one), one.committedOffset]));
-  let seen = await watch.watch(group, 0);
+interface Observed extends Observation {
+  /** The partitions that one transaction has held back during the whole observation. */
+  readonly held: readonly Held[];
+  /** Whether the group was rebalancing at both ends of the observation. */
+  readonly isRebalancing: boolean;
+}
+
+export async function findingsOfGroup(groupId: string, inquiry: Inquiry): Promise<Findings> {
+  const { exists, partition, causes } = await coordinatorOf('group', groupId, inquiry);
+  if (causes.length > 0) return { causes };
+  const group = exists ? await findGroup(groupId, inquiry.kafka) : undefined;
+  inquiry.checked.add('the state, members and offsets of the group');
+  if (group === undefined) {
+    const denied = await deniedReaders(groupId, [], true, inquiry);
+    return { causes: denied, otherwise: [await noMembers(groupId, undefined, inquiry)] };
+  }
+  let observed = await observe(group, partition, inquiry.insight === undefined ? COMMITS_MS : 0, inquiry);
+  if (isUnclear(observed)) observed = await observe(observed.group, partition, COMMITS_MS, inquiry);
+  if (observed.watchedMs >= COMMITS_MS) inquiry.checked.add(`how they changed in ${seconds(observed.watchedMs)}`);
+  return observed.group.members.length > 0 ? withMembers(observed, inquiry) : withoutMembers(observed, inquiry);
+}
+
+const isSettled = ({ state }: Group): boolean => state === 'Stable' || state === 'Empty';
+
+async function observe(group: Group, partition: number | undefined, leastMs: number, inquiry: Inquiry): Promise<Observed> {
+  const { kafka, insight } = inquiry;
+  const before = await progressOf(group, kafka);
+  const heldBefore = await heldPartitions(before, kafka);
+  const startMs = kafka.clock.monotonic();
+  if (insight === undefined) await sleep(kafka.clock, leastMs);
+  const seen = (group.members.length > 0 ? await insight?.watch(group, leastMs) : undefined) ?? NOTHING_SEEN;
+  const watchedMs = Math.max(leastMs, kafka.clock.monotonic() - startMs);
   const now = (await findGroup(group.groupId, kafka)) ?? group;
-  const { groupId, state, members } = now;
-  const causes = [...seen.causes];
-  const topics = await topicsOf(kafka);
-  const subscribed = [...new Set(members.flatMap((member) => member.subscribed))];
-  for (const name of subscribed) if (!topics.some((topic) => topic.name === name)) causes.push(missingTopic(name, topics));
-  const isStable = state === 'Stable';
-  if (!isStable) {
-    causes.push(...evictions, {
-      cause: SYMPTOMS.rebalancing(groupId),
-      evidence: `Its state is ${state}, with ${counted(members.length, 'member')}`,
-      remedy: 'Wait: the rebalance ends when all members have joined, or after max.poll.interval.ms',
-    });
-  }
-  const progress = await progressOf(now, kafka);
-  const held = (await heldPartitions(progress, kafka)).filter((one) => {
-    const at = progress.find((other) => placeOf(other) === placeOf(one));
-    return Math.max(at?.committedOffset ?? 0, seen.positions.get(placeOf(one))?.fetchOffset ?? 0) >= one.stableOffset;
-  });
-  const isHeld = new Set(held.map(placeOf));
-  const isFree = (one: Progress): boolean => !isHeld.has(placeOf(one));
-  const kindOf = (one: Progress): KindName => kindOfLag(one, before.get(placeOf(one)) ?? -1, seen);
-  let others = await unreadIn(now, progress.filter(isFree), kafka);
-  causes.push(...lostOffsets(now, others), ...(await openTransactions(held, kafka)), ...withoutPartitions(now, topics));
-  const isUnclear = (one: Progress): boolean => isBehind(one) && UNTIL_COMMIT.includes(kindOf(one));
-  if (seen.causes.length === 0 && others.some(isUnclear)) {
-    seen = await watch.watch(now, COMMITS_MS);
-    causes.push(...seen.causes);
-    others = await unreadIn(now, (await progressOf(now, kafka)).filter(isFree), kafka);
-  }
-  if (seen.causes.length > 0) others = others.filter((one) => !isUnclear(one));
-  const found = groupedBy(others.filter(isBehind), kindOf);
-  const behind = { group: now, progress, found, seen };
-  const failing = FAILING.flatMap((kind) => found.get(kind) ?? []);
-  return [
-    ...causes,
-    ...(await undecodable(now, failing, next, kafka)),
-    ...unread(behind, CERTAIN),
-    ...(isStable ? evictions : []),
-    ...unread(behind, UNCERTAIN),
-  ];
-}
-
-/** Explains why a group that has no problem gets no records. */
-export async function causesOfRest(group: Group, kafka: Kafka, cleared?: Cleared): Promise<readonly Cause[]> {
-  const [progress, topics] = await Promise.all([progressOf(group, kafka), topicsOf(kafka)]);
-  const read = new Set(progress.map(({ topic }) => topic));
-  const empty = topics.filter(({ name }) => read.has(name)).map((topic) => emptyTopic(topic, topics, kafka, cleared));
-  return [...(await Promise.all(empty)).flatMap((cause) => cause ?? []), ...readAll(group, progress)];
-}
-
-const isBehind = ({ lag }: Progress): boolean => (lag ?? 0) > 0;
-
-/** Finds committed offsets outside the logs of their partitions. */
-function lostOffsets(group: Pick<Group, 'groupId' | 'type'>, progress: readonly Progress[]): readonly Cause[] {
-  const lost = progress.filter(
-    ({ committedOffset, startOffset, endOffset }) =>
-      committedOffset >= 0 && (committedOffset < (startOffset ?? 0) || committedOffset > (endOffset ?? Number.POSITIVE_INFINITY)),
+  const progress = await unreadIn(now, await progressOf(now, kafka), kafka);
+  const held = (await heldPartitions(heldBefore, kafka)).filter((one) =>
+    heldBefore.some((other) => placeOf(other) === placeOf(one) && other.stableOffset === one.stableOffset),
   );
-  const [first] = lost;
-  if (first === undefined) return [];
-  return [
-    {
-      cause: `${SYMPTOMS.lostOffset} ${some(lost.map(placeOf))} that does not exist`,
-      evidence: `It committed ${first.committedOffset}, and the partition has offsets ${first.startOffset} to ${first.endOffset}`,
-      remedy: `auto.offset.reset decides where the group continues. To start at the beginning: ${resetting(group, first.topic)}`,
-      action: readingAgain(group, first.topic, progress),
-    },
-  ];
-}
-
-const TOOLS: Readonly<Record<GroupType, string>> = {
-  classic: 'kafka-consumer-groups',
-  consumer: 'kafka-consumer-groups',
-  share: 'kafka-share-groups',
-  streams: 'kafka-streams-groups',
-};
-
-const resetting = ({ groupId, type }: Pick<Group, 'groupId' | 'type'>, topic: string): string =>
-  shellCommand(TOOLS[type], '--group', groupId, '--topic', topic, '--reset-offsets', '--to-earliest', '--execute');
-
-const STOP = 'Stop its members first.';
-
-const offsetsOf = ({ groupId }: Pick<Group, 'groupId'>): Pick<Action, 'method' | 'path'> => ({
-  method: 'POST',
-  path: `group/offsets?group=${encodeURIComponent(groupId)}`,
-});
-
-function readingAgain(group: Pick<Group, 'groupId'>, topic: string, progress: readonly Progress[]): Action {
-  const own = progress.filter((one) => one.topic === topic);
-  const records = own.reduce((sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0), 0);
   return {
-    label: `Read ${topic} from the beginning`,
-    effect: `Resets the offsets of ${group.groupId}, which then reads ${counted(records, 'record')} of ${topic}. ${STOP}`,
-    ...offsetsOf(group),
-    body: {
-      to: 'earliest',
-      topic,
-    },
+    group: now,
+    progress,
+    before: new Map(before.map((one) => [placeOf(one), one])),
+    watchedMs,
+    history: (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY,
+    nowMs: kafka.clock.now(),
+    seen,
+    held,
+    isRebalancing: !isSettled(group) && !isSettled(now),
   };
 }
 
-function skipping(group: Pick<Group, 'groupId'>, one: Progress): Action {
-  const { topic, partition } = one;
-  return {
-    label: `Skip the record at offset ${next(one)}`,
-    effect: `Commits offset ${next(one) + 1} of ${placeOf(one)}, so that ${group.groupId} skips one record. ${STOP}`,
-    ...offsetsOf(group),
-    body: {
-      to: { offset: next(one) + 1 },
-      topic,
-      partitions: [partition],
-    },
-  };
-}
-
-const assignedTo = ({ assignment }: Member): number => assignment.reduce((sum, { partitions }) => sum + partitions.length, 0);
-
-function withoutPartitions({ members, state }: Group, topics: readonly Topic[]): readonly Cause[] {
-  const idle = members.filter((member) => assignedTo(member) === 0);
-  const subscribed = [...new Set(members.flatMap((member) => member.subscribed))];
-  const count = topics.reduce((sum, { name, partitions }) => sum + (subscribed.includes(name) ? partitions.length : 0), 0);
-  if (state !== 'Stable' || idle.length === 0 || members.length <= count || count === 0) return [];
-  return [
-    {
-      cause: `${counted(idle.length, 'member')} of the group got no partition, because there are more members than partitions`,
-      evidence: `${members.length} members share ${counted(count, 'partition')} of ${some(subscribed)}; none is left for ${some(idle.map(({ clientId }) => clientId))}`,
-      remedy: 'Add partitions to the topic, or run fewer consumers',
-      ...(subscribed.length === 1 && { action: addingPartitions(subscribed[0] ?? '', count, members.length) }),
-    },
-  ];
-}
-
-const addingPartitions = (topic: string, from: number, to: number): Action => ({
-  label: `Add ${counted(to - from, 'partition')} to ${topic}`,
-  effect:
-    `${topic} then has ${to} partitions instead of ${from}. Partitions cannot be removed later. ` +
-    'New records may go to a different partition than older ones with the same key.',
-  method: 'POST',
-  path: `topics/${encodeURIComponent(topic)}/partitions`,
-  body: { count: to },
-});
-
-interface Kind {
-  readonly cause: (places: string) => string;
-  readonly evidence: (one: Progress, position: Position | undefined) => string;
-  readonly remedy: (one: Progress) => string;
-  readonly action?: (group: Pick<Group, 'groupId'>, one: Progress, progress: readonly Progress[]) => Action;
-}
-
-const next = ({ firstUnread, committedOffset, startOffset }: Unread): number =>
-  firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
-const lagOf = (one: Progress): string =>
-  `${counted(one.lag ?? 0, 'record')} of ${placeOf(one)} ${plural(one.lag ?? 0, 'is', 'are')} unread`;
-const commitsOf = (one: Progress): string =>
-  one.committedOffset < 0 ? 'no offset was committed' : `the committed offset remained ${one.committedOffset}`;
-const recordAt = (one: Progress): string =>
-  `the record at offset ${next(one)} (blumfeld consume ${one.topic} --partition ${one.partition} --from ${next(one)} --max 1)`;
-
-export const AT_END = {
-  cause: (places: string): string => `${SYMPTOMS.atEnd} ${places}, and no records have arrived since`,
-  remedy: (): string => 'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
-};
-
-/** The reasons for unread records. */
-const KINDS: Readonly<Record<'repeated' | 'unfetched' | 'stuck' | 'atEnd' | 'uncommitted' | 'reading', Kind>> = {
-  repeated: {
-    cause: (places) => `A consumer reads the same records of ${places} again and again, and makes no progress`,
-    evidence: (one) => `It went back to offset ${next(one)}, and ${commitsOf(one)}; ${lagOf(one)}`,
-    remedy: (one) =>
-      `Look in the consumer's log for an error with ${recordAt(one)}. To skip this record, commit offset ${next(one) + 1}`,
-    action: skipping,
-  },
-  unfetched: {
-    cause: (places) => `The consumer does not fetch ${places}: it has paused, or is still processing earlier records`,
-    evidence: (one) => `Its member is in the group, ${commitsOf(one)}, and ${lagOf(one)}`,
-    remedy: (one) => `Check the consumer for pause() without resume(), and for slow processing of offset ${next(one)}`,
-  },
-  stuck: {
-    cause: (places) => `The group makes no progress in ${places}`,
-    evidence: (one, position) =>
-      `During the observation, ${commitsOf(one)}, and ${lagOf(one)}${position === undefined ? '' : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`}`,
-    remedy: (one) => `Look in the consumer's log for an error with ${recordAt(one)}, and check that the consumer commits`,
-  },
-  atEnd: {
-    ...AT_END,
-    evidence: (one, position) =>
-      `${position?.clientId} waits at offset ${position?.fetchOffset}, the end, without a committed offset; the partition already had ${counted(one.lag ?? 0, 'record')}`,
-    action: (group, { topic }, progress) => readingAgain(group, topic, progress),
-  },
-  uncommitted: {
-    cause: (places) => `The group has no committed offset in ${places}`,
-    evidence: (one) => `${lagOf(one)}, and no member has committed an offset`,
-    remedy: () =>
-      'If the consumer began at the end, set auto.offset.reset=earliest; otherwise look in the log of the consumer for errors, and check that it commits',
-  },
-  reading: {
-    cause: (places) => `The group is still reading ${places}`,
-    evidence: (one) => `It commits, and ${lagOf(one)}`,
-    remedy: () => 'Wait, or run more consumers, up to one for each partition',
-  },
-};
-
-type KindName = keyof typeof KINDS;
-
-/** In order of importance. The uncertain reasons only describe what the group does. */
-const CERTAIN: readonly KindName[] = ['repeated', 'unfetched', 'atEnd'];
-const UNCERTAIN: readonly KindName[] = ['stuck', 'uncommitted', 'reading'];
-
-/** A consumer that cannot decode a record may do any of these. */
-const FAILING: readonly KindName[] = ['repeated', 'unfetched', 'stuck', 'uncommitted'];
-
-/** These reasons are certain only after the time in which consumers commit. */
-const UNTIL_COMMIT: readonly KindName[] = ['stuck', 'uncommitted'];
-
-function kindOfLag(one: Progress, committedBefore: number, { positions, unfetched }: Seen): KindName {
-  const position = positions.get(placeOf(one));
-  if (one.committedOffset > committedBefore) return 'reading';
-  if (position?.isRepeated === true) return 'repeated';
-  if (unfetched.has(placeOf(one))) return 'unfetched';
-  if (one.committedOffset >= 0) return 'stuck';
-  if (position === undefined) return 'uncommitted';
-  return position.fetchOffset >= (one.endOffset ?? 0) ? 'atEnd' : 'stuck';
-}
-
-interface Behind {
-  readonly group: Group;
-  /** All partitions of the group. */
-  readonly progress: readonly Progress[];
-  /** The partitions with unread records, by reason. */
-  readonly found: ReadonlyMap<KindName, readonly Progress[]>;
-  readonly seen: Seen;
-}
-
-/** Combines partitions with the same problem in one cause. */
-function unread({ group, progress, found, seen }: Behind, kinds: readonly KindName[]): readonly Cause[] {
-  return kinds.flatMap((name) => {
-    const partitions = found.get(name);
-    const [first] = partitions ?? [];
-    if (partitions === undefined || first === undefined) return [];
-    const { cause, evidence, remedy, action } = KINDS[name];
-    const said = { evidence: evidence(first, seen.positions.get(placeOf(first))), remedy: remedy(first) };
-    const offered = action && { action: action(group, first, progress) };
-    return [{ cause: cause(some(partitions.map(placeOf))), ...said, ...offered }];
+/** A single commit may be the last one before a record at which the consumer fails. */
+function isUnclear(observed: Observed): boolean {
+  const { group, seen, watchedMs, isRebalancing } = observed;
+  if (group.members.length === 0 || seen.causes.length > 0) return false;
+  if (!isSettled(group)) return !isRebalancing || watchedMs < COMMITS_MS;
+  return unexplained(observed).some((one) => {
+    if (hasAdvanced(one, observed)) return !isSteady(one, observed);
+    return watchedMs < COMMITS_MS && ['unfetched', 'stuck', 'oneBehind', 'uncommitted'].includes(kindOf(one, observed));
   });
 }
 
-function readAll(group: Group, progress: readonly Progress[]): readonly Cause[] {
-  const read = progress.filter(({ startOffset, endOffset }) => endOffset !== null && endOffset !== startOffset);
-  const [first] = read;
-  if (first === undefined) return [];
-  const isShare = group.type === 'share';
-  return [
-    {
-      cause: `The group has read all of ${some(read.map(placeOf))}${isShare ? ', or began at the end' : ''}`,
-      evidence: `It is at offset ${first.committedOffset < 0 ? first.endOffset : first.committedOffset}, the end${read.length > 1 ? `, of ${placeOf(first)}` : ''}`,
-      remedy:
-        `To read the records again, stop the consumers and reset the offsets: ${resetting(group, first.topic)}` +
-        (isShare ? '. Share groups begin at the end unless share.auto.offset.reset=earliest is set for the group' : ''),
-      action: readingAgain(group, first.topic, progress),
-    },
-  ];
+/** Returns the open transactions that the group has reached. A group that reads beyond their start does not wait for them. */
+const reached = ({ held, progress, seen }: Observed): readonly Held[] =>
+  held.filter((one) => {
+    const own = progress.find((other) => placeOf(other) === placeOf(one));
+    const offset = Math.max(own === undefined ? 0 : nextOf(own), seen.positions.get(placeOf(one))?.fetchOffset ?? 0);
+    return offset === one.stableOffset || (offset > one.stableOffset && own !== undefined && isBehind(own));
+  });
+
+/** Returns the partitions with unread records for which no lost offset, transaction or subscription is the reason. */
+function unexplained(observed: Observed): readonly Unread[] {
+  const { group, progress } = observed;
+  const foreign = differentSubscriptions(group, progress).length > 0 ? misassigned(group, progress) : [];
+  const known = new Set([...reached(observed), ...foreign].map(placeOf));
+  return progress.filter((one) => isBehind(one) && !isLost(one) && !known.has(placeOf(one)));
 }
 
-export async function causesOfAbsence(groupId: string, group: Group | undefined, kafka: Kafka): Promise<readonly Cause[]> {
-  const progress = group === undefined ? [] : await progressOf(group, kafka);
-  const committed = progress.filter(({ committedOffset }) => committedOffset >= 0);
-  return [
-    ...(group === undefined ? [] : await undecodable(group, committed.filter(isBehind), next, kafka)),
-    {
-      cause: SYMPTOMS.noMembers(groupId),
-      evidence: evidenceOfAbsence(group, committed.length),
-      remedy: 'Start the consumer, or correct its group.id',
-    },
-    ...(group === undefined ? [] : lostOffsets(group, committed)),
-  ];
+/** Finds records at which a consumer may have stopped. */
+async function badRecords({ groupId }: Group, stopped: readonly Unread[], inquiry: Inquiry): Promise<readonly Cause[]> {
+  if (stopped.length === 0) return [];
+  const found = await inquiry.check('the records at the committed offsets', async () => {
+    const all = [];
+    for (const one of stopped.slice(0, MOST_PARTITIONS)) all.push(await surroundingsOf(one, nextOf(one), inquiry.kafka));
+    const certain = await undecodable(groupId, all, inquiry.kafka);
+    return certain.length > 0 ? certain : all.flatMap((one) => oddRecord(groupId, one)).slice(0, 1);
+  });
+  return found ?? [];
 }
 
-function evidenceOfAbsence(group: Group | undefined, committed: number): string {
-  if (group === undefined) return 'Its coordinator does not know the group: no client has joined it or committed offsets';
-  if (group.type === 'share') return 'It is a share group without members';
-  return `It has committed offsets of ${counted(committed, 'partition')}, and no members`;
+/** `first`: members drop out so often that this explains a standstill. `later`: it may be a coincidence. */
+function dropouts(observed: Observed, stopped: readonly Unread[], inquiry: Inquiry) {
+  const { group, history } = observed;
+  const { current, single, earlier } = inquiry.insight?.evictions(group.groupId) ?? NO_EVICTIONS;
+  if (current.length > 0) return { first: current, later: [], earlier };
+  const fromMs = recentFromMs(inquiry);
+  const returns = returnsIn(history, fromMs);
+  const [blocked] = stopped;
+  const departures = departuresIn(history, fromMs);
+  const isRepeated = returns.length > 1 || (returns.length > 0 && departures.length > 1);
+  const timeouts = single.length > 0 ? [] : timedOut(departures, history, inquiry.insight !== undefined);
+  if (timeouts.length > 0 && (isRepeated || blocked !== undefined))
+    return isRepeated ? { first: timeouts, later: [], earlier } : { first: [], later: timeouts, earlier };
+  const isStatic = returns.some(({ groupInstanceId }) => groupInstanceId !== null);
+  const churn = isRepeated || isStatic ? comingAndGoing(returns, blocked && recordAt(blocked, nextOf(blocked))) : [];
+  const isFrequent = returns.length >= MANY_RETURNS || (isRepeated && blocked !== undefined);
+  return isFrequent ? { first: churn, later: single, earlier } : { first: [], later: single, earlier: [...churn, ...earlier] };
+}
+
+/** A record that makes the consumer crash explains its restarts, but not its timeouts. */
+const inOrder = (dropping: readonly Cause[], records: readonly Cause[]): readonly Cause[] =>
+  dropping.some(({ possibilities }) => possibilities !== undefined) ? [...records, ...dropping] : [...dropping, ...records];
+
+const topicsIn = (progress: readonly Progress[]): readonly string[] => [...new Set(progress.map(({ topic }) => topic))];
+
+async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
+  const { group, progress, seen, history, watchedMs, isRebalancing } = observed;
+  const { kafka, insight } = inquiry;
+  const behind = seen.causes.length > 0 ? [] : unexplained(observed);
+  const isStable = isSettled(group);
+  const stopped = behind.filter((one) =>
+    isStable ? STANDSTILLS.includes(kindOf(one, observed)) : kindOf(one, observed) !== 'reading',
+  );
+  const { first, later, earlier } = dropouts(observed, stopped, inquiry);
+  const explainsDropouts = first.length + later.length > 0;
+  const names = [...new Set([...subscribedBy(group), ...topicsIn(progress.filter(({ memberId }) => memberId !== null))])];
+  const ofTopics = await findingsInTopics(names, await topicsOf(kafka), !progress.some(isBehind), inquiry);
+  const certain = [
+    ...seen.causes,
+    ...ofTopics.causes,
+    ...lostOffsets(observed),
+    ...(await openTransactions(reached(observed), kafka)),
+  ];
+  if (!isStable) {
+    const records = first.length > 0 ? await badRecords(group, stopped, inquiry) : [];
+    const waiting = seen.causes.length > 0 ? [] : [rebalancing(group, history, isRebalancing ? watchedMs : 0)];
+    return { causes: [...inOrder(first, records), ...certain, ...waiting, ...later], explainsDropouts };
+  }
+  const mixed = differentSubscriptions(group, progress);
+  const isHarmed = misassigned(group, progress).length > 0;
+  const clientIds = group.members.map(({ clientId }) => clientId);
+  const causes = [
+    ...(isHarmed ? mixed : []),
+    ...inOrder(first, await badRecords(group, stopped, inquiry)),
+    ...certain,
+    ...(isHarmed ? [] : withoutPartitions(group, progress)),
+    ...(await deniedReaders(group.groupId, names, false, inquiry)),
+    ...goingBack(observed, recentFromMs(inquiry)),
+    ...causesOfLag(behind, ['repeated', 'atEnd', 'unassigned'], observed),
+    ...(insight === undefined && behind.length > 0 ? await quotaGuesses('consumer_byte_rate', clientIds, inquiry) : []),
+    ...later,
+    ...causesOfLag(behind, ['unfetched', 'oneBehind', 'stuck', 'uncommitted', 'abandoned'], observed),
+    ...(await openTransactions(
+      observed.held.filter((one) => stopped.some((other) => placeOf(other) === placeOf(one))),
+      kafka,
+    )),
+    ...mixed,
+    ...withoutRecords(group, progress),
+  ];
+  const state =
+    behind.length > 0 ? causesOfLag(behind, ['reading'], observed) : [...(ofTopics.otherwise ?? []), ...readAll(observed)];
+  return {
+    causes,
+    otherwise: [...state, ...earlier, ...(insight === undefined ? [refusedBeside(group)] : [])],
+    explainsDropouts,
+  };
+}
+
+async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
+  const { group, progress } = observed;
+  const fromMs = recentFromMs(inquiry);
+  const backwards = goingBack(observed, fromMs);
+  const byHand = assignedByHand(observed, fromMs);
+  if (byHand.length > 0) return { causes: backwards, otherwise: byHand };
+  const stopped = unexplained(observed);
+  const { first, later, earlier } = dropouts(observed, stopped, inquiry);
+  const explainsDropouts = first.length + later.length > 0;
+  const committed = stopped.filter(({ committedOffset }) => committedOffset >= 0);
+  const causes = [
+    ...inOrder(first, await badRecords(group, committed, inquiry)),
+    ...lostOffsets(observed),
+    ...(await openTransactions(reached(observed), inquiry.kafka)),
+    ...later,
+    ...(await deniedReaders(group.groupId, topicsIn(progress), true, inquiry)),
+    ...backwards,
+  ];
+  const finished = progress.some(isBehind) || group.type === 'share' ? [] : readAll(observed);
+  return { causes, otherwise: [...finished, await noMembers(group.groupId, observed, inquiry), ...earlier], explainsDropouts };
 }

@@ -1,12 +1,10 @@
-/** Answers a question with data from Kafka's protocol, and with the broker's own observations of its clients. */
-import type { Group } from '../../admin/group-kinds.ts';
-import { findGroup } from '../../admin/groups.ts';
-import type { Kafka } from '../../client/kafka.ts';
+/** Answers a question: first with the errors that clients received, then with what Kafka's protocol shows, then with guesses. */
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
-import { causesInGroup, causesOfAbsence, causesOfRest, type Watch } from './group.ts';
-import { causesOfTopic, type Cleared } from './topic.ts';
-import { causesOfTransaction } from './transaction.ts';
+import { findingsOfGroup } from './group.ts';
+import type { Findings, Inquiry } from './inquiry.ts';
+import { findingsOfTopic } from './topic.ts';
+import { findingsOfTransaction } from './transaction.ts';
 
 /** The subject to explain. Exactly one property must be set. */
 export interface Question {
@@ -15,20 +13,12 @@ export interface Question {
   readonly topic?: string | undefined;
 }
 
-/** Observations of the broker that Kafka's protocol does not provide. */
-export interface Insight extends Watch {
-  /** Finds out why no consumer joins. `group` is undefined if the coordinator does not know it. */
-  absence(groupId: string, group: Group | undefined): Promise<readonly Cause[]>;
-  rebalances(groupId: string): readonly Cause[];
-  /** Finds out why consumers skipped the records of a topic. */
-  readers(topic: string): Promise<readonly Cause[]>;
-  /** Finds members that missed a deadline. */
-  evictions(groupId: string, when: 'recent' | 'earlier'): readonly Cause[];
+/** What a Blumfeld broker remembers. */
+interface Memory {
+  /** The errors that clients received, the most important first. Those of unknown clients are guesses. */
+  told(): Promise<readonly Cause[]>;
   /** Corrects the causes that were found, before the most likely ones are selected. */
-  revised?(causes: readonly Cause[]): Promise<readonly Cause[]>;
-  readonly cleared?: Cleared;
-  /** The last sentence in the explanation of a group. */
-  readonly note: string;
+  revised(causes: readonly Cause[]): Promise<readonly Cause[]>;
 }
 
 export function checkQuestion({ group, transactionalId, topic }: Question): void {
@@ -39,35 +29,45 @@ export function checkQuestion({ group, transactionalId, topic }: Question): void
   );
 }
 
-export async function answerTo(
-  { group: groupId = '', transactionalId, topic }: Question,
-  kafka: Kafka,
-  insight: Insight,
-): Promise<Explanation> {
-  const revised = async (causes: readonly Cause[]): Promise<readonly Cause[]> => (await insight.revised?.(causes)) ?? causes;
-  if (transactionalId !== undefined) return explained(await causesOfTransaction(transactionalId, kafka));
-  if (topic !== undefined) {
-    const causes = await causesOfTopic(topic, kafka, insight.cleared);
-    return explained(
-      await revised(causes.length > 0 ? causes : await insight.readers(topic)),
-      `This broker sees no problem with ${topic}.`,
-    );
-  }
-  const group = await findGroup(groupId, kafka);
-  const hasMembers = group !== undefined && group.members.length > 0;
-  const evictions = insight.evictions(groupId, 'recent');
-  const causes = hasMembers
-    ? await causesInGroup(group, kafka, insight, evictions)
-    : [
-        ...evictions,
-        ...(await insight.absence(groupId, group)),
-        ...insight.evictions(groupId, 'earlier'),
-        ...(await causesOfAbsence(groupId, group, kafka)),
-      ];
-  const all = [...insight.rebalances(groupId), ...causes];
-  return explained(
-    await revised(all.length === 0 && group !== undefined ? await causesOfRest(group, kafka, insight.cleared) : all),
-    `This broker sees no problem that keeps the members of ${groupId} from reading.`,
-    insight.note,
-  );
+const IN_CLIENTS = 'what happens inside the clients: their settings, their exceptions, and records that they never send';
+const IN_BROKERS = [
+  "the errors that clients received, such as refused logins, joins, commits and records: see the clients' logs",
+  'which clients are connected, and which offsets they fetch',
+];
+
+/** A member receives these errors after it has dropped out, for whatever reason. */
+const AFTER_DROPOUT: ReadonlySet<string | undefined> = new Set([
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+]);
+
+const isCertain = ({ basis, possibilities }: Cause): boolean => basis !== 'guess' && possibilities === undefined;
+
+export async function answerTo(question: Question, inquiry: Inquiry, memory?: Memory): Promise<Explanation> {
+  const { causes, otherwise = [], explainsDropouts = false } = await findingsOf(question, inquiry);
+  const told = ((await memory?.told()) ?? []).filter(({ error }) => !(explainsDropouts && AFTER_DROPOUT.has(error)));
+  const found = [...told.filter(({ basis }) => basis !== 'guess'), ...causes];
+  const rest = [...told.filter(({ basis }) => basis === 'guess'), ...otherwise];
+  const all = found.some(({ basis }) => basis !== 'guess') ? found : [...found, ...rest];
+  const ranked = (await memory?.revised(all)) ?? all;
+  const unseen = [...(memory === undefined ? IN_BROKERS : []), ...inquiry.unseen];
+  const [first] = ranked;
+  if (first !== undefined && isCertain(first) && !rest.includes(first))
+    return explained(ranked, unseen.length > 0 ? { unseen } : {});
+  const checked = [...(memory === undefined ? [] : ['the errors that this broker sent to clients']), ...inquiry.checked];
+  return explained(ranked, { ...doubtOf(question, first), checked, unseen: [...unseen, IN_CLIENTS] });
+}
+
+function findingsOf({ group = '', transactionalId, topic }: Question, inquiry: Inquiry): Promise<Findings> {
+  if (transactionalId !== undefined) return findingsOfTransaction(transactionalId, inquiry);
+  return topic === undefined ? findingsOfGroup(group, inquiry) : findingsOfTopic(topic, inquiry);
+}
+
+function doubtOf({ group, transactionalId, topic }: Question, first: Cause | undefined): Pick<Explanation, 'doubt'> {
+  const name = group ?? transactionalId ?? topic;
+  if (first === undefined) return { doubt: `I cannot see why a client of ${name} would fail.` };
+  if (first.basis === 'guess') return { doubt: `I cannot see for certain why a client of ${name} would fail, so I guess.` };
+  // The list of possibilities already begins with a doubt.
+  return first.possibilities === undefined ? { doubt: 'If that is not your problem, I cannot see why it occurs.' } : {};
 }

@@ -1,13 +1,14 @@
 /**
- * Finds denied rights with Kafka's protocol. It does not name the users of a group's members, so this compares the ACLs: whoever
- * may read the group also has to read its topics.
+ * Guesses denied rights from the ACLs. Kafka's protocol does not name the users of clients, but whoever may read a group also has
+ * to read its topics. A Blumfeld broker remembers whom it has refused, and needs no guess.
  */
 import { aclsLike } from '../../admin/acls.ts';
-import type { Kafka } from '../../client/kafka.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { type Acl, AclOperation, ALL_OPERATIONS, PatternType, PermissionType, ResourceType } from '../../wire/acl.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, some } from './cause.ts';
+import type { Inquiry } from './inquiry.ts';
 
 export const TYPES = { group: ResourceType.GROUP, topic: ResourceType.TOPIC } as const;
 
@@ -32,61 +33,99 @@ export const commandAllowing = (principal: string, what: keyof typeof TYPES, nam
 
 const EVERYONE = 'User:*';
 
+/** Returns undefined if the cluster has no authorizer, does not show its ACLs to this user, or needs no guess. */
+async function aclsFor(resourceType: number, resourceName: string | undefined, inquiry: Inquiry) {
+  if (inquiry.insight !== undefined) return undefined;
+  const filter = resourceName === undefined ? { resourceType } : { resourceType, resourceName, patternType: PatternType.MATCH };
+  return inquiry.check('ACLs', async () => {
+    try {
+      return await aclsLike(filter, inquiry.kafka);
+    } catch (error) {
+      if (error instanceof Refusal && error.error?.errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
+      throw error;
+    }
+  });
+}
+
+function allowedBy(acls: readonly Acl[], wanted: number): ReadonlySet<string> {
+  const named = (permission: number): readonly string[] =>
+    acls
+      .filter(({ operation, permissionType }) => [wanted, ALL_OPERATIONS].includes(operation) && permissionType === permission)
+      .map(({ principal }) => principal);
+  const denied = named(PermissionType.DENY);
+  return new Set(denied.includes(EVERYONE) ? [] : named(PermissionType.ALLOW).filter((one) => !denied.includes(one)));
+}
+
+const EXCEPTIONS = 'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
+
 /** `isAbsent`: whether the group has no members. */
 export async function deniedReaders(
   groupId: string,
   topics: readonly string[],
   isAbsent: boolean,
-  kafka: Kafka,
+  inquiry: Inquiry,
 ): Promise<readonly Cause[]> {
-  const readersOf = async (what: keyof typeof TYPES, name: string): Promise<Readers> =>
-    readersIn(await aclsLike({ resourceType: TYPES[what], resourceName: name, patternType: PatternType.MATCH }, kafka));
-  try {
-    const group = await readersOf('group', groupId);
-    const causes: Cause[] = [];
-    if (isAbsent && group.allowed.size === 0 && (await hasAcls(ResourceType.GROUP, kafka)))
-      causes.push({
+  const ofGroup = await aclsFor(ResourceType.GROUP, groupId, inquiry);
+  if (ofGroup === undefined) return [];
+  const members = allowedBy(ofGroup, AclOperation.READ);
+  const ofTopics = (await aclsFor(ResourceType.TOPIC, undefined, inquiry)) ?? [];
+  const readers = allowedBy(
+    ofTopics.filter(({ permissionType }) => permissionType === PermissionType.ALLOW),
+    AclOperation.READ,
+  );
+  if (isAbsent && members.size === 0) {
+    const ofGroups = (await aclsFor(ResourceType.GROUP, undefined, inquiry)) ?? [];
+    if (ofGroups.length + ofTopics.length === 0) return [];
+    const [only = 'User:NAME'] = readers.size === 1 ? readers : [];
+    const others = readers.size === 0 ? '' : `, although ${some([...readers])} may read topics`;
+    return [
+      {
+        basis: 'guess',
         cause: `No user may read the group ${groupId}, so no consumer can join it`,
-        evidence: 'No ACL allows READ on the group. Only super users can join it, unless allow.everyone.if.no.acl.found is set',
-        remedy: commandAllowing('User:NAME', 'group', groupId),
-      });
-    for (const topic of topics) {
-      const readers = await readersOf('topic', topic);
-      // Without any ACL, allow.everyone.if.no.acl.found may allow everything.
-      if (!readers.hasAny || readers.allowed.has(EVERYONE) || group.allowed.has(EVERYONE)) continue;
-      const denied = [...group.allowed].filter((principal) => !readers.allowed.has(principal));
-      const [first] = denied;
-      if (first === undefined || denied.length < group.allowed.size) continue;
-      causes.push({
-        cause: `${some(denied)} may read the group ${groupId}, but not its topic ${topic}`,
-        evidence: `No ACL allows READ on the topic to any user that may read the group`,
-        remedy: commandAllowing(first, 'topic', topic),
-        action: allowing(first, 'topic', topic),
-      });
-    }
-    return causes;
-  } catch (error) {
-    // The cluster has no authorizer, is too old, or does not show its ACLs to this user.
-    if (error instanceof Refusal && error.kind !== 'unavailable') return [];
-    throw error;
+        evidence: `No ACL allows READ on the group${others}. ${EXCEPTIONS}`,
+        remedy: commandAllowing(only, 'group', groupId),
+      },
+    ];
   }
+  const [first] = members;
+  if (first === undefined || members.has(EVERYONE)) return [];
+  const cause = `${some([...members])} may read the group ${groupId}`;
+  if (topics.length === 0 && ![EVERYONE, ...members].some((one) => readers.has(one))) {
+    const evidence = `No ACL allows them READ on a topic. ${EXCEPTIONS}`;
+    return [{ basis: 'guess', cause: `${cause}, but no topic`, evidence, remedy: commandAllowing(first, 'topic', 'NAME') }];
+  }
+  const causes: Cause[] = [];
+  for (const topic of topics) {
+    const acls = (await aclsFor(ResourceType.TOPIC, topic, inquiry)) ?? [];
+    const allowed = allowedBy(acls, AclOperation.READ);
+    if (acls.length === 0 || [EVERYONE, ...members].some((one) => allowed.has(one))) continue;
+    causes.push({
+      basis: 'guess',
+      cause: `${cause}, but not its topic ${topic}`,
+      evidence: 'No ACL allows READ on the topic to any user that may read the group',
+      remedy: commandAllowing(first, 'topic', topic),
+      action: allowing(first, 'topic', topic),
+    });
+  }
+  return causes;
 }
 
-interface Readers {
-  readonly hasAny: boolean;
-  readonly allowed: ReadonlySet<string>;
-}
+const WRITTEN = { topic: ResourceType.TOPIC, 'transactional-id': ResourceType.TRANSACTIONAL_ID };
 
-function readersIn(acls: readonly Acl[]): Readers {
-  const reading = acls.filter(({ operation }) => operation === AclOperation.READ || operation === ALL_OPERATIONS);
-  const named = (permission: number): ReadonlySet<string> =>
-    new Set(reading.filter(({ permissionType }) => permissionType === permission).map(({ principal }) => principal));
-  const denied = named(PermissionType.DENY);
-  return {
-    hasAny: acls.length > 0,
-    allowed: new Set(denied.has(EVERYONE) ? [] : [...named(PermissionType.ALLOW)].filter((one) => !denied.has(one))),
-  };
+export async function deniedWriters(what: keyof typeof WRITTEN, name: string, inquiry: Inquiry): Promise<readonly Cause[]> {
+  const acls = await aclsFor(WRITTEN[what], name, inquiry);
+  if (acls === undefined || allowedBy(acls, AclOperation.WRITE).size > 0) return [];
+  const related = acls.length > 0 ? acls : ((await aclsFor(ResourceType.TOPIC, undefined, inquiry)) ?? []);
+  const users = [...new Set(related.map(({ principal }) => principal))];
+  const [first] = users;
+  if (first === undefined) return [];
+  const principal = users.length === 1 ? first : 'User:NAME';
+  return [
+    {
+      basis: 'guess',
+      cause: `The producer may lack the ACL WRITE on the ${what.replace('-', ' ')} ${name}`,
+      evidence: `No ACL allows WRITE on it, also not to ${some(users)}, for whom there are other ACLs. ${EXCEPTIONS}`,
+      remedy: shellCommand('kafka-acls', '--add', '--allow-principal', principal, '--operation', 'Write', `--${what}`, name),
+    },
+  ];
 }
-
-const hasAcls = async (resourceType: number, kafka: Kafka): Promise<boolean> =>
-  (await aclsLike({ resourceType }, kafka)).length > 0;

@@ -1,20 +1,24 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
-import { describedConfigs } from '../../admin/configs.ts';
 import { counted } from '../../basics/plural.ts';
-import type { Kafka } from '../../client/kafka.ts';
 import { type Topic, topicsOf } from '../../client/metadata.ts';
-import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { heldPartitions } from '../../admin/transactions.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
-import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { refuse } from '../../client/refused.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { topicNameError } from '../../wire/topic-name.ts';
+import type { ReadablePartition } from '../messages/records.ts';
 import { type Cause, some, SYMPTOMS } from './cause.ts';
+import { brokerConfigs, type Configs, quotaGuesses, setting, topicConfigs, unavailablePartitions } from './cluster.ts';
+import type { Findings, Inquiry } from './inquiry.ts';
+import { deniedWriters } from './rights.ts';
+import { latestIn, readable } from './samples.ts';
+import { abortedRecords, guessesFromRecords, refusedRecords } from './topic-guesses.ts';
 import { openTransactions } from './transaction.ts';
 
 type Named = Pick<Topic, 'name' | 'isInternal'>;
 
-/** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
-export type Cleared = (topic: string) => number;
+/** The topics of a group are examined up to this number. */
+const MOST_TOPICS = 10;
 
 /** Returns the names of the other topics that users have created. The most similar name comes first. */
 function othersThan(topic: string, topics: readonly Named[]): readonly string[] {
@@ -27,6 +31,7 @@ function othersThan(topic: string, topics: readonly Named[]): readonly string[] 
 export function missingTopic(topic: string, topics: readonly Named[]): Cause {
   const others = othersThan(topic, topics);
   return {
+    basis: 'seen',
     cause: SYMPTOMS.missingTopic(topic),
     evidence: others.length === 0 ? 'The broker has no topics' : `There are ${some(others)}`,
     remedy: 'Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
@@ -40,71 +45,127 @@ export function missingTopic(topic: string, topics: readonly Named[]): Cause {
   };
 }
 
-export async function causesOfTopic(name: string, kafka: Kafka, cleared?: Cleared): Promise<readonly Cause[]> {
+/** Adds the reason why producers do not create the topic. */
+async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: Inquiry): Promise<Cause> {
+  const cause = missingTopic(name, topics);
+  const invalid = topicNameError(name);
+  if (invalid !== null) {
+    const evidence = `Its name is not valid: ${invalid.replace(/\.$/, '')}`;
+    return { basis: 'seen', cause: cause.cause, evidence, remedy: 'Correct the name in the client' };
+  }
+  const answer = await inquiry.kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  // The list of all topics omits those that this user may not see.
+  const { errorCode } = answer.topics[0] ?? {};
+  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) refuse(`topic ${name}`, 'cannot be described', errorCode);
+  const configs = await brokerConfigs(inquiry);
+  const remedy = 'Create it, or correct its name in the client';
+  if (configs.get('auto.create.topics.enable') === 'false')
+    return { ...cause, evidence: `${cause.evidence}. Clients do not create it, because auto.create.topics.enable=false`, remedy };
+  if (Number(configs.get('default.replication.factor') ?? 0) <= answer.brokers.length) return cause;
+  return {
+    basis: 'seen',
+    cause: `${cause.cause}, and clients cannot create it, because ${setting(configs, 'default.replication.factor')} is above the number of brokers`,
+    evidence: `The cluster has ${counted(answer.brokers.length, 'broker')}`,
+    remedy: 'Create the topic with fewer replicas, lower default.replication.factor, or start more brokers',
+  };
+}
+
+export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<Findings> {
+  const { kafka, insight } = inquiry;
   const topics = await topicsOf(kafka);
   const topic = topics.find((one) => one.name === name);
-  if (topic === undefined) return [missingTopic(name, topics)];
-  const causes: Cause[] = [];
-  const leaderless = topic.partitions.filter(({ leaderId }) => leaderId < 0);
-  if (leaderless.length > 0) {
-    causes.push({
-      cause: `${counted(leaderless.length, 'partition')} of ${name} cannot be read or written`,
-      evidence: `There is no leader for ${some(leaderless.map(({ partitionIndex }) => `${name}-${partitionIndex}`))}`,
-      remedy: `Start broker ${some([...new Set(leaderless.flatMap(({ isrNodes }) => isrNodes.map(String)))])}, which has the records`,
-    });
-  }
-  causes.push(...(await openTransactions(await heldPartitions(partitionsOf(topic), kafka), kafka)));
-  causes.push(...(await tooFewInSync(topic, kafka)));
-  const empty = causes.length === 0 ? await emptyTopic(topic, topics, kafka, cleared) : undefined;
-  return empty === undefined ? causes : [empty];
-}
-
-const partitionsOf = ({ name, partitions }: Topic) =>
-  partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }));
-
-async function tooFewInSync({ name, partitions }: Topic, kafka: Kafka): Promise<readonly Cause[]> {
-  const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, ['min.insync.replicas']);
-  const wanted = Number(configs[0]?.value ?? 1);
-  const refusing = partitions.filter(
-    ({ leaderId, isrNodes, replicaNodes }) => leaderId >= 0 && isrNodes.length < Math.min(wanted, replicaNodes.length),
+  if (topic === undefined) return { causes: [await uncreatedTopic(name, topics, inquiry)] };
+  const configs = await topicConfigs(name, inquiry);
+  const all = topic.partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }));
+  const unavailable = unavailablePartitions(topic, configs);
+  const transactions = await openTransactions(await heldPartitions(all, kafka), kafka);
+  const partitions = await readable(name, undefined, kafka);
+  const records = partitions.reduce((sum, { log }) => sum + log.highWatermark - log.logStartOffset, 0);
+  inquiry.checked.add(
+    `the leaders, in-sync replicas and open transactions of ${counted(all.length, 'partition')}, with ${counted(records, 'offset')}`,
   );
-  const [first] = refusing;
-  if (first === undefined) return [];
-  return [
-    {
-      cause: `${some(refusing.map(({ partitionIndex }) => `${name}-${partitionIndex}`))} refuses producers with acks=all`,
-      evidence: `It has ${counted(first.isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
-      remedy: 'Start the other brokers, or lower min.insync.replicas',
-    },
+  inquiry.unseen.add('the consumers of the topic: explain their group');
+  const latest = (await inquiry.check('the latest records', () => latestIn(partitions, kafka))) ?? [];
+  const empty = emptyTopic(name, partitions, topics, configs, inquiry);
+  const isRemote = insight === undefined;
+  const causes = [
+    ...unavailable.filter(({ basis }) => basis === 'seen'),
+    ...transactions,
+    ...empty.causes,
+    ...abortedRecords(name, latest),
+    ...((await insight?.readers(name)) ?? []),
+    ...(await deniedWriters('topic', name, inquiry)),
+    ...(await quotaGuesses('producer_byte_rate', undefined, inquiry)),
+    ...guessesFromRecords({ name, partitions, configs, latest }, inquiry),
+    ...(isRemote ? unavailable : []),
   ];
+  const refused = isRemote ? [refusedRecords(name, all.length, configs, await brokerConfigs(inquiry))] : [];
+  return { causes, otherwise: [...(empty.otherwise ?? []), ...refused] };
 }
 
-/** Explains why the topic is empty. Returns undefined if the topic has records, or if no leader responds. */
-export async function emptyTopic(
-  topic: Topic,
+/** Examines the topics that a group reads. `hasReadAll`: whether its consumers may lack records because of what the topics contain. */
+export async function findingsInTopics(
+  names: readonly string[],
   topics: readonly Topic[],
-  kafka: Kafka,
-  cleared?: Cleared,
-): Promise<Cause | undefined> {
-  const partitions = partitionsOf(topic);
-  const [starts, ends] = await Promise.all([
-    offsetsAt(kafka, partitions, EARLIEST_TIMESTAMP),
-    offsetsAt(kafka, partitions, LATEST_TIMESTAMP),
-  ]);
-  if (ends.size === 0 || partitions.some((one) => starts.get(placeOf(one)) !== ends.get(placeOf(one)))) return undefined;
-  const written = [...ends.values()].reduce((sum, end) => sum + end, 0);
-  if (written > (cleared?.(topic.name) ?? 0)) {
-    return {
-      cause: `All records of ${topic.name} are deleted`,
-      evidence: `Each partition now starts at its end offset, after ${counted(written, 'offset')} in total`,
-      remedy: 'Check retention.ms and retention.bytes of the topic, the timestamps of the producer, and DeleteRecords requests',
-    };
+  hasReadAll: boolean,
+  inquiry: Inquiry,
+): Promise<Findings> {
+  const existing = topics.filter(({ name }) => names.includes(name));
+  const missing = names.filter((name) => !existing.some((one) => one.name === name));
+  const causes = [
+    ...missing.map((name) => missingTopic(name, topics)),
+    ...existing.flatMap((topic) => unavailablePartitions(topic, new Map())),
+  ];
+  const otherwise: Cause[] = [];
+  for (const { name } of hasReadAll ? existing.slice(0, MOST_TOPICS) : []) {
+    const partitions = await readable(name, undefined, inquiry.kafka);
+    const empty = emptyTopic(name, partitions, topics, await topicConfigs(name, inquiry), inquiry);
+    const latest = (await inquiry.check('the latest records', () => latestIn(partitions, inquiry.kafka))) ?? [];
+    otherwise.push(...empty.causes, ...(empty.otherwise ?? []), ...abortedRecords(name, latest));
   }
-  const similar = nearestName(topic.name, othersThan(topic.name, topics));
+  return { causes, otherwise };
+}
+
+/** Finds nothing if the topic has records, or if no leader responds. */
+function emptyTopic(
+  name: string,
+  partitions: readonly ReadablePartition[],
+  topics: readonly Topic[],
+  configs: Configs,
+  { insight }: Inquiry,
+): Findings {
+  if (partitions.length === 0 || partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return { causes: [] };
+  const written = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
+  if (written > (insight?.cleared(name) ?? 0)) {
+    const deleted: Cause = {
+      basis: 'seen',
+      cause: `All records of ${name} are deleted`,
+      evidence: `Each partition now starts at its end offset, after ${counted(written, 'offset')} in total`,
+      possibilities: [
+        `The records were older than ${setting(configs, 'retention.ms')}, or exceeded ${setting(configs, 'retention.bytes')}. Compare these with your needs`,
+        'The producer sets old timestamps, or seconds instead of milliseconds, so that records expire at once. Check its timestamps',
+        'A client has sent DeleteRecords, as Kafka Streams does for its repartition topics. Check your tools',
+      ],
+      remedy: 'Raise retention.ms or retention.bytes of the topic, or set message.timestamp.type=LogAppendTime',
+    };
+    return { causes: [deleted] };
+  }
+  const similar = nearestName(name, othersThan(name, topics));
   const fact = written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared';
-  return {
-    cause: SYMPTOMS.emptyTopic(topic.name),
+  const misspelt = `A client has misspelt ${similar} as ${name}, and has created this topic automatically. Compare the names in the clients`;
+  const empty: Cause = {
+    basis: 'seen',
+    cause: SYMPTOMS.emptyTopic(name),
     evidence: `${fact}${similar === undefined ? '' : `; there is also a topic ${similar}`}`,
-    remedy: 'Check that the producer writes to this topic and this broker',
+    possibilities: [
+      ...(similar === undefined ? [] : [misspelt]),
+      'The producer ends before it has sent its records. Check that it calls flush() or close(), or awaits send()',
+      insight === undefined
+        ? 'The producer or the broker refuses the records. Check the result of each send'
+        : 'The producer refuses the records itself, in a serializer or because of max.request.size. Check the result of each send',
+      'The producer does not run, or writes to another topic or cluster. Check its topic and bootstrap.servers',
+    ],
+    remedy: 'Make the producer wait for the result of a send, and log its errors',
   };
+  return { causes: [], otherwise: [empty] };
 }

@@ -1,4 +1,4 @@
-/** Explains open transactions that block read_committed consumers. */
+/** Explains transactions: open ones that block read_committed consumers, and those that never begin or are aborted. */
 import { counted } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -10,9 +10,11 @@ import {
   transactionOf,
   transactionsHolding,
 } from '../../admin/transactions.ts';
-import { type Action, type Cause, some } from './cause.ts';
-
-const seconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
+import { type Action, type Cause, seconds, some, times } from './cause.ts';
+import { brokerConfigs, connectionPossibilities, coordinatorOf, setting } from './cluster.ts';
+import { changesOf, recentFromMs, type TransactionChange, TransactionStatus } from './history.ts';
+import type { Findings, Inquiry } from './inquiry.ts';
+import { deniedWriters } from './rights.ts';
 
 /** Returns one cause for each producer with an open transaction. */
 export async function openTransactions(held: readonly Held[], kafka: Kafka): Promise<readonly Cause[]> {
@@ -29,6 +31,7 @@ async function causeOf({ producerId, transaction, held }: OpenTransaction, kafka
   const openFor = transaction && `, open for ${seconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
   const ends = transaction && `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
   return {
+    basis: 'seen',
     cause: `An open transaction holds back ${some(held.map(placeOf))}`,
     evidence: `${who} began it at offset ${some(began)}${openFor ?? ''}, and it holds back ${counted(offsetsIn(held), 'offset')} from there on`,
     remedy: `Commit or abort it${ends ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
@@ -55,31 +58,106 @@ const aborting = (transactionalId: string, held: readonly Held[]): Action => ({
   lostRecords: offsetsIn(held),
 });
 
-export async function causesOfTransaction(transactionalId: string, kafka: Kafka): Promise<readonly Cause[]> {
+export async function findingsOfTransaction(transactionalId: string, inquiry: Inquiry): Promise<Findings> {
+  const { kafka } = inquiry;
+  const coordinator = await coordinatorOf('transaction', transactionalId, inquiry);
+  if (coordinator.causes.length > 0) return { causes: coordinator.causes };
   const found = await transactionOf(transactionalId, kafka);
+  inquiry.checked.add('the state of the transactional id');
   if (found === undefined) {
-    return [
-      {
-        cause: `The transactional id ${transactionalId} is unknown`,
-        evidence: 'No producer has initialized it, or it has expired',
-        remedy: 'Check transactional.id of the producer',
-      },
-    ];
+    const causes = await deniedWriters('transactional-id', transactionalId, inquiry);
+    return { causes, otherwise: [await unknownId(transactionalId, inquiry)] };
   }
+  const fromMs = recentFromMs(inquiry);
+  const changes = (await changesOf(transactionalId, coordinator.partition, inquiry)).filter(({ timeMs }) => timeMs >= fromMs);
+  const causes = [...timedOut(transactionalId, changes), ...fenced(transactionalId, changes)];
   const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = found;
   const who = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
-  if (!isOpen(found))
-    return [{ cause: `${transactionalId} has no open transaction`, evidence: who, remedy: 'No action is needed' }];
+  if (!isOpen(found)) return { causes, otherwise: [ended(transactionalId, state, who)] };
   const written = partitionsIn(found);
   const held = await heldPartitions(written, kafka);
   const waiting =
     held.length === 0 ? '' : `, and consumers with isolation.level=read_committed wait in ${some(held.map(placeOf))}`;
+  const open: Cause = {
+    basis: 'seen',
+    cause: `The transaction of ${transactionalId} has been open for ${seconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
+    evidence: `${who}; it has written to ${some(written.map(placeOf)) || 'nothing yet'}${waiting}`,
+    remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
+    action: aborting(transactionalId, held),
+  };
+  return { causes, otherwise: [open] };
+}
+
+async function unknownId(transactionalId: string, inquiry: Inquiry): Promise<Cause> {
+  const configs = await brokerConfigs(inquiry);
+  const { login, address } = connectionPossibilities(configs);
+  const tooLong = `The broker refuses the producer's transaction.timeout.ms, which is above ${setting(configs, 'transaction.max.timeout.ms')}. Look for INVALID_TRANSACTION_TIMEOUT in its log`;
+  const other =
+    'The producer has another transactional.id, or never calls initTransactions(). Some frameworks add a suffix to the id';
+  return {
+    basis: 'seen',
+    cause: `The transactional id ${transactionalId} is unknown`,
+    evidence: 'No producer has initialized it, or it has expired',
+    possibilities: [
+      ...(inquiry.insight === undefined ? [tooLong, ...login, other, address] : [other]),
+      `The producer was idle for longer than ${setting(configs, 'transactional.id.expiration.ms')}. Look for INVALID_PRODUCER_ID_MAPPING in its log`,
+    ],
+    remedy: 'Check transactional.id of the producer, and its log for the result of initTransactions()',
+  };
+}
+
+function ended(transactionalId: string, state: string, evidence: string): Cause {
+  const cause = `${transactionalId} has no open transaction`;
+  if (state !== 'CompleteAbort') {
+    const last = state === 'CompleteCommit' ? 'its last one was committed' : 'its latest producer has not begun one';
+    return {
+      basis: 'seen',
+      cause: `${cause}, and ${last}`,
+      evidence,
+      remedy: 'If the producer fails, look for the error in its log',
+    };
+  }
+  return {
+    basis: 'seen',
+    cause: `${cause}, and its last one was aborted`,
+    evidence,
+    possibilities: [
+      'The application aborted it after an error, or closed the producer without a commit. Check its log',
+      'Another producer with the same transactional.id has started. Look for PRODUCER_FENCED in the log',
+      'It was open for longer than transaction.timeout.ms. Look for INVALID_PRODUCER_EPOCH in the log',
+    ],
+    remedy: 'Send its records again in a new transaction: consumers with isolation.level=read_committed skip them',
+  };
+}
+
+function timedOut(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+  const late = changes.filter(
+    ({ status, openMs, timeoutMs }) => status === TransactionStatus.PREPARE_ABORT && openMs >= timeoutMs,
+  );
+  const last = late.at(-1);
+  const hasRecovered = changes.some(
+    ({ status, timeMs }) => status === TransactionStatus.PREPARE_COMMIT && timeMs > (last?.timeMs ?? 0),
+  );
+  if (last === undefined || (hasRecovered && late.length === 1)) return [];
   return [
     {
-      cause: `The transaction of ${transactionalId} has been open for ${seconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
-      evidence: `${who}; it has written to ${some(written.map(placeOf)) || 'nothing yet'}${waiting}`,
-      remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
-      action: aborting(transactionalId, held),
+      basis: 'seen',
+      cause: `The broker aborted a transaction of ${transactionalId}, because it was open for longer than transaction.timeout.ms=${last.timeoutMs}`,
+      evidence: `That happened ${times(late.length)}, last after ${seconds(last.openMs)}. The producer is then fenced, and its commit fails`,
+      remedy: 'Commit sooner, or raise transaction.timeout.ms of the producer',
+    },
+  ];
+}
+
+function fenced(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
+  const starts = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
+  if (starts.length < 2) return [];
+  return [
+    {
+      basis: 'guess',
+      cause: `Several producers may use the transactional id ${transactionalId}, and fence each other`,
+      evidence: `It was initialized ${times(starts.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
+      remedy: "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",
     },
   ];
 }

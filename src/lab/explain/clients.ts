@@ -30,6 +30,7 @@ export function deniedTo(
   const who = some([...new Set(denied.map(({ requester }) => textOfPrincipal(requester.principal)))]);
   return [
     {
+      basis: 'seen',
       cause: `${who} may not read the ${what} ${some(names)}`,
       evidence: `It is connected, and no ACL allows it READ on the ${what}`,
       remedy: commandAllowing(first, what, names[0] ?? ''),
@@ -81,6 +82,7 @@ export function unreachableAddress({ services, connections }: RunningBroker): re
     if (endpoint === undefined || arrived.has(connection.remoteHost) || isReached(endpoint)) continue;
     return [
       {
+        basis: 'seen',
         cause: `A client has not connected to the advertised address ${hostAndPort(endpoint)}`,
         evidence: `It is connected to ${connection.localHost}:${connection.localPort}, and requests only metadata`,
         remedy:
@@ -107,6 +109,7 @@ export function throttled({ members }: Group, { services: { quotas }, connection
   );
   return [
     {
+      basis: 'seen',
       cause: `A quota slows ${clientId || client.user} down`,
       evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${some(limits.map(({ name, limit }) => `${name}=${limit}`))}`,
       remedy: 'Raise the quota with kafka-configs --alter --add-config, for its user or client id',

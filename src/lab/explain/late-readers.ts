@@ -6,7 +6,7 @@ import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
-import { AT_END } from '../../inspect/explain/group.ts';
+import { AT_END } from '../../inspect/explain/lag.ts';
 
 interface FetchRequest {
   readonly topics: readonly {
@@ -66,9 +66,10 @@ export async function lateReaders(topic: string, requests: readonly RecordedRequ
   if (first === undefined) return [];
   return [
     {
+      basis: 'seen',
       cause: AT_END.cause(some(late.map(({ partition }) => placeOf({ topic, partition })))),
       evidence: `${first.clientId} read from offset ${first.fetchOffset} on; the partition already had ${counted(first.fetchOffset - startOf(first), 'record')}`,
-      remedy: AT_END.remedy(),
+      remedy: AT_END.remedy,
     },
   ];
 }

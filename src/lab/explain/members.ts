@@ -3,12 +3,12 @@ import type { Group, Member } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { offsetsAt, placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
-import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
-import type { Position } from '../../inspect/explain/group.ts';
+import type { Position, Seen } from '../../inspect/explain/inquiry.ts';
 
 interface FetchRequest {
   readonly sessionId: number;
@@ -36,7 +36,7 @@ export async function watchMembers(
   kafka: Kafka,
   pause: (ms: number) => Promise<void>,
   leastMs: number,
-) {
+): Promise<Seen> {
   const found = new Map<string, Position & { readonly connection: number }>();
   const doubtful = new Set<string>();
   const heard = new Set<string>();
@@ -79,7 +79,11 @@ export async function watchMembers(
     (!heard.has(member.memberId) && missed.size > 0 && placesOf(member).every((place) => missed.has(place)));
   const gone = members.filter((member) => placesOf(member).length > 0 && isGone(member));
   for (const place of [...doubtful, ...gone.flatMap(placesOf)]) found.delete(place);
-  return { positions: found, unfetched: missed, gone: causeOfGone(gone) };
+  const own = [...connections()].filter((one) => one.lookedUp !== undefined && isMember(one.clientId, one.remoteHost));
+  const fetching = own.filter(({ id }) => [...found.values()].some(({ connection }) => connection === id));
+  // Some clients fetch on one connection, and ask for offsets on another.
+  const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => one.lookedUp));
+  return { positions: found, unfetched: missed, lookedUp, causes: causeOfGone(gone) };
 
   function note(clientId: string, connection: number, request: Struct): void {
     const { sessionId, topics } = request as unknown as FetchRequest;
@@ -103,6 +107,12 @@ export async function watchMembers(
   }
 }
 
+function commonEnd(timestamps: readonly (number | undefined)[]): Seen['lookedUp'] {
+  if (new Set(timestamps).size !== 1) return undefined;
+  if (timestamps[0] === EARLIEST_TIMESTAMP) return 'earliest';
+  return timestamps[0] === LATEST_TIMESTAMP ? 'latest' : undefined;
+}
+
 const partitionsOf = ({ assignment }: Member): readonly TopicPartition[] =>
   assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 
@@ -112,6 +122,7 @@ function causeOfGone(gone: readonly Member[]): readonly Cause[] {
   if (gone.length === 0) return [];
   return [
     {
+      basis: 'seen',
       cause: `${some(gone.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${some(gone.flatMap(placesOf))}`,
       evidence: 'It has no connection or sends no heartbeats, and it keeps its partitions until its session expires',
       remedy: 'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',

@@ -10,7 +10,7 @@ import { errorSourceOf } from '../requests/error-sources.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type FormerMember, type LastReset, lastResetOf, softwareOf } from '../snapshots/last-reset.ts';
 
-export interface ResetExplanation extends Explanation {
+export interface ResetExplanation extends Pick<Explanation, 'text' | 'causes'> {
   /** The recorded requests that failed while their clients recovered from the reset or the clear. */
   readonly recoveries: readonly { readonly nodeId: number; readonly id: number }[];
 }
@@ -115,7 +115,8 @@ async function aftermathOf(running: RunningBroker): Promise<Aftermath | undefine
 function lostStores(client: Member): readonly Loss[] {
   const { changelogs: topics, groupId } = client;
   if (topics.length === 0) return [];
-  const cause = {
+  const cause: Cause = {
+    basis: 'seen',
     cause: `The reset deleted the records of ${some(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
     evidence: `${wereConnected([client])}, and Kafka Streams does not recover from this`,
     remedy: 'Use clear() instead of a reset, or start the application in each test, with an empty state.dir',
@@ -135,7 +136,8 @@ function lostTopics(
     const before = deleted.get(topic) ?? 0;
     if (count >= before) return [];
     const now = count === 0 ? '' : `; it was created again with ${count} of its ${before} partitions`;
-    const cause = {
+    const cause: Cause = {
+      basis: 'seen',
       cause: `The reset deleted the topic ${topic}`,
       evidence: `${wereConnected([client])}, and uses this topic${now}`,
       remedy: `Declare ${topic} in the broker's topics, which a reset creates again. Or use ${INSTEAD}`,
@@ -179,6 +181,7 @@ function effectOn(groupId: string, members: readonly Member[], { cause, evidence
   const away = members.filter(({ hasJoined }) => !hasJoined);
   if (away.length > 0 && [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)].includes(cause))
     return {
+      basis: 'seen',
       cause: `The reset removed the members of ${groupId}, and not all of them have joined again`,
       evidence: `${wereConnected(away)}; a consumer notices it with its next heartbeat, and joins when it polls`,
       remedy: `Wait for the group before the test writes records. Or use ${INSTEAD}`,
@@ -186,6 +189,7 @@ function effectOn(groupId: string, members: readonly Member[], { cause, evidence
   const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((start) => cause.startsWith(start));
   if (members.length === 0 || !isAboutPosition) return undefined;
   return {
+    basis: 'seen',
     cause: `The reset replaced the offsets of ${groupId}, and a consumer has lost its position`,
     evidence: `${wereConnected(members)}. ${evidence}`,
     remedy: `Use ${INSTEAD}`,
@@ -204,8 +208,9 @@ export async function explainReset(running: RunningBroker, requests: readonly Re
   const behind = requests.filter((one) => errorSourceOf(one) === 'clear' && one.error === 'OFFSET_OUT_OF_RANGE');
   const others = requests.filter((one) => errorSourceOf(one) !== 'fault' && !behind.includes(one));
   const { causes, sentences, recoveries } = await effectsOfReset(running, others);
-  const note = [...sentences, effectOfClear(behind)].filter((one) => one !== '').join(' ');
-  return { ...explained(causes, '', note), recoveries: [...recoveries, ...behind].map(({ nodeId, id }) => ({ nodeId, id })) };
+  const shown = explained(causes);
+  const text = [shown.text, ...sentences, effectOfClear(behind)].filter((one) => one !== '').join(' ');
+  return { ...shown, text, recoveries: [...recoveries, ...behind].map(({ nodeId, id }) => ({ nodeId, id })) };
 }
 
 function effectOfClear(behind: readonly RecordedRequest[]): string {

@@ -147,8 +147,8 @@ export interface Evicted {
   readonly groupId: string;
   readonly clientId: string;
   readonly timeMs: number;
-  /** The deadline: for heartbeats, or for taking part in a rebalance. */
-  readonly missed: 'session' | 'rebalance';
+  /** The deadline: for heartbeats, for taking part in a rebalance, or for the next poll, which the client reports itself. */
+  readonly missed: 'session' | 'rebalance' | 'poll';
   /** The client's timeout; undefined if the broker's configs set it. */
   readonly timeoutMs: number | undefined;
 }

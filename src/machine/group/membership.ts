@@ -5,7 +5,14 @@ import { type ClassicGroup, EMPTY_ASSIGNMENT, checkMember, setPhase, storedGroup
 import { ConsumerKind } from './consumer/consumer-kind.ts';
 import { heartbeatToConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup } from './consumer/classic-members.ts';
 import type { GroupAfter } from './input.ts';
-import { completeJoinWhenAllHaveJoined, dropAssignments, expel, prepareRebalance, rebalanceOrCompleteJoin } from './rebalance.ts';
+import {
+  completeJoinWhenAllHaveJoined,
+  dropAssignments,
+  evicted,
+  expel,
+  prepareRebalance,
+  rebalanceOrCompleteJoin,
+} from './rebalance.ts';
 import { type Turn, endDeadline, endSync, refuse, renewSession, reply, replySync, syncResponse } from './turn.ts';
 
 export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'>): void {
@@ -113,6 +120,9 @@ export function leave(turn: Turn, requestId: number, request: Request<'leaveGrou
   reply(turn, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
 }
 
+/** Part of the reason that Apache Kafka's consumers send when they exceed max.poll.interval.ms. */
+const POLL_TIMEOUT = 'poll timeout';
+
 /** Removes one member. An administrator sends no member id, but only the instance id of a static member. */
 function leaveOne(turn: Turn, group: ClassicGroup, identity: Request<'leaveGroup'>['members'][number]): ErrorCode {
   const { groupInstanceId } = identity;
@@ -127,6 +137,8 @@ function leaveOne(turn: Turn, group: ClassicGroup, identity: Request<'leaveGroup
   }
   const error = checkMember(group, memberId, groupInstanceId);
   const member = group.members.get(memberId);
-  if (error === ErrorCode.NONE && member !== undefined) expel(turn, group, member);
+  if (error !== ErrorCode.NONE || member === undefined) return error;
+  if (identity.reason?.includes(POLL_TIMEOUT) === true) turn.effects.push(evicted(turn, group, member, 'poll'));
+  expel(turn, group, member);
   return error;
 }

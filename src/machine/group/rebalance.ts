@@ -177,7 +177,7 @@ export function onSyncAlarm(turn: Turn, groupId: string, generation: number): vo
   prepareRebalance(turn, group);
 }
 
-function evicted(turn: Turn, { groupId }: ClassicGroup, member: ClassicMember, missed: Evicted['missed']): Evicted {
+export function evicted(turn: Turn, { groupId }: ClassicGroup, member: ClassicMember, missed: Evicted['missed']): Evicted {
   const timeoutMs = missed === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
   return { kind: 'evicted', groupId, clientId: member.clientId, timeMs: turn.now.timeMs, missed, timeoutMs };
 }

@@ -43,7 +43,10 @@ def _first_cause(kafka: Blumfeld, end: float, of_reset: str) -> str:
     for subject, question in _questions(kafka):
         if time.monotonic() > end:
             break
-        for cause in kafka.explain(**question).causes:
+        for cause in kafka.explain(**question).causes[:1]:
+            # Guesses about a topic fit many topics that work.
+            if cause.basis == "guess" and "topic" in question:
+                continue
             return "" if cause.cause in of_reset else f"{subject}: {_sentences(cause)}"
     return ""
 
@@ -60,4 +63,6 @@ def _questions(kafka: Blumfeld) -> Iterator[tuple[str, dict[str, str]]]:
 
 
 def _sentences(cause: Cause) -> str:
-    return " ".join(f"{text}." for text in (cause.cause, cause.evidence, cause.remedy))
+    first = f"A guess: {cause.cause}" if cause.basis == "guess" else cause.cause
+    possible = [f"Possibly: {one}" for one in cause.possibilities]
+    return " ".join(f"{text}." for text in (first, cause.evidence, *possible, cause.remedy))

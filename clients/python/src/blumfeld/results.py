@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -54,6 +54,10 @@ class Cause:
     evidence: str
     #: What to do, with the name of the setting
     remedy: str
+    #: `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence
+    basis: str = "seen"
+    #: Reasons that the evidence cannot tell apart, the most common first
+    possibilities: list[str] = field(default_factory=list)
 
     @classmethod
     def _of(cls, data: dict[str, Any]) -> Cause:
@@ -61,6 +65,8 @@ class Cause:
             cause=data["cause"],
             evidence=data["evidence"],
             remedy=data["remedy"],
+            basis=data["basis"],
+            possibilities=data.get("possibilities", []),
         )
 
 
@@ -68,7 +74,7 @@ class Cause:
 class Explanation:
     """The most likely causes of a problem."""
 
-    #: All causes in one paragraph, the most likely first
+    #: The whole explanation in one paragraph, the most likely cause first
     text: str
     causes: list[Cause]
 

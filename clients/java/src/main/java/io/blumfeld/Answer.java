@@ -55,7 +55,7 @@ abstract class Answer {
     }
 
     List<String> texts(String name) {
-        return textsOf(json.get(name));
+        return textsOf(json.getOrDefault(name, List.of()));
     }
 
     static List<String> textsOf(Object list) {

@@ -10,7 +10,7 @@ public final class Explanation extends Answer {
         super(json);
     }
 
-    /** All causes in one paragraph, the most likely first. */
+    /** The whole explanation in one paragraph, the most likely cause first. */
     public String text() {
         return text("text");
     }

@@ -95,7 +95,8 @@ final class FailureReport {
         questions.addAll(stopped);
         for (String[] one : questions) {
             List<Cause> causes = explain(one[0], one[1]);
-            if (causes.isEmpty()) continue;
+            // Guesses about a topic fit many topics that work.
+            if (causes.isEmpty() || (one[0].equals("topic") && causes.get(0).basis().equals("guess"))) continue;
             if (ofReset.contains(causes.get(0).cause())) return null;
             return lineOf((one[0].equals("group") ? "Group " : "Topic ") + one[1], causes.get(0));
         }
@@ -103,7 +104,12 @@ final class FailureReport {
     }
 
     private static String lineOf(String subject, Cause cause) {
-        return subject + ": " + cause.cause() + ". " + cause.evidence() + ". " + cause.remedy() + ".";
+        List<String> sentences = new ArrayList<>();
+        sentences.add((cause.basis().equals("guess") ? "A guess: " : "") + cause.cause());
+        sentences.add(cause.evidence());
+        for (String one : cause.possibilities()) sentences.add("Possibly: " + one);
+        sentences.add(cause.remedy());
+        return subject + ": " + String.join(". ", sentences) + ".";
     }
 
     private List<Map<String, Object>> listOf(String kind) {

@@ -1,0 +1,166 @@
+/** Finds problems in the configs and internal topics of a cluster, which affect all of its clients. */
+import { describedConfigs } from '../../admin/configs.ts';
+import { quotasOf } from '../../admin/quotas.ts';
+import { counted } from '../../basics/plural.ts';
+import type { Topic } from '../../client/metadata.ts';
+import { refuse } from '../../client/refused.ts';
+import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { coordinatorPartition } from '../../wire/java-hash.ts';
+import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { type Cause, some } from './cause.ts';
+import type { Inquiry } from './inquiry.ts';
+
+/** Empty if the configs cannot be read. */
+export type Configs = ReadonlyMap<string, string>;
+
+async function configsOf(type: number, name: string, what: string, inquiry: Inquiry): Promise<Configs> {
+  const found = await inquiry.check(`the configs of ${what}`, async () => {
+    const { configs, errorCode, errorMessage } = await describedConfigs({ type, name }, inquiry.kafka);
+    refuse('they', 'cannot be read', errorCode, errorMessage);
+    return configs;
+  });
+  return new Map(found?.flatMap((one) => (one.value === null ? [] : [[one.name, one.value] as const])));
+}
+
+export const topicConfigs = (name: string, inquiry: Inquiry): Promise<Configs> =>
+  configsOf(ConfigResourceType.TOPIC, name, name, inquiry);
+
+export async function brokerConfigs(inquiry: Inquiry): Promise<Configs> {
+  const [nodeId] = await inquiry.kafka.brokerIds();
+  return configsOf(ConfigResourceType.BROKER, String(nodeId), `broker ${nodeId}`, inquiry);
+}
+
+/** Returns `name=value`, or only the name if the value is unknown. */
+export const setting = (configs: Configs, name: string): string => (configs.has(name) ? `${name}=${configs.get(name)}` : name);
+
+/** Finds partitions without a leader, or with too few replicas in sync. */
+export function unavailablePartitions(
+  { name, partitions }: Pick<Topic, 'name' | 'partitions'>,
+  configs: Configs,
+): readonly Cause[] {
+  const placesOf = (all: Topic['partitions']): string => some(all.map(({ partitionIndex }) => `${name}-${partitionIndex}`));
+  const causes: Cause[] = [];
+  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0);
+  if (leaderless.length > 0) {
+    const holders = leaderless.flatMap(({ isrNodes, replicaNodes }) => (isrNodes.length > 0 ? isrNodes : replicaNodes));
+    causes.push({
+      basis: 'seen',
+      cause: `${counted(leaderless.length, 'partition')} of ${name} cannot be read or written`,
+      evidence: `There is no leader for ${placesOf(leaderless)}`,
+      remedy: `Start broker ${some([...new Set(holders.map(String))])}, which has the records`,
+    });
+  }
+  const wanted = Number(configs.get('min.insync.replicas') ?? 1);
+  const few = partitions.filter(({ leaderId, isrNodes }) => leaderId >= 0 && isrNodes.length < wanted);
+  const shrunk = few.filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length);
+  const [first] = shrunk.length > 0 ? shrunk : few;
+  if (first === undefined) return causes;
+  const evidence = `It has ${counted(first.isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`;
+  if (shrunk.length > 0) {
+    const remedy = 'Start the other brokers, or lower min.insync.replicas';
+    return [...causes, { basis: 'seen', cause: `${placesOf(shrunk)} refuses producers with acks=all`, evidence, remedy }];
+  }
+  return [
+    ...causes,
+    {
+      basis: 'guess',
+      cause: `${name} may refuse writes with acks=all, because it has fewer replicas than min.insync.replicas`,
+      evidence: `${evidence}. Older releases of Apache Kafka answer NOT_ENOUGH_REPLICAS then, and newer ones accept the records`,
+      remedy: 'Lower min.insync.replicas, or add replicas',
+    },
+  ];
+}
+
+const COORDINATORS = {
+  group: { topic: OFFSETS_TOPIC, factor: 'offsets.topic.replication.factor', effect: 'No consumer can join a group or commit' },
+  transaction: {
+    topic: TRANSACTION_TOPIC,
+    factor: 'transaction.state.log.replication.factor',
+    effect: 'No producer can initialize transactions',
+  },
+};
+
+interface Coordinator {
+  /** False if no group or transaction can exist, because the internal topic does not. */
+  readonly exists: boolean;
+  /** The partition of the internal topic. Undefined if this user may not see it. */
+  readonly partition?: number;
+  readonly causes: readonly Cause[];
+}
+
+/** Does not send FindCoordinator, which would create the internal topic. */
+export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string, inquiry: Inquiry): Promise<Coordinator> {
+  const { topic: name, factor, effect } = COORDINATORS[kind];
+  const { brokers, topics } = await inquiry.kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation: false });
+  const { errorCode, partitions = [] } = topics[0] ?? {};
+  if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+    const wanted = Number((await brokerConfigs(inquiry)).get(factor) ?? 0);
+    if (wanted <= brokers.length) return { exists: false, causes: [] };
+    const also = kind === 'transaction' ? ' and transaction.state.log.min.isr' : '';
+    const cause: Cause = {
+      basis: 'seen',
+      cause: `${effect}, because ${factor}=${wanted} is above the number of brokers`,
+      evidence: `The cluster has ${counted(brokers.length, 'broker')}, so it cannot create ${name}, and has no coordinator`,
+      remedy: `Set ${factor}${also} to ${brokers.length} and restart the broker, or start more brokers`,
+    };
+    return { exists: false, causes: [cause] };
+  }
+  if (partitions.length === 0) {
+    inquiry.unseen.add(`the history in ${name}, which this user may not read`);
+    return { exists: true, causes: [] };
+  }
+  const partition = coordinatorPartition(key, partitions.length);
+  const own = { name, partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition) };
+  const causes = unavailablePartitions(own, await topicConfigs(name, inquiry))
+    .filter(({ basis }) => basis === 'seen')
+    .map((one) => ({ ...one, cause: `The coordinator of ${key} is not available: ${one.cause}` }));
+  return { exists: true, partition, causes };
+}
+
+/** Returns the listeners of the brokers that require TLS or a login, as `name (protocol)`. */
+export function securedListeners(configs: Configs): readonly string[] {
+  const listOf = (name: string): readonly string[] => (configs.get(name) ?? '').split(',').map((one) => one.trim());
+  const protocols = new Map(listOf('listener.security.protocol.map').map((one) => one.split(':') as [string, string]));
+  return listOf('listeners').flatMap((listener) => {
+    const [name = ''] = listener.split(':');
+    const protocol = protocols.get(name) ?? name;
+    const isSecured = /SASL|SSL/.test(protocol) && !listOf('controller.listener.names').includes(name);
+    return isSecured ? [listener + (protocol === name ? '' : ` (${protocol})`)] : [];
+  });
+}
+
+/** The reasons for which no request of a client arrives. A Blumfeld broker notices these clients itself. */
+export function connectionPossibilities(configs: Configs): { readonly login: readonly string[]; readonly address: string } {
+  const secured = securedListeners(configs);
+  const mechanisms = secured.some((one) => one.includes('SASL')) ? `, with ${setting(configs, 'sasl.enabled.mechanisms')}` : '';
+  const login = `The client does not log in, or its login fails: ${some(secured)} requires SASL or TLS${mechanisms}. Check security.protocol, sasl.mechanism, the password and the truststore of the client`;
+  return {
+    login: secured.length === 0 ? [] : [login],
+    address: `The client uses another cluster, expects TLS or SASL where there is none, or cannot reach ${setting(configs, 'advertised.listeners')} from its network. Check its bootstrap.servers and security.protocol`,
+  };
+}
+
+/** `clientIds`: undefined if the clients are unknown. A Blumfeld broker sees itself which consumers it throttles. */
+export async function quotaGuesses(
+  rate: string,
+  clientIds: readonly string[] | undefined,
+  inquiry: Inquiry,
+): Promise<readonly Cause[]> {
+  const quotas = (await inquiry.check('quotas', () => quotasOf(inquiry.kafka))) ?? [];
+  const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
+    if (typeof clientId === 'string' && clientIds?.includes(clientId) === false) return [];
+    const parts = Object.entries({ user, 'client id': clientId }).filter(([, name]) => name !== undefined);
+    const whose = parts.map(([type, name]) => (name === null ? `the default ${type}` : `${type} ${name}`)).join(' and ');
+    return [rate, 'request_percentage'].flatMap((name) => (name in values ? [`${name}=${values[name]} for ${whose}`] : []));
+  });
+  if (limits.length === 0) return [];
+  return [
+    {
+      basis: 'guess',
+      cause: 'A quota may slow the clients down',
+      evidence: `The cluster has the quota ${some(limits)}`,
+      remedy: "Check the throttle time in the client's metrics, and raise the quota with kafka-configs --alter --add-config",
+    },
+  ];
+}

@@ -1,0 +1,80 @@
+/** The sources of one explanation, and the list of what they have shown. */
+import type { Group } from '../../admin/group-kinds.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import type { Cause } from './cause.ts';
+
+export interface Position {
+  readonly clientId: string;
+  readonly fetchOffset: number;
+  /** Whether the member has fetched the same records repeatedly. */
+  readonly isRepeated: boolean;
+}
+
+/** What the members of a group have sent to the broker. */
+export interface Seen {
+  readonly causes: readonly Cause[];
+  /** Fetch positions by partition. The keys come from `placeOf`. */
+  readonly positions: ReadonlyMap<string, Position>;
+  /** Assigned partitions that no member fetches. */
+  readonly unfetched: ReadonlySet<string>;
+  /** The end of a partition for whose offset the members asked last, as they do for auto.offset.reset. */
+  readonly lookedUp?: 'earliest' | 'latest' | undefined;
+}
+
+export interface Evictions {
+  /** Members miss their deadlines repeatedly, or have said why they left. */
+  readonly current: readonly Cause[];
+  /** A member has missed a deadline once in the last minutes. */
+  readonly single: readonly Cause[];
+  readonly earlier: readonly Cause[];
+}
+
+/** Observations of a Blumfeld broker that Kafka's protocol does not provide. */
+export interface Insight {
+  /** Observes the members for at least this time, during which they continue to read. */
+  watch(group: Group, leastMs: number): Promise<Seen>;
+  evictions(groupId: string): Evictions;
+  /** Finds out why consumers skipped the records of a topic. */
+  readers(topic: string): Promise<readonly Cause[]>;
+  /** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
+  cleared(topic: string): number;
+  /** The time of the latest reset or clear. Earlier events belong to other tests. */
+  readonly sinceMs: number;
+}
+
+export interface Findings {
+  /** The most important first. */
+  readonly causes: readonly Cause[];
+  /** The state that was seen, and general guesses. They are shown only if no cause is certain. */
+  readonly otherwise?: readonly Cause[];
+  /** Whether the causes say why members drop out of their group. */
+  readonly explainsDropouts?: boolean;
+}
+
+export class Inquiry {
+  readonly kafka: Kafka;
+  /** Undefined if only Kafka's protocol is available. */
+  readonly insight: Insight | undefined;
+  readonly checked = new Set<string>();
+  readonly unseen = new Set<string>();
+
+  constructor(kafka: Kafka, insight?: Insight) {
+    this.kafka = kafka;
+    this.insight = insight;
+  }
+
+  /** Returns undefined if the cluster is too old for the check, or does not allow it to this user. */
+  async check<T>(what: string, read: () => Promise<T>): Promise<T | undefined> {
+    try {
+      const found = await read();
+      this.checked.add(what);
+      return found;
+    } catch (error) {
+      if (!(error instanceof Refusal || error instanceof DecodeError)) throw error;
+      this.unseen.add(`${what} (${error.message})`);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,201 @@
+/** Problems that `explain` finds in the offsets, records and history of a cluster, with and without the broker's own observations. */
+import { expect } from 'chai';
+import type { Kafka } from 'kafkajs';
+import { Broker } from '../../src/broker/broker.ts';
+import type { BrokerOptions } from '../../src/broker/options.ts';
+import type { Cause, Explanation } from '../../src/inspect/explain/cause.ts';
+import type { Question } from '../../src/inspect/explain/question.ts';
+import { explainWithKafka } from '../../src/inspect/explain/with-kafka.ts';
+import { client, CompressionTypes, join, type Member } from '../support/kafkajs.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
+
+const GROUP = { group: 'billing' };
+
+describe('explain, from evidence', () => {
+  let broker: Broker;
+  let kafka: Kafka;
+  let plain: PlainClient;
+  const members: Member[] = [];
+  const start = async (options: BrokerOptions = {}): Promise<void> => {
+    broker = await Broker.start({ port: 0, topics: { orders: 1 }, ...options });
+    kafka = client(broker.bootstrapServers);
+    plain = new PlainClient(address(broker.bootstrapServers));
+  };
+  afterEach(async () => {
+    plain.close();
+    await Promise.all(members.splice(0).map((one) => one.stop()));
+    await broker.stop();
+  });
+
+  /** Uses only Kafka's protocol. `meanwhile` runs instead of the time in which the group is observed. */
+  async function remotely(question: Question, meanwhile?: () => Promise<void>): Promise<Explanation> {
+    const own = (await broker.laboratory).kafka;
+    const clock: typeof own.clock = {
+      now: () => own.clock.now(),
+      monotonic: () => own.clock.monotonic(),
+      endOfTurn: (run) => own.clock.endOfTurn(run),
+      after: (_ms, run) => own.clock.after(0, () => void Promise.resolve(meanwhile?.()).then(run)),
+    };
+    return explainWithKafka(question, { ...own, clock });
+  }
+  const first = async (answer: Promise<Explanation>): Promise<string> => {
+    const [{ basis, cause, evidence } = {} as Cause] = (await answer).causes;
+    return `${basis}: ${cause} | ${evidence}`;
+  };
+
+  async function send(values: readonly string[], compression = CompressionTypes.None, topic = 'orders'): Promise<void> {
+    const producer = kafka.producer();
+    await producer.connect();
+    await producer.send({ topic, compression, messages: values.map((value) => ({ value, partition: 0 })) });
+    await producer.disconnect();
+  }
+
+  /** Joins a member that commits only this offset. */
+  async function memberAt(offset: number): Promise<(next: number) => Promise<void>> {
+    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
+    members.push(member);
+    const commit = (next: number) => member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: `${next}` }]);
+    await commit(offset);
+    return commit;
+  }
+
+  async function transaction(transactionTimeout = 60_000) {
+    const producer = kafka.producer({ transactionalId: 'payments', maxInFlightRequests: 1, transactionTimeout });
+    await producer.connect();
+    return {
+      async write() {
+        const open = await producer.transaction();
+        await open.send({ topic: 'orders', messages: [{ value: 'one' }] });
+        return open;
+      },
+      [Symbol.asyncDispose]: () => producer.disconnect(),
+    };
+  }
+  const marked = (offset: number) =>
+    broker.waitFor(() => broker.services.partitions.find('orders', 0)?.log.lastStableOffset === offset);
+
+  it('names a commit marker, and an open transaction behind it', async () => {
+    await start();
+    await using producer = await transaction();
+    await (await producer.write()).commit();
+    await marked(2);
+    await memberAt(1);
+    expect(await first(remotely(GROUP))).to.match(
+      /^seen: The group has read all of orders-0: its lag consists only of transaction/,
+    );
+    const open = await producer.write();
+    const { causes } = await remotely(GROUP);
+    expect(causes.map(({ cause }) => cause)).to.eql(['An open transaction holds back orders-0']);
+    await open.abort();
+    await marked(4);
+    expect(await first(broker.explain({ topic: 'orders' }))).to.match(/^seen: The latest records of orders-0 belong to aborted/);
+  });
+
+  it('names the timeout after which the broker aborted a transaction', async () => {
+    await start();
+    await using producer = await transaction(5000);
+    await producer.write();
+    await broker.time.advance('20s');
+    await marked(2);
+    expect(await first(remotely({ transactionalId: 'payments' }))).to.match(
+      /^seen: .* longer than transaction\.timeout\.ms=5000/,
+    );
+  });
+
+  it('guesses that a lag of one record comes from a commit that is too low', async () => {
+    await start();
+    await send(['a', 'b']);
+    await memberAt(1);
+    const { text } = await remotely(GROUP);
+    expect(text).to.match(/^I cannot see for certain why .* A guess: .* instead of that offset \+ 1\. /);
+  });
+
+  it('does not blame a record for a slow consumer', async () => {
+    await start();
+    await send(['{}', '{}', '{}', '{}', '{}', 'odd', '{}']);
+    const commit = await memberAt(1);
+    let offset = 1;
+    const { text } = await remotely(GROUP, () => commit(++offset));
+    expect(text)
+      .to.match(/^The group is still reading orders-0.* rose by 1 /)
+      .and.not.include('the record at');
+  });
+
+  it('guesses at which record a consumer stops, and otherwise lists possibilities', async () => {
+    await start();
+    await send(['{}', '{}', '{}']);
+    const commit = await memberAt(1);
+    const { causes, unseen } = await remotely(GROUP);
+    expect(causes[0]?.cause).to.equal('The group does not get past offset 1 of orders-0');
+    expect(causes[0]?.possibilities).to.have.length.above(2);
+    expect(unseen?.[0]).to.include('the errors that clients received');
+    await send(['odd']);
+    expect(await first(remotely(GROUP))).to.match(
+      /^guess: .* record at offset 3 of orders-0 \| .* is text, but not JSON, .* JSON$/,
+    );
+    await send(['{}', '{}'], CompressionTypes.Snappy);
+    await commit(4);
+    expect(await first(remotely(GROUP))).to.match(/^guess: .* at offset 4 of orders-0, which is compressed with snappy/);
+  });
+
+  it('finds one group id for two topics', async () => {
+    await start({ topics: { orders: 1, invoices: 1 } });
+    await send(['a', 'b'], CompressionTypes.None, 'invoices');
+    for (const topic of ['orders', 'invoices']) members.push(await join(kafka, 'billing', { topics: [topic] }));
+    await broker.waitFor({ group: 'billing', members: 2 });
+    const { causes } = await broker.explain(GROUP);
+    expect(causes.map(({ cause }) => cause)).to.eql(['The group id billing is used by consumers of different topics']);
+  });
+
+  it('finds a consumer with assign() by its commits', async () => {
+    await start();
+    await send(['a', 'b', 'c']);
+    await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'till');
+    for (const committedOffset of [1, 2, 3]) {
+      const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: '' }];
+      const request = { groupId: 'billing', topics: [{ name: 'orders', partitions }] };
+      await broker.waitFor(
+        async () => (await plain.call('offsetCommit', request, 8, 'till')).topics[0]?.partitions[0]?.errorCode === 0,
+      );
+    }
+    expect(await first(broker.explain(GROUP))).to.match(/^seen: A client commits .* with assign\(\).* went from 1 to 3/);
+  });
+
+  it('guesses max.poll.interval.ms for a member that leaves after this time without a reason', async () => {
+    await start();
+    await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'till');
+    const beat = { groupId: 'billing', memberId: 'AAAAAAAAAAAAAAAAAAAAAQ' };
+    const joining = {
+      ...beat,
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 20_000,
+      subscribedTopicNames: ['orders'],
+      topicPartitions: [],
+    };
+    for (let run = 0; run < 2; run++) {
+      await broker.waitFor(async () => (await plain.call('consumerGroupHeartbeat', joining, 1, 'till')).errorCode === 0);
+      await broker.time.advance('20s');
+      await plain.call('consumerGroupHeartbeat', { ...beat, memberEpoch: -1 }, 1, 'till');
+    }
+    for (const answer of [broker.explain(GROUP), remotely(GROUP)])
+      expect(await first(answer)).to.match(/^guess: .* max\.poll\.interval\.ms, .*\| till dropped out 2 times, .*=20000/);
+  });
+
+  it('finds internal topics that need more brokers', async () => {
+    const settings = { 'offsets.topic.replication.factor': 3, 'transaction.state.log.replication.factor': 3 };
+    await start({ settings });
+    expect(await first(remotely(GROUP))).to.include('offsets.topic.replication.factor=3 is above the number of brokers');
+    expect(await first(remotely({ transactionalId: 'payments' }))).to.include('transaction.state.log.replication.factor=3 is');
+  });
+
+  it('says what it has checked and what it cannot see if it finds nothing', async () => {
+    await start();
+    await send(['a']);
+    const own = await broker.explain({ topic: 'orders' });
+    expect(own).to.deep.include({ causes: [], doubt: 'I cannot see why a client of orders would fail.' });
+    expect(own.checked).to.include('the errors that this broker sent to clients');
+    const other = await remotely({ topic: 'orders' });
+    expect(other.causes.map(({ basis }) => basis)).to.eql(['guess']);
+    expect(other.text).to.match(/^I cannot see .* Checked: .* Not visible: the errors that clients received/);
+  });
+});
