@@ -119,7 +119,7 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
 }
 
 /** Returns the listeners of the brokers that require TLS or a login, as `name (protocol)`. */
-export function securedListeners(configs: Configs): readonly string[] {
+function securedListeners(configs: Configs): readonly string[] {
   const listOf = (name: string): readonly string[] => (configs.get(name) ?? '').split(',').map((one) => one.trim());
   const protocols = new Map(listOf('listener.security.protocol.map').map((one) => one.split(':') as [string, string]));
   return listOf('listeners').flatMap((listener) => {

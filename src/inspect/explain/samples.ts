@@ -22,7 +22,7 @@ export async function readable(topic: string, indexes: readonly number[] | undef
 export const recordsFrom = (partition: ReadablePartition, from: number, to: number, { clock }: Kafka): AsyncGenerator<Found> =>
   recordsIn(partition, { from, to }, 'read_uncommitted', slices(clock));
 
-export async function sampleOf(partition: ReadablePartition, from: number, to: number, kafka: Kafka): Promise<readonly Found[]> {
+async function sampleOf(partition: ReadablePartition, from: number, to: number, kafka: Kafka): Promise<readonly Found[]> {
   const kept: Found[] = [];
   let bytes = 0;
   for await (const found of recordsFrom(partition, from, to, kafka)) {
