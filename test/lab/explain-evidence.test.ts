@@ -1,4 +1,4 @@
-/** Problems that `explain` finds in the offsets, records and history of a cluster, with and without the broker's own observations. */
+/** Problems that `explain` finds in the offsets, records and history of a cluster, with and without its broker's help. */
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
@@ -136,6 +136,25 @@ describe('explain, from evidence', () => {
     await send(['{}', '{}'], CompressionTypes.Snappy);
     await commit(4);
     expect(await first(remotely(GROUP))).to.match(/^guess: .* at offset 4 of orders-0, which is compressed with snappy/);
+  });
+
+  it('finds a consumer that began at the end and has committed since', async () => {
+    await start();
+    await send(['a', 'b']);
+    members.push(await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false }));
+    await broker.waitFor({ request: 'Fetch', topic: 'orders' });
+    await send(['c']);
+    await broker.waitFor({ group: 'billing', lag: 0 });
+    expect(await first(broker.explain(GROUP))).to.match(
+      /^seen: The consumer began at the end of orders-0, .* 2 records are older/,
+    );
+    expect(await first(remotely(GROUP))).to.include('has read all of orders-0, or began at the end');
+  });
+
+  it('finds consumers that left without a commit', async () => {
+    await start();
+    await (await join(kafka, 'billing', { topics: ['orders'], autoCommit: false })).stop();
+    expect(await first(broker.explain(GROUP))).to.match(/^seen: The consumers of billing have left without committing/);
   });
 
   it('finds one group id for two topics', async () => {

@@ -4,7 +4,7 @@ import { listedGroups } from '../../admin/groups.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import { type Cause, clientsOf, seconds, some, SYMPTOMS } from './cause.ts';
+import { type Cause, clientsOf, seconds, some, SYMPTOMS, times } from './cause.ts';
 import { brokerConfigs, connectionPossibilities, setting } from './cluster.ts';
 import type { Inquiry } from './inquiry.ts';
 import { hasAdvanced, isBehind, type Observation } from './lag.ts';
@@ -30,6 +30,25 @@ export function assignedByHand(observation: Observation, fromMs: number): readon
       evidence: `The group has no members, and its offset of ${placeOf(first)} went from ${from} to ${first.committedOffset}${when}`,
       remedy:
         'Tools list no members for such a group, and it does not divide the partitions among consumers. If you need that, use subscribe()',
+    },
+  ];
+}
+
+export function neverCommitted({ group, progress, history }: Observation, fromMs: number): readonly Cause[] {
+  const left = departuresIn(history, fromMs);
+  const last = left.at(-1);
+  if (last === undefined || progress.length > 0 || group.protocolType !== 'consumer') return [];
+  return [
+    {
+      basis: 'seen',
+      cause: `The consumers of ${group.groupId} have left without committing an offset, so each run starts where auto.offset.reset says`,
+      evidence: `${clientsOf(left)} left ${times(left.length)}, last after ${seconds(last.endMs - last.startMs)} in the group`,
+      possibilities: [
+        'The consumer began at the end, and got no record. Set auto.offset.reset=earliest',
+        'The consumer does not commit, or ends before its automatic commit. Check enable.auto.commit, and that it calls close()',
+        'The consumer polls only once or too briefly, or fails at its first record. Check its loop and its log',
+      ],
+      remedy: 'Poll until records arrive, and commit them before the consumer ends',
     },
   ];
 }

@@ -17,7 +17,7 @@ export interface Action {
 
 /** One cause. Each part is a sentence without a full stop. */
 export interface Cause {
-  /** `told`: the broker sent an error to a client. `seen`: the state of the cluster shows it. `guess`: it only fits the evidence. */
+  /** `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence. */
   readonly basis: 'told' | 'seen' | 'guess';
   /** The name of the error code that the client received. */
   readonly error?: string | undefined;

@@ -6,13 +6,14 @@ import { sleep } from '../../basics/sleep.ts';
 import { topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { type Unread, unreadIn } from '../messages/unread.ts';
-import { assignedByHand, noMembers, refusedBeside } from './absence.ts';
+import { assignedByHand, neverCommitted, noMembers, refusedBeside } from './absence.ts';
 import { type Cause, seconds } from './cause.ts';
 import { coordinatorOf, quotaGuesses } from './cluster.ts';
 import { historyOf, NO_HISTORY, recentFromMs } from './history.ts';
 import type { Findings, Inquiry, Seen } from './inquiry.ts';
 import {
   causesOfLag,
+  deletedOffsets,
   goingBack,
   hasAdvanced,
   isBehind,
@@ -22,6 +23,7 @@ import {
   lostOffsets,
   nextOf,
   type Observation,
+  olderRecords,
   readAll,
 } from './lag.ts';
 import {
@@ -66,7 +68,8 @@ export async function findingsOfGroup(groupId: string, inquiry: Inquiry): Promis
   inquiry.checked.add('the state, members and offsets of the group');
   if (group === undefined) {
     const denied = await deniedReaders(groupId, [], true, inquiry);
-    return { causes: denied, otherwise: [await noMembers(groupId, undefined, inquiry)] };
+    const deleted = deletedOffsets((await historyOf(groupId, partition, inquiry)) ?? NO_HISTORY, recentFromMs(inquiry));
+    return { causes: denied, otherwise: [...deleted, await noMembers(groupId, undefined, inquiry)] };
   }
   let observed = await observe(group, partition, inquiry.insight === undefined ? COMMITS_MS : 0, inquiry);
   if (isUnclear(observed)) observed = await observe(observed.group, partition, COMMITS_MS, inquiry);
@@ -89,12 +92,14 @@ async function observe(group: Group, partition: number | undefined, leastMs: num
   const held = (await heldPartitions(heldBefore, kafka)).filter((one) =>
     heldBefore.some((other) => placeOf(other) === placeOf(one) && other.stableOffset === one.stableOffset),
   );
+  const history = (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY;
   return {
     group: now,
     progress,
     before: new Map(before.map((one) => [placeOf(one), one])),
     watchedMs,
-    history: (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY,
+    history,
+    older: await olderRecords(progress, history, kafka),
     nowMs: kafka.clock.now(),
     seen,
     held,
@@ -109,7 +114,9 @@ function isUnclear(observed: Observed): boolean {
   if (!isSettled(group)) return !isRebalancing || watchedMs < COMMITS_MS;
   return unexplained(observed).some((one) => {
     if (hasAdvanced(one, observed)) return !isSteady(one, observed);
-    return watchedMs < COMMITS_MS && ['unfetched', 'stuck', 'oneBehind', 'uncommitted'].includes(kindOf(one, observed));
+    return (
+      watchedMs < COMMITS_MS && ['unfetched', 'waiting', 'stuck', 'oneBehind', 'uncommitted'].includes(kindOf(one, observed))
+    );
   });
 }
 
@@ -186,7 +193,7 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
   ];
   if (!isStable) {
     const records = first.length > 0 ? await badRecords(group, stopped, inquiry) : [];
-    const waiting = seen.causes.length > 0 ? [] : [rebalancing(group, history, isRebalancing ? watchedMs : 0)];
+    const waiting = seen.causes.length > 0 ? [] : [rebalancing(group, history, seen, isRebalancing ? watchedMs : 0)];
     return { causes: [...inOrder(first, records), ...certain, ...waiting, ...later], explainsDropouts };
   }
   const mixed = differentSubscriptions(group, progress);
@@ -199,7 +206,8 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
     ...(isHarmed ? [] : withoutPartitions(group, progress)),
     ...(await deniedReaders(group.groupId, names, false, inquiry)),
     ...goingBack(observed, recentFromMs(inquiry)),
-    ...causesOfLag(behind, ['repeated', 'atEnd', 'unassigned'], observed),
+    ...deletedOffsets(history, recentFromMs(inquiry)),
+    ...causesOfLag(behind, ['repeated', 'atEnd', 'unassigned', 'waiting'], observed),
     ...(insight === undefined && behind.length > 0 ? await quotaGuesses('consumer_byte_rate', clientIds, inquiry) : []),
     ...later,
     ...causesOfLag(behind, ['unfetched', 'oneBehind', 'stuck', 'uncommitted', 'abandoned'], observed),
@@ -238,5 +246,9 @@ async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Fin
     ...backwards,
   ];
   const finished = progress.some(isBehind) || group.type === 'share' ? [] : readAll(observed);
-  return { causes, otherwise: [...finished, await noMembers(group.groupId, observed, inquiry), ...earlier], explainsDropouts };
+  return {
+    causes,
+    otherwise: [...finished, ...neverCommitted(observed, fromMs), await noMembers(group.groupId, observed, inquiry), ...earlier],
+    explainsDropouts,
+  };
 }

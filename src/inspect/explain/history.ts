@@ -8,6 +8,8 @@ import type { Inquiry } from './inquiry.ts';
 import { readable, recordsFrom } from './samples.ts';
 
 const LAST_OFFSETS = 5000;
+/** The first member raises the epoch of a consumer group to 1 or 2, depending on the release. */
+const FIRST_EPOCH = 2;
 
 /** The time during which a member was in its group. */
 export interface Stay {
@@ -28,14 +30,18 @@ export interface Commit {
   readonly timeMs: number;
 }
 
-/** Both lists begin with the oldest entry. */
+/** The lists begin with the oldest entry. */
 export interface History {
   readonly stays: readonly Stay[];
   /** By `placeOf`. Omits commits that repeat the previous offset. */
   readonly commits: ReadonlyMap<string, readonly Commit[]>;
+  /** When committed offsets were deleted, by `placeOf`. */
+  readonly deletions: ReadonlyMap<string, number>;
+  /** Whether it begins with the first members of the group. */
+  readonly isWhole: boolean;
 }
 
-export const NO_HISTORY: History = { stays: [], commits: new Map() };
+export const NO_HISTORY: History = { stays: [], commits: new Map(), deletions: new Map(), isWhole: false };
 
 async function* recordsAbout(id: string, topic: string, index: number, kafka: Kafka) {
   const [partition] = await readable(topic, [index], kafka);
@@ -54,6 +60,8 @@ export async function historyOf(groupId: string, partition: number | undefined, 
     const stays: Stay[] = [];
     const present = new Map<string, Stay>();
     const commits = new Map<string, Commit[]>();
+    const deletions = new Map<string, number>();
+    let isWhole = false;
     const begin = (stay: Stay): void => {
       if (present.has(stay.memberId)) return;
       present.set(stay.memberId, stay);
@@ -68,16 +76,20 @@ export async function historyOf(groupId: string, partition: number | undefined, 
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
         const place = placeOf(record.key);
         const offset = Number(record.value?.offset ?? -1);
+        if (record.value === null) deletions.set(place, timeMs);
         if (offset < 0) commits.delete(place);
         else if (commits.get(place)?.at(-1)?.offset !== offset) appendTo(commits, place, { offset, timeMs });
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
-        const members = record.value?.members ?? [];
+        const { members = [], generation = Infinity } = record.value ?? {};
+        isWhole ||= generation <= 1;
         const ids = new Set(members.map(({ memberId }) => memberId));
         for (const memberId of present.keys()) if (!ids.has(memberId)) end(memberId, timeMs);
         for (const { memberId, clientId, groupInstanceId, sessionTimeout, rebalanceTimeout } of members) {
           const timeouts = { sessionTimeoutMs: sessionTimeout, rebalanceTimeoutMs: rebalanceTimeout };
           begin({ memberId, clientId, groupInstanceId, ...timeouts, startMs: timeMs });
         }
+      } else if (record?.kind === 'ConsumerGroupMetadata' && record.key.groupId === groupId) {
+        isWhole ||= (record.value?.epoch ?? Infinity) <= FIRST_EPOCH;
       } else if (record?.kind === 'ConsumerGroupMemberMetadata' && record.key.groupId === groupId) {
         const { memberId } = record.key;
         if (record.value === null) end(memberId, timeMs);
@@ -88,7 +100,7 @@ export async function historyOf(groupId: string, partition: number | undefined, 
         }
       }
     }
-    return { stays, commits };
+    return { stays, commits, deletions, isWhole };
   });
 }
 

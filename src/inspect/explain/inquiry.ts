@@ -21,6 +21,10 @@ export interface Seen {
   readonly unfetched: ReadonlySet<string>;
   /** The end of a partition for whose offset the members asked last, as they do for auto.offset.reset. */
   readonly lookedUp?: 'earliest' | 'latest' | undefined;
+  /** The ids of the members whose connection is open. */
+  readonly connected?: ReadonlySet<string>;
+  /** Whether one Fetch request of a member has waited during the whole observation. */
+  readonly isWaiting?: boolean;
 }
 
 export interface Evictions {

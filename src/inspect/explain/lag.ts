@@ -3,7 +3,8 @@ import type { Group } from '../../admin/group-kinds.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { counted, plural } from '../../basics/plural.ts';
-import { placeOf } from '../../client/partition-offsets.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { offsetsAt, placeOf } from '../../client/partition-offsets.ts';
 import type { Unread } from '../messages/unread.ts';
 import { type Cause, clientsOf, seconds, some, SYMPTOMS, times } from './cause.ts';
 import type { Commit, History } from './history.ts';
@@ -23,6 +24,8 @@ export interface Observation {
   readonly nowMs: number;
   readonly history: History;
   readonly seen: Seen;
+  /** For partitions in which the latest member began without a committed offset: the offsets that are older than it. */
+  readonly older: ReadonlyMap<string, number>;
 }
 
 export const isBehind = ({ lag }: Progress): boolean => (lag ?? 0) > 0;
@@ -54,6 +57,24 @@ export function lostOffsets({ group, progress }: Observation): readonly Cause[] 
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
       remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${resetting(group, topic)}`,
       action: readingAgain(group, topic, progress),
+    },
+  ];
+}
+
+export function deletedOffsets({ deletions }: History, fromMs: number): readonly Cause[] {
+  const recent = [...deletions].filter(([, timeMs]) => timeMs > fromMs);
+  const [, timeMs] = recent.at(-1) ?? [];
+  if (timeMs === undefined) return [];
+  return [
+    {
+      basis: 'seen',
+      cause: `The committed offsets of ${some(recent.map(([place]) => place))} expired or were deleted, so auto.offset.reset decides where the group continues`,
+      evidence: `The coordinator removed them at ${new Date(timeMs).toISOString()}`,
+      possibilities: [
+        'The group had no members for longer than offsets.retention.minutes. Compare that with the time in which it was stopped',
+        'The topic or the group was deleted. Check your tools and scripts',
+      ],
+      remedy: 'Raise offsets.retention.minutes of the broker, or keep a consumer running',
     },
   ];
 }
@@ -104,11 +125,13 @@ export function kindOf(one: Unread, observation: Observation): Kind {
   if (hasAdvanced(one, observation) || isSteady(one, observation)) return 'reading';
   if (one.memberId === null) return subscribedBy(group).includes(one.topic) ? 'unassigned' : 'abandoned';
   if (position?.isRepeated === true) return 'repeated';
-  if (seen.unfetched.has(placeOf(one))) return 'unfetched';
+  if (seen.unfetched.has(placeOf(one))) return seen.isWaiting === true ? 'waiting' : 'unfetched';
   if (one.committedOffset >= 0) return one.lag === 1 && isOneBehind(observation) ? 'oneBehind' : 'stuck';
   const isAtEnd = position !== undefined && position.fetchOffset >= (one.endOffset ?? 0);
-  return isAtEnd && seen.lookedUp === 'latest' ? 'atEnd' : 'uncommitted';
+  return isAtEnd && seen.lookedUp === 'latest' && isAllOlder(one, observation) ? 'atEnd' : 'uncommitted';
 }
+
+const isAllOlder = (one: Progress, { older }: Observation): boolean => (older.get(placeOf(one)) ?? Infinity) >= (one.lag ?? 0);
 
 const isOneBehind = ({ progress }: Observation): boolean =>
   progress.every(({ committedOffset, memberId, lag }) => committedOffset < 0 || memberId === null || lag === 1);
@@ -131,6 +154,8 @@ const PAUSED = 'The consumer has paused the partition, or no longer polls. Check
 const NOT_COMMITTING =
   'The consumer processes the records but does not commit, and gets them again after a restart. Check enable.auto.commit, and its calls of commit';
 
+const KILLED = 'The member was killed without leaving, and keeps its partitions until session.timeout.ms ends. Check its process';
+
 /** Only a Blumfeld broker sees these. */
 const unobserved = (one: Progress, { seen }: Observation): readonly string[] =>
   seen.positions.has(placeOf(one))
@@ -147,7 +172,7 @@ export const AT_END = {
 
 type Describe = (first: Unread, all: readonly Unread[], observation: Observation) => Cause;
 
-/** The reasons for unread records, in order of importance. */
+/** The reasons for unread records. */
 const KINDS = {
   repeated: (one, all, observation) => ({
     basis: 'seen',
@@ -170,6 +195,12 @@ const KINDS = {
     remedy:
       'Consumers notice new topics and partitions only after metadata.max.age.ms, 5 minutes by default. Wait, lower it, or restart a consumer',
   }),
+  waiting: (one, all, observation) => ({
+    basis: 'seen',
+    cause: `The consumer waits for more bytes of ${placesOf(all)} than have arrived`,
+    evidence: `One Fetch request has waited during the whole observation. ${standstillOf(one, observation)}`,
+    remedy: 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer',
+  }),
   unfetched: (one, all, observation) => ({
     basis: 'seen',
     cause: `The consumer does not fetch ${placesOf(all)}: it has paused, or does not get past offset ${nextOf(one)}`,
@@ -187,7 +218,7 @@ const KINDS = {
     basis: 'seen',
     cause: `The group does not get past offset ${nextOf(one)} of ${placeOf(one)}${all.length > 1 ? `, and makes no progress in ${placesOf(all.slice(1))}` : ''}`,
     evidence: standstillOf(one, observation),
-    possibilities: [failing(one), SLOW, NOT_COMMITTING, ...unobserved(one, observation)],
+    possibilities: [failing(one), SLOW, NOT_COMMITTING, PAUSED, ...unobserved(one, observation)],
     remedy: `Check in the consumer what happens at offset ${nextOf(one)}`,
   }),
   uncommitted: (one, all, observation) => {
@@ -195,11 +226,18 @@ const KINDS = {
     const mayBeAtEnd = lookedUp !== 'earliest' && (positions.get(placeOf(one))?.fetchOffset ?? Infinity) >= (one.endOffset ?? 0);
     const atEnd =
       'The consumer began at the end, and waits for new records. Check its auto.offset.reset, which is latest by default';
+    const ifAtEnd = mayBeAtEnd ? [atEnd] : [];
     return {
       basis: 'seen',
       cause: `The group has a member for ${placesOf(all)}, but has committed no offset`,
       evidence: standstillOf(one, observation),
-      possibilities: [...(mayBeAtEnd ? [atEnd] : []), NOT_COMMITTING, failing(one), SLOW, ...unobserved(one, observation)],
+      possibilities: [
+        ...(isAllOlder(one, observation) ? [...ifAtEnd, NOT_COMMITTING] : [NOT_COMMITTING, ...ifAtEnd]),
+        failing(one),
+        SLOW,
+        PAUSED,
+        ...unobserved(one, observation),
+      ],
       remedy: mayBeAtEnd
         ? 'Set auto.offset.reset=earliest if the consumer gets no records. Otherwise, make it commit'
         : 'Make the consumer commit the records that it has processed',
@@ -239,11 +277,22 @@ export function causesOfLag(behind: readonly Unread[], kinds: readonly Kind[], o
   });
 }
 
-/** Whether the only commit of a partition is from a current member. Some clients commit the end without having read a record. */
-function isFirstCommit(one: Progress, observation: Observation): boolean {
-  const [first, second] = commitsIn(one, observation);
-  const stay = observation.history.stays.find(({ memberId }) => memberId === one.memberId);
-  return first !== undefined && second === undefined && stay !== undefined && first.timeMs >= stay.startMs;
+/** Returns `older` of an observation. Some clients commit the end of a partition without having read a record. */
+export async function olderRecords(progress: readonly Progress[], { stays, commits, isWhole }: History, kafka: Kafka) {
+  const older = new Map<string, number>();
+  if (!isWhole) return older;
+  const stayOf = (one: Progress) =>
+    one.memberId === null ? stays.at(-1) : stays.findLast(({ memberId }) => memberId === one.memberId);
+  for (const [stay, all] of groupedBy(progress, stayOf)) {
+    if (stay === undefined) continue;
+    const fresh = all.filter((one) => one.committedOffset < 0 || (commits.get(placeOf(one))?.[0]?.timeMs ?? 0) >= stay.startMs);
+    const firsts = await offsetsAt(kafka, fresh, stay.startMs);
+    for (const one of fresh) {
+      const first = firsts.get(placeOf(one)) ?? -1;
+      older.set(placeOf(one), (first < 0 ? (one.endOffset ?? 0) : first) - (one.startOffset ?? 0));
+    }
+  }
+  return older;
 }
 
 /** Describes the partitions in which no record is unread. */
@@ -272,8 +321,19 @@ export function readAll(observation: Observation): readonly Cause[] {
     const remedy = `${again}. Share groups begin at the end unless share.auto.offset.reset=earliest is set for the group`;
     return [{ basis: 'seen', cause: `${all}, or began at the end`, evidence, remedy, action }];
   }
-  const isFirst = read.every((one) => isFirstCommit(one, observation));
-  const mayHaveSkipped = isFirst && seen.lookedUp !== 'earliest';
+  const older = read.reduce((sum, one) => sum + (observation.older.get(placeOf(one)) ?? 0), 0);
+  const mayHaveSkipped = older > 0 && seen.lookedUp !== 'earliest';
+  const began = `The consumer had no committed offset when it joined, and ${counted(older, 'record')} ${plural(older, 'is', 'are')} older than that`;
+  if (mayHaveSkipped && seen.lookedUp === 'latest')
+    return [
+      {
+        basis: 'seen',
+        cause: `${SYMPTOMS.atEnd} ${placesOf(read)}, and skipped the earlier records`,
+        evidence: `It asked for the latest offset. ${began}`,
+        remedy: `${AT_END.remedy}. ${again}`,
+        action,
+      },
+    ];
   const readers = group.members.filter((member) => read.some(({ memberId }) => memberId === member.memberId));
   const shared =
     readers.length > 1
@@ -282,8 +342,8 @@ export function readAll(observation: Observation): readonly Cause[] {
   return [
     {
       basis: 'seen',
-      cause: mayHaveSkipped ? `${all}, or began at the end and skipped the records (auto.offset.reset=latest)` : all,
-      evidence: `${evidence}${mayHaveSkipped ? ', and that was its first commit' : ''}${shared}`,
+      cause: mayHaveSkipped ? `${all}, or began at the end and skipped the earlier records (auto.offset.reset=latest)` : all,
+      evidence: `${evidence}${mayHaveSkipped ? `. ${began}` : ''}${shared}`,
       remedy: `${again}. auto.offset.reset=earliest applies only while the group has no committed offset`,
       action,
     },

@@ -6,6 +6,7 @@ import { groupedBy } from '../../basics/grouped-by.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { type Action, type Cause, clientsOf, seconds, some, SYMPTOMS, times } from './cause.ts';
 import type { History, Stay } from './history.ts';
+import type { Seen } from './inquiry.ts';
 
 export const subscribedBy = ({ members }: Group): readonly string[] => [...new Set(members.flatMap((one) => one.subscribed))];
 
@@ -97,18 +98,41 @@ export function withoutRecords({ members }: Group, progress: readonly Progress[]
 }
 
 /** `waitedMs`: for how long the group was seen in this state. */
-export function rebalancing({ groupId, state, members }: Group, { stays }: History, waitedMs: number): Cause {
+export function rebalancing(
+  { groupId, state, members }: Group,
+  { stays }: History,
+  { connected }: Seen,
+  waitedMs: number,
+): Cause {
   const former = stays.filter(({ endMs, memberId }) => endMs === undefined && members.some((one) => one.memberId === memberId));
-  const added = members.length - former.length;
   const evidence = `Its state was ${state} for ${seconds(waitedMs)}, with ${counted(members.length, 'member')}`;
-  const [first] = former;
-  if (first !== undefined && state === 'PreparingRebalance') {
-    const session = first.sessionTimeoutMs === undefined ? '' : `=${first.sessionTimeoutMs}`;
+  const dead = former.find(({ memberId }) => connected?.has(memberId) === false);
+  const awaited = dead ?? former[0];
+  if (awaited !== undefined && state === 'PreparingRebalance' && waitedMs > 0) {
+    const session = `session.timeout.ms${awaited.sessionTimeoutMs === undefined ? '' : `=${awaited.sessionTimeoutMs}`}`;
+    const poll = `max.poll.interval.ms=${awaited.rebalanceTimeoutMs}`;
+    const waits = 'The rebalance waits for an earlier member';
+    const closing = 'Close the consumer when its process ends, or lower session.timeout.ms';
+    const polling = 'Process fewer records per poll (max.poll.records), and keep polling';
+    if (connected === undefined)
+      return {
+        basis: 'guess',
+        cause: `${waits}, which was probably killed without leaving the group, or else is busy and does not poll`,
+        evidence: `${evidence}, of which ${clientsOf(former)} had joined before. The group waits for a dead member until ${session} ends, and for a busy one until ${poll} ends`,
+        remedy: `${closing}. If the member still runs: ${polling.toLowerCase()}`,
+      };
+    if (dead !== undefined)
+      return {
+        basis: 'seen',
+        cause: `${waits}, which has disappeared without leaving the group`,
+        evidence: `${evidence}. No open connection has sent a heartbeat of ${dead.memberId}, and the group waits until its ${session} ends`,
+        remedy: closing,
+      };
     return {
-      basis: 'guess',
-      cause: 'The rebalance waits for an earlier member, which was probably killed without leaving the group',
-      evidence: `${evidence}: ${added} new, and ${clientsOf(former)} from before. The group waits for a dead member until session.timeout.ms${session} ends, and for a busy one until max.poll.interval.ms=${first.rebalanceTimeoutMs} ends`,
-      remedy: 'Close the consumer when its process ends, or lower session.timeout.ms. If the member still runs, it has to poll',
+      basis: 'seen',
+      cause: `${waits}, which is connected but does not poll, for example because it is still processing records`,
+      evidence: `${evidence}, of which ${clientsOf(former)} had joined before. The group waits until all have joined again, or ${poll} ends`,
+      remedy: polling,
     };
   }
   return {

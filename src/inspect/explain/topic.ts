@@ -103,7 +103,7 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
   return { causes, otherwise: [...(empty.otherwise ?? []), ...refused] };
 }
 
-/** Examines the topics that a group reads. `hasReadAll`: whether its consumers may lack records because of what the topics contain. */
+/** Examines the topics that a group reads. `hasReadAll`: whether the group has no unread records. */
 export async function findingsInTopics(
   names: readonly string[],
   topics: readonly Topic[],

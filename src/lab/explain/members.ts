@@ -40,6 +40,7 @@ export async function watchMembers(
   const found = new Map<string, Position & { readonly connection: number }>();
   const doubtful = new Set<string>();
   const heard = new Set<string>();
+  const fetchers = new Set<number>();
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && hostOf(member) === host);
   // Members of share groups do not send Fetch requests.
@@ -59,6 +60,7 @@ export async function watchMembers(
     if (/heartbeat$/i.test(head.served.name)) heard.add(String((requestOf(head) as { readonly memberId?: string }).memberId));
     if (head.served.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
       const request = requestOf(head);
+      fetchers.add(connection.id);
       if (!isOfBroker(head, request)) note(head.clientId, connection.id, request);
     }
     return next(head, connection, isLate);
@@ -83,7 +85,11 @@ export async function watchMembers(
   const fetching = own.filter(({ id }) => [...found.values()].some(({ connection }) => connection === id));
   // Some clients fetch on one connection, and ask for offsets on another.
   const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => one.lookedUp));
-  return { positions: found, unfetched: missed, lookedUp, causes: causeOfGone(gone) };
+  const connected = new Set([...heard, ...[...connections()].flatMap(({ memberIds = [] }) => [...memberIds])]);
+  const isWaiting = [...connections()].some(
+    (one) => one.isFetching && !fetchers.has(one.id) && isMember(one.clientId, one.remoteHost),
+  );
+  return { positions: found, unfetched: missed, lookedUp, connected, isWaiting, causes: causeOfGone(gone) };
 
   function note(clientId: string, connection: number, request: Struct): void {
     const { sessionId, topics } = request as unknown as FetchRequest;
