@@ -7,8 +7,9 @@ import { placeOf } from '../../client/partition-offsets.ts';
 import { type Cause, clientsOf, seconds, some, SYMPTOMS, times } from './cause.ts';
 import { brokerConfigs, connectionPossibilities, setting } from './cluster.ts';
 import type { Inquiry } from './inquiry.ts';
-import { hasAdvanced, isBehind, type Observation } from './lag.ts';
+import { hasAdvanced, isBehind, nextOf, type Observation } from './lag.ts';
 import { departuresIn } from './membership.ts';
+import { recordAt } from './odd-record.ts';
 
 const ACTIVE_MS = 60_000;
 
@@ -63,7 +64,12 @@ export async function noMembers(groupId: string, observation: Observation | unde
   const hasCommitsOnly = observation?.group.protocolType === '';
   const listed = observation === undefined ? await inquiry.check('the other group ids', () => listedGroups(inquiry.kafka)) : [];
   const similar = nearestName(groupId, listed?.map((one) => one.groupId) ?? []);
-  const stopped = 'The consumer has ended or crashed. Check its process, and the end of its log';
+  const behind = observation?.progress.find(isBehind);
+  const where =
+    behind === undefined
+      ? ''
+      : `, perhaps because it cannot deserialize, decompress or process ${recordAt(behind, nextOf(behind))}`;
+  const stopped = `The consumer has ended or crashed${where}. Check its process, and the end of its log`;
   const unstarted = `The consumer does not run, or has another group.id${similar === undefined ? '' : `, such as ${similar}`}. Check its process and its settings`;
   return {
     basis: 'seen',

@@ -222,7 +222,7 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
     behind.length > 0 ? causesOfLag(behind, ['reading'], observed) : [...(ofTopics.otherwise ?? []), ...readAll(observed)];
   return {
     causes,
-    otherwise: [...state, ...earlier, ...(insight === undefined ? [refusedBeside(group)] : [])],
+    otherwise: [...state, ...earlier, ...(insight === undefined && causes.length === 0 ? [refusedBeside(group)] : [])],
     explainsDropouts,
   };
 }
@@ -245,6 +245,8 @@ async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Fin
     ...(await deniedReaders(group.groupId, topicsIn(progress), true, inquiry)),
     ...backwards,
   ];
+  // The group is only between two attempts of its members.
+  if (first.length > 0) return { causes, explainsDropouts };
   const finished = progress.some(isBehind) || group.type === 'share' ? [] : readAll(observed);
   return {
     causes,

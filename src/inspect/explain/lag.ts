@@ -154,16 +154,14 @@ const PAUSED = 'The consumer has paused the partition, or no longer polls. Check
 const NOT_COMMITTING =
   'The consumer processes the records but does not commit, and gets them again after a restart. Check enable.auto.commit, and its calls of commit';
 
-const KILLED = 'The member was killed without leaving, and keeps its partitions until session.timeout.ms ends. Check its process';
+const UNOBSERVED = [
+  'The member was killed without leaving, and keeps its partitions until session.timeout.ms ends. Check its process',
+  'The consumer waits for more bytes than have arrived. Check its fetch.min.bytes and fetch.max.wait.ms',
+];
 
-/** Only a Blumfeld broker sees these. */
+/** A Blumfeld broker that has seen the fetches can exclude these. */
 const unobserved = (one: Progress, { seen }: Observation): readonly string[] =>
-  seen.positions.has(placeOf(one))
-    ? []
-    : [
-        PAUSED,
-        'The member was killed without leaving, and keeps its partitions until session.timeout.ms ends. Check its process',
-      ];
+  seen.positions.has(placeOf(one)) ? [] : UNOBSERVED;
 
 export const AT_END = {
   cause: (places: string): string => `${SYMPTOMS.atEnd} ${places}, and no records have arrived since`,

@@ -187,7 +187,7 @@ export function timedOut(departures: readonly Ended[], { commits }: History, kno
       {
         basis: 'guess',
         cause: 'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
-        evidence: `${evidenceOf(slow, last)}, which fits its max.poll.interval.ms=${last.rebalanceTimeoutMs}. Its later commits fail, and it gets the same records again`,
+        evidence: `${evidenceOf(slow, last)}, which fits its max.poll.interval.ms=${last.rebalanceTimeoutMs}`,
         remedy:
           "Look for max.poll.interval.ms in the consumer's log. Raise it, or process fewer records per poll (max.poll.records)",
       },

@@ -35,16 +35,17 @@ export function oddRecord(groupId: string, around: Surroundings): readonly Cause
   const { found, next } = around;
   const earlier = found.filter(({ record }) => record.offset < next);
   const unread = found.slice(earlier.length, earlier.length + POLL_RECORDS);
-  const [first] = unread;
-  if (first === undefined) return [];
   const stopped = `${groupId} does not get past offset ${next}`;
   const isNewCodec = ({ batch }: Found): boolean => batch.codec > GZIP && earlier.every((one) => one.batch.codec !== batch.codec);
-  if (earlier.length > 0 && isNewCodec(first)) {
-    const codec = CODEC_NAMES[first.batch.codec];
+  // Some clients fail at a whole response if one of its batches cannot be decompressed.
+  const compressed = unread.find(isNewCodec);
+  const isChange = earlier.length > 0 || compressed !== unread[0];
+  if (compressed !== undefined && isChange) {
+    const codec = CODEC_NAMES[compressed.batch.codec];
     return [
       {
         basis: 'guess',
-        cause: `The consumer probably cannot decompress the batch at offset ${next} of ${placeOf(around)}, which is compressed with ${codec}`,
+        cause: `The consumer probably cannot decompress the batch at offset ${compressed.record.offset} of ${placeOf(around)}, which is compressed with ${codec}`,
         evidence: `${stopped}, and no earlier batch nearby uses ${codec}`,
         remedy: `Check the consumer's log. Add a codec for ${codec} to its client (kafkajs and kafka-python need one), or change compression.type of the producer`,
       },
