@@ -10,7 +10,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { CRC_AT, RecordBatch } from '../../src/wire/record-batch.ts';
 import { type BatchDraft, assembleBatch, buildBatch } from '../../src/wire/record-batch-builder.ts';
 import type { PlainClient } from '../support/plain-client.ts';
-import { batchOf, type Produced, Victim } from './victim.ts';
+import { HEAVY_LOAD_MS, batchOf, type Produced, Victim } from './victim.ts';
 
 const MIB = 1024 * 1024;
 const DAY_MS = 86_400_000;
@@ -133,13 +133,13 @@ const bomb = (codec: 1 | 2 | 3 | 4, section: Buffer, count = 1): Buffer =>
   assembleBatch(section, { ...HEADER, codec, count, lastOffsetDelta: count - 1 });
 
 describe('a broker that receives invalid record batches', function () {
-  this.timeout(60_000);
+  this.timeout(HEAVY_LOAD_MS);
   const topics = ['before', 'wrong', 'behind', 'compacted:1:1:compact'];
   let victim: Victim;
   let client: PlainClient;
 
   before(async () => {
-    victim = await Victim.start({ topics });
+    victim = await Victim.start({ patienceMs: HEAVY_LOAD_MS, topics });
   });
 
   after(async () => {

@@ -86,7 +86,7 @@ const THOROUGH = ALL || FAIL_AT !== undefined;
 const STEP = THOROUGH ? 1 : 11;
 
 describe('a disk that fails at its n-th operation', function () {
-  this.timeout(THOROUGH ? 600_000 : 60_000);
+  this.timeout(THOROUGH ? 600_000 : 300_000);
   const uncaught: unknown[] = [];
   const note = (reason: unknown): void => void uncaught.push(reason);
 

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { framesIn, correlationIdsIn, requestFrame, responseIn } from '../support/requests.ts';
-import { Victim } from './victim.ts';
+import { HEAVY_LOAD_MS, Victim } from './victim.ts';
 
 const MIB = 1024 * 1024;
 
@@ -71,11 +71,11 @@ const REFUSED: Readonly<Record<string, Buffer>> = {
 };
 
 describe('a broker that receives invalid or incomplete frames', function () {
-  this.timeout(60_000);
+  this.timeout(HEAVY_LOAD_MS);
   let victim: Victim;
 
   before(async () => {
-    victim = await Victim.start();
+    victim = await Victim.start({ patienceMs: HEAVY_LOAD_MS });
   });
 
   after(async () => {

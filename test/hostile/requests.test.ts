@@ -4,7 +4,7 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { PlainClient } from '../support/plain-client.ts';
 import { requestFrame } from '../support/requests.ts';
-import { batchOf, Victim } from './victim.ts';
+import { HEAVY_LOAD_MS, batchOf, Victim } from './victim.ts';
 
 const MIB = 1024 * 1024;
 const UNKNOWN_ID = 'abcdefghijklmnopqrstuA';
@@ -15,12 +15,16 @@ const ILLEGAL = ['', '.', '..', 'a b', 'a/b', '../../etc/passwd', 'ä', '\u0000'
 const many = <T>(count: number, of: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => of(i));
 
 describe('extreme requests', function () {
-  this.timeout(60_000);
+  this.timeout(HEAVY_LOAD_MS);
   let victim: Victim;
   let client: PlainClient;
 
   before(async () => {
-    victim = await Victim.start({ settings: { 'offsets.topic.num.partitions': '1' }, topics: ['there:2'] });
+    victim = await Victim.start({
+      patienceMs: HEAVY_LOAD_MS,
+      settings: { 'offsets.topic.num.partitions': '1' },
+      topics: ['there:2'],
+    });
     expect((await victim.produce('there', batchOf(['a', 'b', 'c']))).errorCode).to.equal(0);
     for (let round = 0; round < 100; round++) {
       const { coordinators } = await victim.ask('findCoordinator', 4, { keyType: 0, coordinatorKeys: ['g'] });
@@ -134,8 +138,7 @@ describe('extreme requests', function () {
         topics: many(MILLION, (i) => ({ name: `m${i}` })),
         allowAutoTopicCreation: false,
       });
-      // The response takes seconds even on an idle machine, so the test waits for the usual timeout twice.
-      const answer = await client.exchange(request.subarray(4)).catch(() => client.next());
+      const answer = await client.exchange(request.subarray(4));
       expect(answer.readInt32BE(0)).to.equal(7);
       expect(answer.length).to.be.above(MILLION * 10);
     },

@@ -19,6 +19,9 @@ const MIB = 1024 * 1024;
 /** The tolerance for memory that V8 has allocated for its heap and does not return. */
 const SLACK_BYTES = 160 * MIB;
 const MEMORY_PATIENCE_MS = 20_000;
+
+/** Ends a test that hangs. Some loads take ten seconds of CPU time, and a busy machine needs many times as long for them. */
+export const HEAVY_LOAD_MS = 300_000;
 /**
  * This signal triggers a garbage collection, so that the resident memory contains only memory in use. The time of automatic
  * collections varies widely.
