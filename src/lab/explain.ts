@@ -7,7 +7,7 @@ import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { type Cause, explained, type Explanation } from '../inspect/explain/cause.ts';
-import { clearedOffsetsOf } from './clearing/lagging-consumers.ts';
+import { clearedOffsetsOf, lastClearMs } from './clearing/lagging-consumers.ts';
 import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
 import { watchMembers } from './explain/members.ts';
@@ -93,7 +93,7 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
         groups.evicted.filter((one) => one.groupId === groupId && reset?.evicted.has(one) !== true),
         clock.now(),
       ),
-    sinceMs: reset?.timeMs ?? 0,
+    sinceMs: Math.max(reset?.timeMs ?? 0, lastClearMs(running)),
   };
 }
 

@@ -157,6 +157,19 @@ describe('explain, from evidence', () => {
     expect(await first(broker.explain(GROUP))).to.match(/^seen: The consumers of billing have left without committing/);
   });
 
+  for (const how of ['clear', 'reset'] as const)
+    it(`does not take the members and commits of earlier tests for problems after a ${how}`, async () => {
+      await start();
+      for (let test = 0; test < 4; test++) {
+        await send(['a']);
+        const member = await join(kafka, 'billing', { topics: ['orders'] });
+        await broker.waitFor({ group: 'billing', lag: 0 });
+        await member.stop();
+        await broker[how]();
+      }
+      expect(await first(broker.explain(GROUP))).to.match(/^seen: No consumer is in the group billing /);
+    });
+
   it('finds one group id for two topics', async () => {
     await start({ topics: { orders: 1, invoices: 1 } });
     await send(['a', 'b'], CompressionTypes.None, 'invoices');

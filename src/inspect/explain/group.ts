@@ -31,10 +31,11 @@ import {
   departuresIn,
   differentSubscriptions,
   misassigned,
+  pollTimeouts,
   rebalancing,
   returnsIn,
   subscribedBy,
-  timedOut,
+  sessionTimeouts,
   withoutPartitions,
   withoutRecords,
 } from './membership.ts';
@@ -158,9 +159,11 @@ function dropouts(observed: Observed, stopped: readonly Unread[], inquiry: Inqui
   const [blocked] = stopped;
   const departures = departuresIn(history, fromMs);
   const isRepeated = returns.length > 1 || (returns.length > 0 && departures.length > 1);
-  const timeouts = single.length > 0 ? [] : timedOut(departures, history, inquiry.insight !== undefined);
-  if (timeouts.length > 0 && (isRepeated || blocked !== undefined))
-    return isRepeated ? { first: timeouts, later: [], earlier } : { first: [], later: timeouts, earlier };
+  // A Blumfeld broker knows whose session has ended. Without a sign of trouble, a fitting stay is too often a coincidence.
+  const isTroubled = isRepeated || blocked !== undefined || observed.progress.length === 0;
+  const silent = inquiry.insight === undefined && isTroubled ? sessionTimeouts(departures, history) : [];
+  const timeouts = single.length > 0 ? [] : [...pollTimeouts(departures, history), ...silent];
+  if (timeouts.length > 0) return isRepeated ? { first: timeouts, later: [], earlier } : { first: [], later: timeouts, earlier };
   const isStatic = returns.some(({ groupInstanceId }) => groupInstanceId !== null);
   const churn = isRepeated || isStatic ? comingAndGoing(returns, blocked && recordAt(blocked, nextOf(blocked))) : [];
   const isFrequent = returns.length >= MANY_RETURNS || (isRepeated && blocked !== undefined);
@@ -206,7 +209,6 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
     ...(isHarmed ? [] : withoutPartitions(group, progress)),
     ...(await deniedReaders(group.groupId, names, false, inquiry)),
     ...goingBack(observed, recentFromMs(inquiry)),
-    ...deletedOffsets(history, recentFromMs(inquiry)),
     ...causesOfLag(behind, ['repeated', 'atEnd', 'unassigned', 'waiting'], observed),
     ...(insight === undefined && behind.length > 0 ? await quotaGuesses('consumer_byte_rate', clientIds, inquiry) : []),
     ...later,
@@ -216,6 +218,7 @@ async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findin
       kafka,
     )),
     ...mixed,
+    ...deletedOffsets(history, recentFromMs(inquiry)),
     ...withoutRecords(group, progress),
   ];
   const state =

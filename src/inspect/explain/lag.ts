@@ -133,7 +133,8 @@ export function kindOf(one: Unread, observation: Observation): Kind {
 
 const isAllOlder = (one: Progress, { older }: Observation): boolean => (older.get(placeOf(one)) ?? Infinity) >= (one.lag ?? 0);
 
-const isOneBehind = ({ progress }: Observation): boolean =>
+const isOneBehind = ({ group, progress }: Observation): boolean =>
+  group.type !== 'share' &&
   progress.every(({ committedOffset, memberId, lag }) => committedOffset < 0 || memberId === null || lag === 1);
 
 const lagOf = (one: Progress): string =>

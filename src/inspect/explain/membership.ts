@@ -83,10 +83,10 @@ const addingPartitions = (topic: string, from: number, to: number): Action => ({
 });
 
 /** Finds members that have only empty partitions, while others have records. */
-export function withoutRecords({ members }: Group, progress: readonly Progress[]): readonly Cause[] {
+export function withoutRecords({ members, type }: Group, progress: readonly Progress[]): readonly Cause[] {
   const filled = progress.filter(({ memberId, endOffset }) => memberId !== null && (endOffset ?? 0) > 0);
   const idle = members.filter((one) => hasPartitions(one) && !filled.some(({ memberId }) => memberId === one.memberId));
-  if (idle.length === 0 || filled.length === 0) return [];
+  if (idle.length === 0 || filled.length === 0 || type === 'share') return [];
   return [
     {
       basis: 'guess',
@@ -169,37 +169,41 @@ export function returnsIn(history: History, fromMs: number): readonly Ended[] {
   return departuresIn(history, fromMs).filter((one) => (lastStarts.get(stem(one)) ?? 0) >= one.endMs);
 }
 
-/** Compares the lengths of the stays with the members' timeouts. `knowsEvictions`: the broker has evicted none of them. */
-export function timedOut(departures: readonly Ended[], { commits }: History, knowsEvictions: boolean): readonly Cause[] {
-  const commitTimes = [...commits.values()].flat().map(({ timeMs }) => timeMs);
-  const endsAfter = (one: Ended, timeoutMs = Infinity): boolean =>
-    [one.startMs, ...commitTimes.filter((timeMs) => timeMs > one.startMs)].some(
-      (timeMs) => one.endMs - timeMs > timeoutMs - EARLY_MS && one.endMs - timeMs < timeoutMs + LATE_MS,
-    );
-  const evidenceOf = (all: readonly Ended[], last: Ended): string =>
-    `${clientsOf(all)} dropped out ${times(all.length)}, last after ${seconds(lengthOf(last))} in the group`;
-  const slow = departures.filter((one) => endsAfter(one, one.rebalanceTimeoutMs));
-  const silent = knowsEvictions ? [] : departures.filter((one) => endsAfter(one, one.sessionTimeoutMs));
-  const last = (slow.length >= silent.length ? slow : silent).at(-1);
-  if (last === undefined) return [];
-  if (slow.length >= silent.length)
-    return [
-      {
-        basis: 'guess',
-        cause: 'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
-        evidence: `${evidenceOf(slow, last)}, which fits its max.poll.interval.ms=${last.rebalanceTimeoutMs}`,
-        remedy:
-          "Look for max.poll.interval.ms in the consumer's log. Raise it, or process fewer records per poll (max.poll.records)",
-      },
-    ];
-  return [
-    {
-      basis: 'guess',
-      cause: 'A member probably sends no heartbeat within its session timeout, and loses its partitions',
-      evidence: `${evidenceOf(silent, last)}, which fits its session.timeout.ms=${last.sessionTimeoutMs}`,
-      remedy: SILENT_REMEDY,
-    },
-  ];
+/** No client has a shorter default, so the user has chosen such a limit, and a longer stay may have ended because of it. */
+const SHORT_POLL_INTERVAL_MS = 60_000;
+
+/** Whether the member left when the timeout had passed since it joined or since a commit. */
+function endsAfter({ startMs, endMs }: Ended, { commits }: History, timeoutMs = Infinity): boolean {
+  const fits = (timeMs: number): boolean =>
+    timeMs >= startMs && endMs - timeMs > timeoutMs - EARLY_MS && endMs - timeMs < timeoutMs + LATE_MS;
+  return fits(startMs) || [...commits.values()].some((all) => all.some(({ timeMs }) => fits(timeMs)));
+}
+
+const dropped = (all: readonly Ended[], last: Ended): string =>
+  `${clientsOf(all)} dropped out ${times(all.length)}, last after ${seconds(lengthOf(last))} in the group`;
+
+export function pollTimeouts(departures: readonly Ended[], history: History): readonly Cause[] {
+  const slow = departures.filter(
+    (one) =>
+      endsAfter(one, history, one.rebalanceTimeoutMs) ||
+      (one.rebalanceTimeoutMs < SHORT_POLL_INTERVAL_MS && lengthOf(one) > one.rebalanceTimeoutMs),
+  );
+  return slow.slice(-1).map((last) => ({
+    basis: 'guess',
+    cause: 'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
+    evidence: `${dropped(slow, last)}, which fits its max.poll.interval.ms=${last.rebalanceTimeoutMs}`,
+    remedy: "Look for max.poll.interval.ms in the consumer's log. Raise it, or process fewer records per poll (max.poll.records)",
+  }));
+}
+
+export function sessionTimeouts(departures: readonly Ended[], history: History): readonly Cause[] {
+  const silent = departures.filter((one) => endsAfter(one, history, one.sessionTimeoutMs));
+  return silent.slice(-1).map((last) => ({
+    basis: 'guess',
+    cause: 'A member probably sends no heartbeat within its session timeout, and loses its partitions',
+    evidence: `${dropped(silent, last)}, which fits its session.timeout.ms=${last.sessionTimeoutMs}`,
+    remedy: SILENT_REMEDY,
+  }));
 }
 
 export const SILENT_REMEDY =

@@ -44,7 +44,11 @@ export function clearedOffsetsOf({ services }: RunningBroker, topic: string): nu
   return partitions.reduce((sum, partition) => sum + (installed.get(services)?.clearedOffset(topic, partition) ?? 0), 0);
 }
 
+/** Returns 0 if the broker was never cleared. */
+export const lastClearMs = ({ services }: RunningBroker): number => installed.get(services)?.clearedAtMs ?? 0;
+
 class LaggingConsumers {
+  clearedAtMs = 0;
   readonly #running: RunningBroker;
   /** By `placeOf`. */
   readonly #outOfRange = new Map<string, readonly OutOfRange[]>();
@@ -63,6 +67,7 @@ class LaggingConsumers {
 
   cleared(ends: Ends): void {
     this.#ends = ends;
+    this.clearedAtMs = this.#running.services.clock.now();
     this.#clientIds = new Set(Array.from(this.#running.connections(), ({ clientId }) => clientId));
   }
 
