@@ -10,6 +10,7 @@ import { changedRows, ROWS, withoutWidth } from './rows.ts';
 import type { Run } from './run.ts';
 import type { Setup } from './setup.ts';
 import { type Detours, detoursIn } from './side-topics.ts';
+import { lastIn, tablesIn } from './tables.ts';
 import { isReported } from './test-output.ts';
 import { type NameOf, stableNames } from './topic-names.ts';
 import { joined, learn, leavesIn, MASK, masked, type Varying, valuesByPath } from './varying.ts';
@@ -38,6 +39,8 @@ export interface Expected {
   /** Topics whose records have other keys than the input, so that several partitions contribute to a key in any order. */
   readonly merged: ReadonlySet<string>;
   readonly detours: Detours;
+  /** Topics of which only the last value of each key counts. */
+  readonly tables: ReadonlySet<string>;
   /** Whether the command prints the results of tests. */
   readonly hasTests: boolean;
   readonly isExactlyOnce: boolean;
@@ -52,8 +55,9 @@ export function expectedOf(first: Run, second: Run, choices: Choices, isExactlyO
   const inputs = countedByTopic(choices.input);
   const nameOf = stableNames(topicsIn(first), topicsIn(second));
   const detours = detoursIn({ ...first, outputs: [...first.outputs, ...second.outputs] }, inputs);
-  const before = resultsOf(first, nameOf, detours.retries);
-  const after = resultsOf(second, nameOf, detours.retries);
+  const tables = tablesIn(first, second, choices.input.length);
+  const before = lastIn(tables, resultsOf(first, nameOf, detours.retries));
+  const after = lastIn(tables, resultsOf(second, nameOf, detours.retries));
   const learned = learn(before, after, joined(choices.ignored, ignoredInRows(choices.ignored, before))).varying;
   const varying = joined(learned, incidentalIn(masked(before, learned), masked(after, learned)));
   const outputs = masked(before, varying);
@@ -71,6 +75,7 @@ export function expectedOf(first: Run, second: Run, choices: Choices, isExactlyO
     unordered: choices.unordered,
     merged: mergedIn(outputs, first, choices),
     detours,
+    tables,
     hasTests: first.isTest && isReported(first.printed),
     isExactlyOnce: isExactlyOnce ?? first.requests.some(({ api }) => api === 'EndTxn'),
   };
@@ -84,8 +89,8 @@ export interface Compared {
 
 /** `retries`: further topics that are not compared, because only this run has tried records again. */
 export function differenceOf(expected: Expected, run: Written, retries: readonly string[] = []): Compared {
-  const { outputs, varying, nameOf, detours } = expected;
-  const found = masked(resultsOf(run, nameOf, [...detours.retries, ...retries]), varying);
+  const { outputs, varying, nameOf, detours, tables } = expected;
+  const found = masked(lastIn(tables, resultsOf(run, nameOf, [...detours.retries, ...retries])), varying);
   const incidental = incidentalIn(outputs, found);
   return { difference: compare(masked(outputs, incidental), masked(found, incidental)), incidental };
 }

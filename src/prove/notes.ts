@@ -22,6 +22,10 @@ export function notesOn(expected: Expected, run: Run, choices: Choices): string[
       return `${nameIn(topic)} differs between two runs without an event. Not checked there: ${names.join(', ')}`;
     }),
     ...wholeParts(expected, run, choices),
+    ...note(
+      [...expected.tables],
+      'only the last value of each key is compared, because updates are combined before they are written',
+    ),
     ...note(detours.retries, 'not compared, because the application reads these records again. Only their results count'),
     ...note(detours.slower, 'other records overtake those that pass through here, so that order is not checked in any topic'),
     ...note([...merged], 'order is not checked, because records with the same key may come from several partitions'),

@@ -117,7 +117,7 @@ export function detailsOf(one: Outcome): string[] {
     ...(exits.length === 0
       ? []
       : [
-          `  The application ended with exit code ${exits.join(', then ')}. It printed:`,
+          `  The application ended with exit code ${exits.join(', then ')}.${printed.length === 0 ? '' : ' It printed:'}`,
           ...printed.map((text) => `    ${short(text)}`),
         ]),
     ...(remedy === undefined ? [] : [`  ${remedy}`]),

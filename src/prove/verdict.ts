@@ -1,4 +1,5 @@
 /** Decides what an event has cost, from the records that the application wrote and the rows of `--check`. */
+import { groupedBy } from '../basics/grouped-by.ts';
 import { counted } from '../basics/plural.ts';
 import type { Difference, OutputRecord } from './comparison.ts';
 import type { Event } from './events.ts';
@@ -54,7 +55,7 @@ export function judge(run: Run, event: Event, expected: Expected): Judged {
   const notes = incidental.size === 0 ? [] : [`also ignored, because an event may change them: ${ignoredIn(incidental)}`];
   const halt = haltOf(run, event);
   let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, notes);
-  if (halt !== undefined) faults = withoutUnprocessed(faults, run, notes);
+  if (halt !== undefined) faults = withoutUnprocessed(faults, run, expected, notes);
   else if (!run.isTest && run.exits.length > 0) notes.push(exitsOf(run, event));
   const basis = {
     compared: comparedIn(expected),
@@ -93,7 +94,7 @@ function checked({ lost, doubled, wrong, misplaced, added }: Difference, expecte
 /** Leaves out what follows from the event in a right application, and adds a note for it. */
 function faultsIn(difference: Difference, event: Event, expected: Expected, notes: string[]): Faults {
   const { added, misplaced } = difference;
-  const doubled = event.hasMoreInput === true ? withoutFirst(difference.doubled) : difference.doubled;
+  const doubled = event.hasMoreInput === true ? withoutShare(difference.doubled, expected) : difference.doubled;
   if (doubled.length < difference.doubled.length && event.isUnreadable !== true)
     notes.push('the record that arrived twice has its result twice');
   const newRows = added.filter(isRow);
@@ -110,7 +111,7 @@ function faultsIn(difference: Difference, event: Event, expected: Expected, note
     notes.push(`the refused write became a dead letter, in place of ${counted(lost.length, 'result')}`);
     lost = [];
   }
-  const extra = event.isUnreadable === true ? withoutFirst([...surplus, ...newRows]) : [...newRows, ...surplus];
+  const extra = event.isUnreadable === true ? withoutShare([...surplus, ...newRows], expected) : [...newRows, ...surplus];
   const wrong = [...difference.wrong, ...extra.map((found, index) => ({ expected: replaced[index], found }))];
   return { lost, doubled, wrong, order: misplaced };
 }
@@ -130,10 +131,10 @@ function haltOf({ isTest, stuckAt, hasGivenUp }: Run, { isUnreadable }: Event): 
   return isUnreadable === true ? 'exits at a bad record' : 'exits again and again';
 }
 
-/** Input that is not committed is read again later. So its results are late, and rows that sum it up are not final. */
-function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, notes: string[]): Faults {
+/** Input that is not committed is read again later. So its results are late, and rows or tables that sum it up are not final. */
+function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, { tables }: Expected, notes: string[]): Faults {
   if (stuckAt.size > 0 && totalOf({ behind: stuckAt }) === 0) return faults;
-  const wrong = faults.wrong.filter(({ found }) => !isRow(found));
+  const wrong = faults.wrong.filter(({ found }) => !isRow(found) && !tables.has(found.topic));
   const missing = faults.lost.length + faults.wrong.length - wrong.length;
   if (missing > 0) notes.push(`${counted(missing, 'result is', 'results are')} missing, but not known to be lost: input is left`);
   return { ...faults, lost: [], wrong };
@@ -158,10 +159,10 @@ function judgeEnd({ exits, printed }: Run, event: Event): Pick<Judged, 'verdict'
   return { verdict: 'failed', note: what };
 }
 
-/** One more input record may have one more result in each topic. */
-function withoutFirst(records: readonly OutputRecord[]): OutputRecord[] {
-  const seen = new Set<string>();
-  return records.filter(({ topic }) => seen.has(topic) || !seen.add(topic));
+/** One more input record may have as many results in each topic as the others have on average. */
+function withoutShare(records: readonly OutputRecord[], { inputs, written }: Expected): OutputRecord[] {
+  const shareOf = (topic: string): number => Math.ceil((written.get(topic) ?? 1) / Math.min(...inputs.values()));
+  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, some]) => some.slice(Math.max(1, shareOf(topic))));
 }
 
 /** A new record with a known key is a result too many, such as a sum that counts a record twice. Others are dead letters. */

@@ -230,6 +230,24 @@ describe('A verdict', () => {
     expect(costOf(after('bad-record', parked))).to.equal('1 lost');
   });
 
+  it('rests on the last values if updates are combined', () => {
+    const counts = (...all: readonly number[]) =>
+      written(all.map((count) => ({ topic: 'counts', key: 'a', value: String(count) })));
+    const ofStreams = { ...counts(8, 12), requests: [{ api: 'Produce', topics: ['app-store-changelog'] }] } as unknown as Run;
+    for (const proof of [proofOf(ofStreams), proofOf(counts(8, 12), counts(3, 8, 12))]) {
+      expect(proof.after('killed', counts(5, 12)).verdict).to.equal('survived');
+      expect(costOf(proof.after('killed', counts(8, 14)))).to.equal('1 wrong');
+    }
+    expect(proofOf(counts(8, 12)).after('killed', counts(12)).verdict).to.equal('failed');
+  });
+
+  it('allows a record that arrives twice as many results as other records have', () => {
+    const run = (orders: readonly number[]) => printed(orders.flatMap((order) => [`head o${order}`, `line o${order}`]));
+    const proof = proofOf(run(ORDERS));
+    expect(proof.after('record-twice', run([1, ...ORDERS])).verdict).to.equal('survived');
+    expect(costOf(proof.after('record-twice', run([1, 2, ...ORDERS])))).to.equal('2 twice');
+  });
+
   it('ignores an offset that the event has moved', () => {
     const run = (offset: number) => written(records([4], 'orders-dlq', { offset }), records(except(4)));
     expect(proofOf(run(3)).after('record-twice', run(4))).to.deep.include({
