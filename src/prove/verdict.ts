@@ -13,8 +13,8 @@ import { hasPassed, isReported, reasonIn } from './test-output.ts';
 import { joined } from './varying.ts';
 
 /**
- * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event never struck. `not-judged`: nothing shows
- * whether the application survived; the note says why.
+ * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event never struck. `not-judged`: nothing
+ * shows whether the application survived; the note says why.
  */
 export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 

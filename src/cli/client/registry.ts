@@ -62,7 +62,7 @@ export function sourceRegistryOf(values: {
 }
 
 /** Returns undefined if the config contains no address. */
-export function registryOf(config: RegistryConfig): SchemaRegistry | undefined {
+function registryOf(config: RegistryConfig): SchemaRegistry | undefined {
   if (config.schemaRegistry === undefined) return undefined;
   const retries = { clock: new NodeClock(), random: new NodeRandom() };
   return new SchemaRegistry(config.schemaRegistry, httpCaller(registryCa(config)), { retries });
