@@ -59,6 +59,7 @@ function writeField(shape: Shape, f: Field, value: string, tagged: boolean): str
       : [
           `if (${value} === null${partly === 'false' ? '' : ` && !(${partly})`}) throw new RangeError('${shape.name}.${f.name} may not be null in version ' + v);`,
         ];
+  if (f.type === 'int16' && /errorCode$/i.test(f.name)) return [`w.errorCode(${value});`];
   if (!f.type.startsWith('[]')) {
     if (PRIMITIVE[f.type]) return [...refuse, ...writePrimitive(f.type, value, nullable, compact)];
     const write = `write${shape.typeName(f)}(w, ${value}, v);`;

@@ -72,8 +72,11 @@ export interface ConnectionInfo {
   memberIds?: Set<string> | undefined;
   /** The latest topic that the client requested and that did not exist. */
   missingTopic?: string | undefined;
-  /** The latest resource that the client requested without permission. */
-  denied?: { readonly resourceType: number; readonly name: string } | undefined;
+  /** The latest group whose coordinator the client looked for, and a topic of its latest request for metadata. */
+  askedGroup?: string | undefined;
+  askedTopic?: string | undefined;
+  /** The operation that the authorizer has denied in the current request. */
+  deniedOperation?: number | undefined;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
 }

@@ -46,6 +46,7 @@ function isKnownType(keyType: number): boolean {
 async function find(keyType: number, key: string, context: Context): Promise<Found> {
   switch (keyType) {
     case GROUP:
+      context.connection.askedGroup = key;
       return coordinatorOf(context.groups.topic, key, context);
     case TRANSACTION:
       return coordinatorOf(context.transactions.topic, key, context);

@@ -64,6 +64,7 @@ function topicAnswers(request: Request<'metadata'>, context: Context): TopicAnsw
     });
   }
   const names = new Set(request.topics.map((topic) => topic.name ?? ''));
+  context.connection.askedTopic = request.topics[0]?.name ?? context.connection.askedTopic;
   const missing = [...names].filter((name) => !image.topicsByName.has(name));
   if (missing.length > 0) context.connection.missingTopic = missing[0];
   const isCreating = missing.length > 0 && request.allowAutoTopicCreation && context.configs.boolean('auto.create.topics.enable');

@@ -14,7 +14,7 @@
  *   the error is NOT_ENOUGH_REPLICAS, which clients retry.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { ProtocolViolation } from '../wire/protocol-violation.ts';
+import { UnreportedError } from '../wire/protocol-violation.ts';
 import { checkProducedRecords, type ProduceRejection } from '../wire/produced-records.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import {
@@ -52,6 +52,8 @@ interface Answer {
   readonly logStartOffset: number;
   readonly recordErrors?: PartitionResponse['recordErrors'] & {};
   readonly errorMessage: string | null;
+  /** Not part of the response. The broker remembers it for `explain`. */
+  readonly reason?: string | null;
   currentLeader?: PartitionResponse['currentLeader'] & {};
 }
 
@@ -126,8 +128,9 @@ export function withoutAnswer(topics: Response<'produce'>['responses']): typeof 
   for (const topic of topics) {
     for (const { index, errorCode } of topic.partitionResponses) {
       if (errorCode === ErrorCode.NONE) continue;
-      throw new ProtocolViolation(
+      throw new UnreportedError(
         `produce with acks=0 to ${topic.name || topic.topicId}-${index} failed with error ${errorCode}: no response can report it`,
+        { responses: topics },
       );
     }
   }
@@ -237,6 +240,7 @@ function refusedByLog(
   const answer = refused(index, result.error, result.recordErrors.length > 0 ? result.message : null);
   return {
     ...answer,
+    reason: result.reason ?? result.message,
     logStartOffset: WITHOUT_LOG_START.has(result.error) ? -1 : partition.log.logStartOffset,
     recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({ batchIndex, batchIndexErrorMessage: message })),
   };

@@ -143,6 +143,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     return {
       listeners: isBroker(settings) ? bound : [quorum?.bound ?? NOWHERE],
       connections: () => listeners.connections,
+      clientErrors: listeners.errors,
       intercept: interception.add,
       services,
       telemetry,

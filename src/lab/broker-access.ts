@@ -6,6 +6,7 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Fork } from './snapshots/forks.ts';
+import type { ClientErrors } from './client-errors.ts';
 import type { Faults } from './faults.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { Measured, MeasuredParts } from '../metrics/metrics.ts';
@@ -37,6 +38,7 @@ export interface RunningBroker extends MeasuredParts {
   /** The returned function removes the layer. `isOutermost`: the layer sees the same responses as clients. */
   intercept(layer: Layer, isOutermost?: boolean): () => void;
   connections(): Iterable<ClientConnection>;
+  readonly clientErrors: ClientErrors;
   /** Processes the broker's own requests, without layers and ACLs. */
   ownDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
@@ -50,6 +52,10 @@ export interface ClientConnection extends MutableConnection {
   readonly clientId: string;
   /** The latest request. */
   readonly api: ApiName | undefined;
+  /** Whether the client has sent a request that clients send only to advertised addresses. */
+  readonly hasArrived: boolean;
+  /** By the monotonic clock. */
+  readonly openedAtMs: number;
   /** The remaining time for which a quota mutes the connection. */
   readonly throttledMs: number;
 }

@@ -1,5 +1,4 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
-import { findGroup, progressOf } from '../admin/groups.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
@@ -8,7 +7,7 @@ import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { type Cause, explained, type Explanation } from '../inspect/explain/cause.ts';
 import { clearedOffsetsOf, lastClearMs } from './clearing/lagging-consumers.ts';
-import { deniedClients, deniedTo, missingTopics, throttled, unreachableAddress } from './explain/clients.ts';
+import { throttled, toldCauses } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
 import { watchMembers } from './explain/members.ts';
 import { answerTo, checkQuestion, type Question } from '../inspect/explain/question.ts';
@@ -41,30 +40,14 @@ export async function explain(
     );
   const kafka = kafkaOf(running);
   return answerTo(question, new Inquiry(kafka, insightOf(running, kafka, pause, requests)), {
-    told: async () => toldCauses(await subjectOf(question, kafka), running, kafka),
+    told: () => toldCauses(question, running, kafka),
     revised: (causes) => withEffectsOfReset(question, causes, running),
   });
 }
 
-/** Adds the topics and the clients of a group. */
-async function subjectOf(question: Question, kafka: Kafka) {
-  const group = question.group === undefined ? undefined : await findGroup(question.group, kafka);
-  const members = group?.members ?? [];
-  const read = group === undefined ? [] : await progressOf(group, kafka);
-  const topics = new Set([...members.flatMap(({ subscribed }) => subscribed), ...read.map(({ topic }) => topic)]);
-  return { ...question, topics: [...topics], clientIds: members.map(({ clientId }) => clientId) };
-}
-
-async function toldCauses(
-  subject: Awaited<ReturnType<typeof subjectOf>>,
-  running: RunningBroker,
-  kafka: Kafka,
-): Promise<readonly Cause[]> {
-  const { group, topics, clientIds } = subject;
-  if (group === undefined) return [];
-  if (clientIds.length > 0)
-    return topics.flatMap((topic) => deniedTo('topic', [topic], running, ({ clientId }) => clientIds.includes(clientId)));
-  return [...deniedClients(group, running), ...(await missingTopics(running, kafka)), ...unreachableAddress(running)];
+/** The answer of a broker that is not the coordinator: only the errors that it has sent to clients. */
+export async function explainErrors(question: Question, running: RunningBroker): Promise<Explanation> {
+  return explained(await toldCauses(question, running, kafkaOf(running)));
 }
 
 function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests: readonly RecordedRequest[]): Insight {

@@ -7,14 +7,9 @@ import { firstOffsetOf } from './producer-entry.ts';
 import type { StagedAppend } from './producer-state.ts';
 import { validateRecords } from './record-validator.ts';
 import { roll, shouldRoll } from './segment-keeper.ts';
-import type { RecordError, Validated } from './validator-contract.ts';
+import type { Validated } from './validator-contract.ts';
 
-const refuse = (error: ErrorCode, message: string | null, recordErrors: readonly RecordError[] = []): AppendResult => ({
-  ok: false,
-  error,
-  message,
-  recordErrors,
-});
+const refuse = (error: ErrorCode, message: string | null): AppendResult => ({ ok: false, error, message, recordErrors: [] });
 
 export function append(log: LogParts, records: Buffer, o: AppendOptions): AppendResult {
   const topicPartition = `${log.o.topic}-${log.o.partition}`;
@@ -30,8 +25,7 @@ export function append(log: LogParts, records: Buffer, o: AppendOptions): Append
     partitionLeaderEpoch: o.leaderEpoch,
     recordCheck: o.recordCheck,
   });
-  if (!validated.ok && validated.isOverOwnLimit === true) return validated;
-  if (!validated.ok) return refuse(validated.error, validated.message, validated.recordErrors);
+  if (!validated.ok) return validated;
   const { firstOffset, lastOffset, logAppendTimeMs } = validated;
   const appended = {
     ok: true,

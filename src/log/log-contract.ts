@@ -61,6 +61,8 @@ export type AppendResult =
       readonly error: ErrorCode;
       readonly message: string | null;
       readonly recordErrors: readonly RecordError[];
+      /** Why the records are invalid, also if the producer gets no message. */
+      readonly reason?: string;
       /** Set if the records exceed a limit that Apache Kafka does not have. */
       readonly isOverOwnLimit?: true;
     };

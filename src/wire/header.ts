@@ -88,5 +88,13 @@ export function responseFrame<N extends ApiName>(
   const size = w.size - 4;
   const chunks = w.chunks();
   (chunks[0] as Buffer).writeInt32BE(size, 0);
-  return chunks;
+  return w.hasError ? withErrors(chunks, body) : chunks;
 }
+
+/** A frame with errors carries its response, so that the broker need not examine other responses. */
+type Frame = readonly Chunk[] & { readonly failed?: object };
+
+export const withErrors = (chunks: Chunk[], response: object): Chunk[] => Object.assign(chunks, { failed: response });
+
+/** Returns the response in a frame, or undefined if it has no error. */
+export const failedResponseOf = (frame: Frame): object | undefined => frame.failed;

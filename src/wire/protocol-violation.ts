@@ -19,3 +19,13 @@ export class ImpossibleSize extends ProtocolViolation {
     this.sizeInBytes = sizeInBytes;
   }
 }
+
+/** A Produce request with acks=0 has failed. `response` is what the producer would have got with other acks. */
+export class UnreportedError extends ProtocolViolation {
+  readonly response: object;
+
+  constructor(message: string, response: object) {
+    super(message);
+    this.response = response;
+  }
+}

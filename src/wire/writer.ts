@@ -30,6 +30,8 @@ export class Writer {
   private start = 0;
   private done: Chunk[] = NONE_DONE;
   private doneBytes = 0;
+  /** Whether the message contains an error code other than NONE. */
+  hasError = false;
 
   constructor(firstBlockBytes = FIRST_BLOCK_BYTES) {
     this.block = Buffer.allocUnsafe(firstBlockBytes);
@@ -90,6 +92,11 @@ export class Writer {
   int16(value: number): void {
     const at = this.room(2);
     this.block.writeInt16BE(value, at);
+  }
+
+  errorCode(value: number): void {
+    if (value !== 0) this.hasError = true;
+    this.int16(value);
   }
 
   uint16(value: number): void {

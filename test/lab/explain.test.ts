@@ -305,7 +305,13 @@ describe('explain', function () {
     await start();
     await send('poison');
     const plain = await joined('orders');
-    const beat = { groupId: 'billing', memberId: MEMBER, memberEpoch: 1 };
+    const { groups } = await plain.call(
+      'consumerGroupDescribe',
+      { groupIds: ['billing'], includeAuthorizedOperations: false },
+      0,
+      'till',
+    );
+    const beat = { groupId: 'billing', memberId: MEMBER, memberEpoch: groups[0]?.members[0]?.memberEpoch ?? 0 };
     const [partition] = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const fetching = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions: [partition] }] };
     let isOver = false;
@@ -376,7 +382,7 @@ describe('explain', function () {
     await start({ topics: { invoices: 1, orders: 1 } });
     const plain = new PlainClient(address(broker.bootstrapServers));
     await plain.call('metadata', { topics: [{ name: 'order' }], allowAutoTopicCreation: false }, 12, 'till');
-    expect(await first({ group: 'billing' })).to.match(/^There is no topic order \| There are orders, invoices \|/);
+    expect(await first({ group: 'billing' })).to.match(/^There is no topic order \| .* There are orders, invoices\./);
     plain.close();
   });
 

@@ -58,8 +58,7 @@ export class Access<N extends ApiName> {
     if (items.length === 0) return { allowed: [], denied: [] };
     const names = items.map(nameOf);
     const isAllowed = this.#authorizer.allowed(this.context.requester, operation, resourceType, names, this.#occasion(kind));
-    const refused = names.find((name) => !isAllowed.has(name));
-    if (refused !== undefined && kind === undefined) this.context.connection.denied = { resourceType, name: refused };
+    if (kind === undefined && names.some((name) => !isAllowed.has(name))) this.context.connection.deniedOperation = operation;
     return {
       allowed: items.filter((_item, i) => isAllowed.has(names[i] as string)),
       denied: items.filter((_item, i) => !isAllowed.has(names[i] as string)),

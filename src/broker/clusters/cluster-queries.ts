@@ -1,5 +1,5 @@
 /** Queries of a whole cluster: partition leaders return messages, coordinators return explanations. */
-import { type Explanation, isKnownElsewhere, type Question, together } from '../../lab/explain.ts';
+import { explainErrors, type Explanation, isKnownElsewhere, type Question, together } from '../../lab/explain.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { merged, type Message, type MessagesOptions } from '../../lab/messages.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -48,5 +48,8 @@ export const coordinatorOf = async (brokers: readonly ClusterBroker[], group: st
 
 export async function explainCluster(brokers: readonly ClusterBroker[], question: Question): Promise<Explanation> {
   const all = await knowing(brokers, question);
-  return together(await Promise.all((question.topic === undefined ? all.slice(0, 1) : all).map((one) => one.explain(question))));
+  const asked = question.topic === undefined ? all.slice(0, 1) : all;
+  const others = (await laboratoriesOf(brokers)).filter((one) => !asked.includes(one));
+  const answers = await Promise.all(asked.map((one) => one.explain(question)));
+  return together([...(await Promise.all(others.map(({ running }) => explainErrors(question, running)))), ...answers]);
 }

@@ -15,7 +15,7 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
-import { readHead, type RequestHead, responseFrame, type ServedApis } from '../../wire/header.ts';
+import { readHead, type RequestHead, responseFrame, type ServedApis, withErrors } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Requester } from '../../wire/requester.ts';
@@ -27,6 +27,8 @@ import type { Answer, Dispatch, Forward, MutableConnection } from '../dispatch.t
 const PRINCIPAL_VERSION = 0;
 
 const FOR_TOKENS: ReadonlySet<string> = new Set(['createDelegationToken', 'renewDelegationToken', 'expireDelegationToken']);
+
+const FOR_TOPICS: ReadonlySet<string> = new Set(['createTopics', 'createPartitions', 'deleteTopics']);
 
 /** APIs whose response has no throttle time, or has it in another place than the first field. */
 const NOT_THROTTLED_FIRST: ReadonlySet<string> = new Set([...FOR_TOKENS, 'describeQuorum']);
@@ -80,7 +82,10 @@ async function forwarded(
   const size = Buffer.alloc(4);
   size.writeInt32BE(answer.length);
   if (!NOT_THROTTLED_FIRST.has(name)) connection.mute(answer.readInt32BE(head.apiVersion >= api.flexibleFrom ? 5 : 4));
-  return [size, answer];
+  if (!FOR_TOPICS.has(name)) return [size, answer];
+  // The connection remembers the errors of topics for `explain`.
+  const { responseOf } = await import('../../lab/decoding.ts');
+  return withErrors([size, answer], await responseOf(head, [size, answer]));
 }
 
 /** Returns the response for the case that no controller has answered. */

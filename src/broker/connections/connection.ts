@@ -13,10 +13,12 @@
  *   as if partitions had no leader, so every request gets a response.
  */
 import type { Authentication } from '../../api/context.ts';
+import type { ClientErrors, Closing } from '../../lab/client-errors.ts';
+import type { Struct } from '../../lab/decoding.ts';
 import { FrameReader } from '../../wire/frame.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
-import { type RequestHead, readHead, type ServedApis } from '../../wire/header.ts';
-import { ImpossibleSize, ProtocolViolation } from '../../wire/protocol-violation.ts';
+import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../../wire/header.ts';
+import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../../wire/protocol-violation.ts';
 import { LENT_FROM_BYTES, release } from '../../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
 import type { SecurityProtocol } from '../../wire/security-protocol.ts';
@@ -27,7 +29,7 @@ import type { Chunk, StorageFailure } from '../../world/files.ts';
 import type { Connection } from '../../world/network.ts';
 import { ANSWERED_WHILE_STOPPING } from '../stopping.ts';
 import type { Answer, Dispatch } from '../dispatch.ts';
-import { type ClosedClients, isForeign } from './closed-clients.ts';
+import { type ClosedClients, foreignPeerOf, isForeign } from './closed-clients.ts';
 import type { Logger } from '../logger.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { SaslSession, SessionClient } from './sasl-session.ts';
@@ -46,6 +48,19 @@ const SILENT_MS = 500;
 
 /** Shutdown does not wait for these requests, since they may wait for other clients. */
 const MAY_PARK: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
+
+/** Clients send these requests to their bootstrap servers, and most others only to advertised addresses. */
+const BOOTSTRAP_APIS: ReadonlySet<ApiName> = new Set([
+  'apiVersions',
+  'saslHandshake',
+  'saslAuthenticate',
+  'metadata',
+  'describeCluster',
+  'findCoordinator',
+  'initProducerId',
+  'getTelemetrySubscriptions',
+  'pushTelemetry',
+]);
 
 /** Shared by all connections without pending responses; stays empty. */
 const NOTHING: Chunk[] = [];
@@ -79,6 +94,7 @@ export interface ClientConnectionOptions {
   readonly memory: RequestMemory;
   readonly log: Logger;
   readonly closed: ClosedClients;
+  readonly errors: ClientErrors;
   readonly clock: Clock;
   /** Called when the client stops keeping up with its responses. */
   readonly onSlow: () => void;
@@ -98,6 +114,11 @@ export class ClientConnection implements SessionClient {
   /** Whether the client has closed the connection, and not the broker. */
   hasLeft = false;
   memberIds: Set<string> | undefined;
+  askedGroup: string | undefined;
+  askedTopic: string | undefined;
+  deniedOperation: number | undefined;
+  /** Whether the client has sent a request that clients send only to advertised addresses. */
+  hasArrived = false;
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */
@@ -106,6 +127,7 @@ export class ClientConnection implements SessionClient {
   api: ApiName | undefined;
   /** Time of the last read or write, by the monotonic clock. */
   activeAtMs: number;
+  readonly openedAtMs: number;
   readonly #o: ClientConnectionOptions;
   readonly #requests: FrameReader;
   /** Receives the client's bytes. This is `#requests`, or the reader of SASL tokens during authentication. */
@@ -152,6 +174,7 @@ export class ClientConnection implements SessionClient {
     const { listenerName, remoteHost: host } = this;
     this.requester = { principal: ANONYMOUS, host, listenerName, securityProtocol: options.securityProtocol };
     this.activeAtMs = options.clock.monotonic();
+    this.openedAtMs = this.activeAtMs;
     this.#requests = new FrameReader(options.maxRequestBytes, (bytes) => {
       if (!this.#hasAsked && isForeign(bytes)) throw new ImpossibleSize(bytes, ' as a first request');
       return options.memory.take(bytes, this.#retry);
@@ -235,12 +258,18 @@ export class ClientConnection implements SessionClient {
   }
 
   refuse(reason: string): void {
+    this.#remember(this.#session === undefined ? 'tls' : 'login', reason);
     this.#flush();
     this.#o.log.info(`closing a connection: ${reason}`, {
       client: `${this.remoteHost}:${this.remotePort}`,
       listener: this.listenerName,
     });
     this.end();
+  }
+
+  expire(): void {
+    this.#remember('login', 'its session has expired, and it did not log in again (connections.max.reauth.ms)');
+    this.destroy();
   }
 
   fail(error: unknown): void {
@@ -388,6 +417,7 @@ export class ClientConnection implements SessionClient {
   #start(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
     this.api = request.head.served.name;
+    this.hasArrived ||= !BOOTSTRAP_APIS.has(this.api);
     let answer: Answer | Promise<Answer>;
     try {
       answer = this.#dispatch(request.head, this, request.isLate);
@@ -409,6 +439,8 @@ export class ClientConnection implements SessionClient {
     if (this.closed) return;
     request.done = true;
     request.answer = answer;
+    const failed = answer && failedResponseOf(answer);
+    if (failed !== undefined) this.#rememberErrors(request.head, failed, false);
     let first = this.#inFlight[0];
     while (first?.done === true) {
       this.#inFlight.shift();
@@ -485,6 +517,29 @@ export class ClientConnection implements SessionClient {
     } else {
       this.#o.closed.log(error, head, this.remoteHost, facts);
     }
+    this.clientId = facts.clientId || this.clientId;
+    this.#rememberFailure(error, head);
     this.destroy();
+  }
+
+  #rememberFailure(error: unknown, head: RequestHead | undefined): void {
+    if (error instanceof UnreportedError && head !== undefined) return this.#rememberErrors(head, error.response, true);
+    const peer = error instanceof ImpossibleSize && !this.#hasAsked ? foreignPeerOf(error.sizeInBytes) : undefined;
+    if (peer !== undefined) return this.#remember('protocol', `it looks like ${peer}`);
+    if (this.authentication !== undefined) return this.#remember('login', messageOf(error));
+    const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
+    const isNamed = head === undefined || error instanceof ProtocolViolation;
+    const request = isNamed ? '' : `${head.served.api.name} version ${head.apiVersion} failed: `;
+    this.#remember(isTooLarge ? 'size' : 'request', `${request}${messageOf(error)}`);
+  }
+
+  #remember(refusal: Closing, reason: string): void {
+    this.#o.errors.refused(this, this.clientId, refusal, reason);
+  }
+
+  /** The handler has moved the reader of `head`, so the header is read again. */
+  #rememberErrors(head: RequestHead, response: object, isUnanswered: boolean): void {
+    this.#o.errors.answered(readHead(head.body.buffer, this.#o.apis), this, response as Struct, isUnanswered);
+    this.deniedOperation = undefined;
   }
 }

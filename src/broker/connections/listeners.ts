@@ -5,6 +5,7 @@
  * data. Connections that arrive before `serve` wait unread.
  */
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
+import { ClientErrors } from '../../lab/client-errors.ts';
 import type { ClientQuotaImage } from '../../machine/metadata/image.ts';
 import type { ServedApis } from '../../wire/header.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
@@ -58,6 +59,7 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 export class Listeners {
+  readonly errors: ClientErrors;
   readonly #o: ListenersOptions;
   readonly #limits = new ConnectionLimits();
   readonly #rates: ConnectionRates;
@@ -94,6 +96,7 @@ export class Listeners {
     const { network, settings } = options;
     this.#o = options;
     this.#rates = new ConnectionRates(network, quotaWindows(settings));
+    this.errors = new ClientErrors(options.clock);
     this.#closed = new ClosedClients(options.log, options.clock);
     this.#memory = new RequestMemory(settings.long('queued.max.request.bytes'));
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
@@ -145,12 +148,17 @@ export class Listeners {
       if (sentence !== undefined) log.warn(sentence);
     };
     warn();
+    const logFailure = logFailedHandshakes(log, name);
     return {
       get terms() {
         warn();
         return tls.terms;
       },
-      failed: logFailedHandshakes(log, name),
+      failed: (peer, reason) => {
+        logFailure(peer, reason);
+        const why = reason ?? 'the client ended the handshake; it may not trust the certificate';
+        this.errors.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
+      },
       weak: (reason) =>
         log.warn(
           `The certificate of listener ${name} is signed with SHA-1, or has a short key (${reason}): some clients refuse it. It is served, as by Java, and this listener accepts such certificates of clients; renew it`,
@@ -227,10 +235,9 @@ export class Listeners {
     const throttleTimeMs = this.#rates.throttleTimeMs(address, clock.monotonic());
     if (throttleTimeMs > 0) return this.#refuse(connection, throttleTimeMs);
     if (!this.#limits.enter(address)) {
-      log.warn(
-        `closing a connection: ${address} has all ${this.#limits.allowedFrom(address)} it may have (max.connections.per.ip)`,
-        { listener: listener.name },
-      );
+      const reason = `${address} has all ${this.#limits.allowedFrom(address)} it may have (max.connections.per.ip)`;
+      log.warn(`closing a connection: ${reason}`, { listener: listener.name });
+      this.errors.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
       connection.destroy();
       return;
     }
@@ -246,6 +253,7 @@ export class Listeners {
       memory: this.#memory,
       log,
       closed: this.#closed,
+      errors: this.errors,
       clock,
       onSlow: this.#onSlow,
       quotas: this.#quotas,
@@ -270,6 +278,8 @@ export class Listeners {
   #end(client: ClientConnection): void {
     this.#connections.delete(client);
     if (client.hasLeft) this.#noteDisconnected(client.memberIds ?? []);
+    if (client.hasArrived || (client.askedTopic ?? client.askedGroup) !== undefined)
+      this.errors.closed(client, client.clientId, client.hasArrived);
     this.#limits.leave(client.remoteHost);
     this.#admitWaiting();
   }

@@ -11,6 +11,8 @@ import type { Answer, Dispatch, MutableConnection } from '../dispatch.ts';
 
 /** The part of a connection that its SASL session uses. */
 export interface SessionClient extends MutableConnection {
+  /** The client id in the most recent request. */
+  clientId: string;
   /** Passes frames to the session, and starts no request until `serve` is called. */
   authenticate(reader: FrameReader): void;
   /** Starts to serve requests on behalf of the principal. */
@@ -21,7 +23,8 @@ export interface SessionClient extends MutableConnection {
   fail(error: unknown): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */
   refuse(reason: string): void;
-  destroy(): void;
+  /** Closes the connection immediately, because its session has ended. */
+  expire(): void;
 }
 
 export interface SessionOptions {
@@ -133,7 +136,7 @@ export class SaslSession {
         return undefined;
       }
       if (nowMs <= endsAtMs) return dispatch(head, connection, isLate);
-      client.destroy();
+      client.expire();
       return undefined;
     };
   }

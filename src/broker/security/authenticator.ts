@@ -16,7 +16,7 @@ import type { Answer, Dispatch, MutableConnection } from '../dispatch.ts';
 
 export interface AuthenticatorOptions {
   readonly sasl: ListenerSasl;
-  readonly connection: MutableConnection;
+  readonly connection: MutableConnection & { clientId: string };
   readonly dispatch: Dispatch;
   readonly apis: ServedApis | undefined;
   /** The previous identity if the client reauthenticates. */
@@ -52,6 +52,7 @@ export class Authenticator {
 
   #takeRequest(frame: Buffer): Outcome | Promise<Outcome> {
     const head = readHead(frame, this.#o.apis);
+    this.#o.connection.clientId = head.clientId;
     const { name, api } = head.served;
     if (name === 'saslHandshake') return this.#ask(head);
     if (name !== 'apiVersions')

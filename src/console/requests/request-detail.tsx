@@ -4,6 +4,7 @@ import { useRequestPath } from './request-path.ts';
 import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
+import { adviceOn } from '../../inspect/explain/errors.ts';
 import { useWatched } from '../watching.ts';
 
 /** A completed request does not change. */
@@ -11,6 +12,7 @@ const NEVER_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
   const { value, error } = useWatched<RequestDetails>(useRequestPath(id), NEVER_MS);
+  const advice = adviceOn(value?.error ?? '');
   return (
     <Detail
       label="Request"
@@ -24,6 +26,11 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
     >
       {value !== undefined && (
         <div class="detail-body prose">
+          {advice !== undefined && (
+            <p>
+              <span class="bad">{value.error}</span> {advice.cause}. {advice.remedy}.
+            </p>
+          )}
           <h3>Request</h3>
           <JsonTree value={value.request} />
           <h3>Response</h3>

@@ -1,6 +1,6 @@
 /** Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open. */
 import { Type } from 'typebox';
-import { isKnownElsewhere, together } from '../../lab/explain.ts';
+import { explainErrors, isKnownElsewhere, together } from '../../lab/explain.ts';
 import { explainReset, resetsTogether } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { Failure } from '../failure.ts';
@@ -37,9 +37,6 @@ function checkOne(parameters: object): void {
   throw new Failure('invalid', 'give one parameter: group=billing, transactionalId=payments or topic=orders');
 }
 
-/** The response of a broker that is not the coordinator. */
-const NOTHING = { text: '', causes: [] };
-
 export const EXPLAIN_OPERATIONS = [
   operation({
     method: 'GET',
@@ -63,7 +60,8 @@ export const EXPLAIN_OPERATIONS = [
     }),
     run: (laboratory, { parameters }) => {
       checkOne(parameters);
-      return isKnownElsewhere(parameters, laboratory.services) ? NOTHING : laboratory.explain(parameters);
+      if (isKnownElsewhere(parameters, laboratory.services)) return explainErrors(parameters, laboratory.running);
+      return laboratory.explain(parameters);
     },
     runOnKafka: (kafka, { parameters }) => {
       checkOne(parameters);

@@ -19,7 +19,7 @@ export interface Action {
 export interface Cause {
   /** `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence. */
   readonly basis: 'told' | 'seen' | 'guess';
-  /** The name of the error code that the client received. */
+  /** The name of the error code that the client received, or that it receives for this cause. */
   readonly error?: string | undefined;
   readonly cause: string;
   readonly evidence: string;

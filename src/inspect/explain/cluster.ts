@@ -100,6 +100,7 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
     const also = kind === 'transaction' ? ' and transaction.state.log.min.isr' : '';
     const cause: Cause = {
       basis: 'seen',
+      error: 'COORDINATOR_NOT_AVAILABLE',
       cause: `${effect}, because ${factor}=${wanted} is above the number of brokers`,
       evidence: `The cluster has ${counted(brokers.length, 'broker')}, so it cannot create ${name}, and has no coordinator`,
       remedy: `Set ${factor}${also} to ${brokers.length} and restart the broker, or start more brokers`,

@@ -53,6 +53,7 @@ export function lostOffsets({ group, progress }: Observation): readonly Cause[] 
   return [
     {
       basis: 'seen',
+      error: 'OFFSET_OUT_OF_RANGE',
       cause: `${SYMPTOMS.lostOffset} ${placesOf(lost)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
       remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${resetting(group, topic)}`,

@@ -42,12 +42,22 @@ const AFTER_DROPOUT: ReadonlySet<string | undefined> = new Set([
   'FENCED_MEMBER_EPOCH',
 ]);
 
+/** Which of these errors a fenced producer gets depends on the request and its version. */
+const FENCING: ReadonlySet<string | undefined> = new Set(['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE']);
+
+/** If one of the causes says why clients get this error, it replaces the general advice. */
+function withReason(told: Cause, causes: readonly Cause[]): Cause {
+  const isSame = ({ error }: Cause): boolean => error === told.error || (FENCING.has(error) && FENCING.has(told.error));
+  const reason = told.error === undefined ? undefined : causes.find(isSame);
+  return reason === undefined ? told : { ...reason, basis: 'told', evidence: `${reason.evidence}. ${told.evidence}` };
+}
+
 const isCertain = ({ basis, possibilities }: Cause): boolean => basis !== 'guess' && possibilities === undefined;
 
 export async function answerTo(question: Question, inquiry: Inquiry, memory?: Memory): Promise<Explanation> {
   const { causes, otherwise = [], explainsDropouts = false } = await findingsOf(question, inquiry);
   const told = ((await memory?.told()) ?? []).filter(({ error }) => !(explainsDropouts && AFTER_DROPOUT.has(error)));
-  const found = [...told.filter(({ basis }) => basis !== 'guess'), ...causes];
+  const found = [...told.filter(({ basis }) => basis !== 'guess').map((one) => withReason(one, causes)), ...causes];
   const rest = [...told.filter(({ basis }) => basis === 'guess'), ...otherwise];
   const all = found.some(({ basis }) => basis !== 'guess') ? found : [...found, ...rest];
   const ranked = (await memory?.revised(all)) ?? all;

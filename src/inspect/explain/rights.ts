@@ -10,26 +10,34 @@ import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, some } from './cause.ts';
 import type { Inquiry } from './inquiry.ts';
 
-export const TYPES = { group: ResourceType.GROUP, topic: ResourceType.TOPIC } as const;
+export const RESOURCES = { group: 'GROUP', topic: 'TOPIC', 'transactional id': 'TRANSACTIONAL_ID' } as const;
 
-export const allowing = (principal: string, what: keyof typeof TYPES, resourceName: string): Action => ({
-  label: `Allow ${principal} to read ${resourceName}`,
-  effect: `Adds an ACL: ${principal} may READ the ${what} ${resourceName} from every host.`,
+type Resource = keyof typeof RESOURCES;
+
+export const verbOf = (operation: string): string =>
+  operation === 'WRITE' ? 'write to' : operation.toLowerCase().replace('_', ' ');
+
+export const allowing = (principal: string, what: Resource, resourceName: string, operation = 'READ'): Action => ({
+  label: `Allow ${principal} to ${verbOf(operation)} ${resourceName}`,
+  effect: `Adds an ACL: ${principal} may ${operation} the ${what} ${resourceName} from every host.`,
   method: 'POST',
   path: 'acls',
   body: {
-    resourceType: what === 'group' ? 'GROUP' : 'TOPIC',
+    resourceType: RESOURCES[what],
     resourceName,
     patternType: 'LITERAL',
     principal,
     host: '*',
-    operation: 'READ',
+    operation,
     permissionType: 'ALLOW',
   },
 });
 
-export const commandAllowing = (principal: string, what: keyof typeof TYPES, name: string): string =>
-  shellCommand('kafka-acls', '--add', '--allow-principal', principal, '--operation', 'Read', `--${what}`, name);
+export function commandAllowing(principal: string, what: Resource, name: string, operation = 'READ'): string {
+  const words = operation.split('_').map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
+  const flags = ['--allow-principal', principal, '--operation', words.join(''), `--${what.replace(' ', '-')}`, name];
+  return shellCommand('kafka-acls', '--add', ...flags);
+}
 
 const EVERYONE = 'User:*';
 
@@ -125,7 +133,7 @@ export async function deniedWriters(what: keyof typeof WRITTEN, name: string, in
       basis: 'guess',
       cause: `The producer may lack the ACL WRITE on the ${what.replace('-', ' ')} ${name}`,
       evidence: `No ACL allows WRITE on it, also not to ${some(users)}, for whom there are other ACLs. ${EXCEPTIONS}`,
-      remedy: shellCommand('kafka-acls', '--add', '--allow-principal', principal, '--operation', 'Write', `--${what}`, name),
+      remedy: commandAllowing(principal, what === 'topic' ? what : 'transactional id', name, 'WRITE'),
     },
   ];
 }

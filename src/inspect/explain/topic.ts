@@ -64,6 +64,7 @@ async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: I
   if (Number(configs.get('default.replication.factor') ?? 0) <= answer.brokers.length) return cause;
   return {
     basis: 'seen',
+    error: 'UNKNOWN_TOPIC_OR_PARTITION',
     cause: `${cause.cause}, and clients cannot create it, because ${setting(configs, 'default.replication.factor')} is above the number of brokers`,
     evidence: `The cluster has ${counted(answer.brokers.length, 'broker')}`,
     remedy: 'Create the topic with fewer replicas, lower default.replication.factor, or start more brokers',

@@ -142,6 +142,7 @@ function timedOut(transactionalId: string, changes: readonly TransactionChange[]
   return [
     {
       basis: 'seen',
+      error: 'INVALID_PRODUCER_EPOCH',
       cause: `The broker aborted a transaction of ${transactionalId}, because it was open for longer than transaction.timeout.ms=${last.timeoutMs}`,
       evidence: `That happened ${times(late.length)}, last after ${seconds(last.openMs)}. The producer is then fenced, and its commit fails`,
       remedy: 'Commit sooner, or raise transaction.timeout.ms of the producer',
@@ -155,6 +156,7 @@ function fenced(transactionalId: string, changes: readonly TransactionChange[]):
   return [
     {
       basis: 'guess',
+      error: 'PRODUCER_FENCED',
       cause: `Several producers may use the transactional id ${transactionalId}, and fence each other`,
       evidence: `It was initialized ${times(starts.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
       remedy: "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",

@@ -1,96 +1,291 @@
-/** Finds problems of connected clients: ACLs, quotas and wrong advertised addresses. */
+/** Turns the errors that the broker remembers into causes, for the clients that a question concerns. Also finds quotas. */
 import type { Group } from '../../admin/group-kinds.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { findGroup, offsetsOf } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { topicsOf } from '../../client/metadata.ts';
-import { AclOperation } from '../../wire/acl.ts';
+import type { Question } from '../../inspect/explain/question.ts';
+import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
+import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
+import { adviceOn } from '../../inspect/explain/errors.ts';
 import type { Quota } from '../../machine/quota/quota-limits.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
-import { hostAndPort } from '../../basics/host-and-port.ts';
+import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
+import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import { textOfPrincipal } from '../../wire/principal.ts';
-import type { ClientConnection, RunningBroker } from '../broker-access.ts';
-import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
-import { allowing, commandAllowing, TYPES } from '../../inspect/explain/rights.ts';
+import type { RunningBroker } from '../broker-access.ts';
+import { type Client, type ClientError, clientOf, keptText } from '../client-errors.ts';
+import { lastResetOf } from '../snapshots/last-reset.ts';
+import { adviceOnRefusal, hasReturned, strandedClients } from './connections.ts';
+import { type Finding, findingOn, isOfOutsider, JOINS, type Role } from './findings.ts';
 import { hostOf } from './members.ts';
-import { missingTopic } from '../../inspect/explain/topic.ts';
 
-/** Finds principals of open connections that may not read any of these resources. */
-export function deniedTo(
-  what: keyof typeof TYPES,
-  names: readonly string[],
-  { services: { authorizer }, connections }: RunningBroker,
-  concerns: (connection: ClientConnection) => boolean = () => true,
-): readonly Cause[] {
-  if (names.length === 0 || authorizer === undefined || authorizer.allowsAll) return [];
-  const question = { request: 'Fetch', kind: 'question' } as const;
-  const denied = [...connections()].filter(
-    (one) => concerns(one) && authorizer.allowed(one.requester, AclOperation.READ, TYPES[what], [...names], question).size === 0,
-  );
-  const [first] = new Set(denied.map(({ requester }) => textOfPrincipal(requester.principal)));
-  if (first === undefined) return [];
-  const who = some([...new Set(denied.map(({ requester }) => textOfPrincipal(requester.principal)))]);
-  return [
-    {
-      basis: 'seen',
-      cause: `${who} may not read the ${what} ${some(names)}`,
-      evidence: `It is connected, and no ACL allows it READ on the ${what}`,
-      remedy: commandAllowing(first, what, names[0] ?? ''),
-      action: allowing(first, what, names[0] ?? ''),
-    },
-  ];
+interface Subject extends Question {
+  /** The topics that the group reads. */
+  readonly topics: readonly string[];
+  /** The client ids of its members. */
+  readonly clientIds: readonly string[];
 }
 
-/** Finds clients that need the group, or any topic, and may not read it. Other clients may have no permission on purpose. */
-export function deniedClients(groupId: string, running: RunningBroker): readonly Cause[] {
-  const causesOf = (what: keyof typeof TYPES, name: string): readonly Cause[] =>
-    deniedTo(what, [name], running, ({ denied }) => denied?.resourceType === TYPES[what] && denied.name === name);
-  const denied = [...running.connections()].flatMap((one) => one.denied ?? []);
-  const topics = denied.filter(({ resourceType }) => resourceType === TYPES.topic).map(({ name }) => name);
-  return [...causesOf('group', groupId), ...[...new Set(topics)].flatMap((topic) => causesOf('topic', topic))];
-}
+/** A client that retries sends its next request within this time. */
+const ONGOING_MS = 10_000;
+/** An error that clients retry is a problem only if it lasts this long. */
+const PERSISTENT_MS = 2000;
+const PERSISTENT_COUNT = 3;
+/** For this long, an error from which a client recovers with a loss counts as the cause. */
+const FRESH_MS = 60_000;
+/** For this long, an error that stops a client counts as the cause. */
+const RECENT_MS = 5 * 60_000;
+const FORGOTTEN_MS = 60 * 60_000;
 
-/** Finds topics that connected clients need and that do not exist. Some clients join a group only once its topics exist. */
-export async function missingTopics({ connections }: RunningBroker, kafka: Kafka): Promise<readonly Cause[]> {
-  const missing = new Set([...connections()].flatMap(({ missingTopic: name }) => name ?? []));
-  if (missing.size === 0) return [];
-  const topics = await topicsOf(kafka);
-  for (const { name } of topics) missing.delete(name);
-  return [...missing].map((name) => missingTopic(name, topics));
-}
-
-/** Clients send these requests to their bootstrap servers, and most others only to advertised addresses. */
-const BOOTSTRAP_APIS: ReadonlySet<ApiName | undefined> = new Set([
-  undefined,
-  'apiVersions',
-  'saslHandshake',
-  'saslAuthenticate',
-  'metadata',
-  'describeCluster',
-  'findCoordinator',
-  'initProducerId',
-  'getTelemetrySubscriptions',
-  'pushTelemetry',
+/** Clients retry after these errors, too, although Kafka does not call them retriable. */
+const ALSO_RETRIED: ReadonlySet<number> = new Set([
+  ErrorCode.REBALANCE_IN_PROGRESS,
+  ErrorCode.STALE_MEMBER_EPOCH,
+  ErrorCode.BROKER_NOT_AVAILABLE,
+]);
+const RECOVERED: ReadonlySet<number> = new Set([
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  ErrorCode.UNKNOWN_PRODUCER_ID,
+  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ErrorCode.INVALID_RECORD_STATE,
+  ErrorCode.TRANSACTION_ABORTABLE,
 ]);
 
-/** Finds clients that cannot reach the advertised address, and therefore send no requests after those for metadata. */
-export function unreachableAddress({ services, connections }: RunningBroker): readonly Cause[] {
-  const open = [...connections()];
-  const arrived = new Set(open.filter(({ api }) => !BOOTSTRAP_APIS.has(api)).map(({ remoteHost }) => remoteHost));
-  const isReached = ({ host, port }: { readonly host: string; readonly port: number }): boolean =>
-    open.some(({ localHost, localPort }) => localPort === port && (host === localHost || host === 'localhost'));
-  for (const connection of open) {
-    const endpoint = services.endpointOf(services.nodeId, connection);
-    if (endpoint === undefined || arrived.has(connection.remoteHost) || isReached(endpoint)) continue;
-    return [
-      {
-        basis: 'seen',
-        cause: `A client has not connected to the advertised address ${hostAndPort(endpoint)}`,
-        evidence: `It is connected to ${connection.localHost}:${connection.localPort}, and requests only metadata`,
-        remedy:
-          'Set advertised.listeners to an address that clients can reach, or remove it: then each client gets the address that it connected to',
-      },
-    ];
+type Apis = ReadonlySet<ApiName | undefined>;
+
+const READING: Apis = new Set(['fetch', 'listOffsets', 'offsetForLeaderEpoch', 'shareFetch', 'shareAcknowledge']);
+const OF_MEMBERS: Apis = new Set([...JOINS, 'syncGroup', 'heartbeat', 'offsetCommit', 'offsetFetch', 'txnOffsetCommit']);
+const WRITING: Apis = new Set([
+  'produce',
+  'initProducerId',
+  'addPartitionsToTxn',
+  'addOffsetsToTxn',
+  'txnOffsetCommit',
+  'endTxn',
+]);
+const CHANGING_TOPICS: Apis = new Set([
+  'createTopics',
+  'createPartitions',
+  'deleteTopics',
+  'deleteRecords',
+  'incrementalAlterConfigs',
+  'alterConfigs',
+]);
+
+/** Whether a client is known to belong to the question, or only may. Undefined if it does not. */
+type Tie = 'known' | 'possible' | undefined;
+
+const DOUBT = 'The broker cannot tell whether this is the client in question';
+
+/** Present errors of the clients in question come first, then failures of clients that may be others, then earlier errors. */
+export async function toldCauses(question: Question, running: RunningBroker, kafka: Kafka): Promise<readonly Cause[]> {
+  const subject = await subjectOf(question, running, kafka);
+  const { image, clock } = running.services;
+  const nowMs = clock.monotonic();
+  const errors = running.clientErrors.all
+    .filter(({ lastMs }) => nowMs - lastMs < FORGOTTEN_MS)
+    .map((one) => ({ ...one, topic: one.topic ?? image.topicsById.get(one.topicId ?? '')?.name }))
+    .sort((a, b) => rankOf(a, subject) - rankOf(b, subject));
+  const tieOfClient = tiesTo(subject, errors, running);
+  const found = errors.flatMap((error) => {
+    const tie = tieOf(error, subject, tieOfClient(error), running);
+    const cause = tie && causeOf(error, tie, roleOf(error, subject), running);
+    return cause === undefined ? [] : { tie, cause };
+  });
+  const causesWith = (wanted: Tie): readonly Cause[] => found.filter(({ tie }) => tie === wanted).map(({ cause }) => cause);
+  const present = causesWith('known').filter(({ basis }) => basis === 'told');
+  // A client that got an error has a better reason to request only metadata.
+  const stranded = present.length > 0 ? [] : strandedClients(running, nowMs - RECENT_MS, (one) => tieOfClient(one) !== undefined);
+  const all = [...present, ...causesWith('possible'), ...stranded, ...causesWith('known')];
+  return all.filter((one, index) => all.findIndex(({ cause }) => cause === one.cause) === index);
+}
+
+/** Errors that stop a client come first. For a group, those of producers come last. */
+function rankOf(error: ClientError, { group }: Subject): number {
+  if (group !== undefined && error.api === 'produce') return 2;
+  return isPassing(error) || RECOVERED.has(error.errorCode ?? ErrorCode.NONE) ? 1 : 0;
+}
+
+async function subjectOf(
+  { group, topic, transactionalId }: Question,
+  { services }: RunningBroker,
+  kafka: Kafka,
+): Promise<Subject> {
+  const { image, groups } = services;
+  const coordinator = group === undefined ? -1 : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
+  // Members also get errors from brokers that do not coordinate their group.
+  const anywhere: Kafka = { ...kafka, coordinator: (_groupId, name, request) => kafka.broker(coordinator, name, request) };
+  const found = group === undefined || coordinator < 0 ? undefined : await findGroup(group, anywhere).catch(unlessRefused);
+  const members = found?.members ?? [];
+  const committed = found === undefined ? [] : ((await offsetsOf(found, anywhere).catch(unlessRefused)) ?? []);
+  const read = [...committed, ...members.flatMap(({ assignment }) => assignment)].map((one) => one.topic);
+  return {
+    group: group && keptText(group),
+    topic: topic && keptText(topic),
+    transactionalId: transactionalId && keptText(transactionalId),
+    topics: [...read, ...members.flatMap(({ subscribed }) => subscribed)],
+    clientIds: members.map(({ clientId }) => keptText(clientId)),
+  };
+}
+
+/** The errors of clients matter most when the coordinator does not answer. */
+function unlessRefused(error: unknown): undefined {
+  if (!(error instanceof Refusal)) throw error;
+}
+
+/** Most requests name no group, and applications may share a client id, so all connections with that id are compared. */
+function tiesTo(subject: Subject, errors: readonly ClientError[], running: RunningBroker): (client: Client) => Tie {
+  const open = Array.from(running.connections(), (one) => clientOf(one, one.clientId));
+  const known = [...open, ...errors.map((one) => ({ ...one, askedGroup: one.askedGroup ?? one.groupId }))];
+  const { group, topic, transactionalId, clientIds } = subject;
+  return (client) => {
+    const same = (one: Client): boolean =>
+      one.clientId === client.clientId &&
+      one.host === client.host &&
+      one.requester?.principal.name === client.requester?.principal.name;
+    if (topic !== undefined) {
+      if (client.askedTopic === undefined) return 'possible';
+      return client.askedTopic === topic ? 'known' : undefined;
+    }
+    const askedGroup = client.askedGroup ?? open.find(({ connectionId }) => connectionId === client.connectionId)?.askedGroup;
+    if (group === undefined) {
+      const ids = new Set(errors.filter(same).flatMap((one) => one.transactionalId ?? []));
+      return askedGroup === undefined && (ids.size === 0 || ids.has(transactionalId ?? '')) ? 'possible' : undefined;
+    }
+    if (askedGroup !== undefined) return askedGroup === group ? 'known' : undefined;
+    const groups = new Set(known.filter(same).flatMap((one) => one.askedGroup ?? []));
+    if (clientIds.includes(client.clientId)) groups.add(group);
+    if (groups.has(group)) return groups.size === 1 ? 'known' : 'possible';
+    return groups.size === 0 && clientIds.length === 0 ? 'possible' : undefined;
+  };
+}
+
+const atMostPossible = (tie: Tie): Tie => tie && 'possible';
+
+function tieOf(error: ClientError, subject: Subject, ofClient: Tie, running: RunningBroker): Tie {
+  // A client id does not identify a client that has named nothing yet.
+  if (error.refusal !== undefined || error.api === 'saslHandshake')
+    return (error.askedGroup ?? error.askedTopic) === undefined ? atMostPossible(ofClient) : ofClient;
+  if (subject.group !== undefined) return tieToGroup(error, subject, ofClient);
+  if (subject.topic !== undefined) return tieToTopic(error, subject.topic, ofClient, running);
+  if (error.transactionalId === undefined) return error.api === 'metadata' ? ofClient : undefined;
+  const isOfProducer = WRITING.has(error.api) || error.api === 'findCoordinator';
+  return isOfProducer && error.transactionalId === subject.transactionalId ? 'known' : undefined;
+}
+
+function tieToGroup(
+  { api, groupId, topic = '', askedGroup }: ClientError,
+  { group, topics, clientIds }: Subject,
+  ofClient: Tie,
+): Tie {
+  if (groupId !== undefined) {
+    const isOfConsumer = OF_MEMBERS.has(api) || READING.has(api) || api === 'findCoordinator' || api === 'addOffsetsToTxn';
+    return isOfConsumer && groupId === group ? 'known' : undefined;
   }
-  return [];
+  // Records that are refused never reach the group.
+  if (api === 'produce') return topics.includes(topic) ? 'known' : undefined;
+  if (api !== 'metadata' && !READING.has(api)) return undefined;
+  const areTopicsKnown = clientIds.length > 0 && topics.length > 0;
+  return !areTopicsKnown || topics.includes(topic) || askedGroup === group ? ofClient : undefined;
+}
+
+function tieToTopic(error: ClientError, name: string, ofClient: Tie, { services: { image } }: RunningBroker): Tie {
+  const { api, topic, groupId, errorCode } = error;
+  if (topic === name) {
+    const isAboutTopic = groupId === undefined || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const isOfUser = api === 'metadata' || [READING, OF_MEMBERS, WRITING, CHANGING_TOPICS].some((apis) => apis.has(api));
+    return isAboutTopic && isOfUser ? 'known' : undefined;
+  }
+  if (topic !== undefined) return !image.topicsByName.has(topic) && nearestName(topic, [name]) === name ? 'possible' : undefined;
+  // A client that cannot start never gets to write or to read.
+  const isStarting = api === 'initProducerId' || api === 'findCoordinator' || WRITING.has(api);
+  if (!isStarting) return undefined;
+  return groupId === undefined || ofClient === 'known' ? ofClient : undefined;
+}
+
+function roleOf({ api, askedGroup }: ClientError, { group, transactionalId }: Subject): Role {
+  if (OF_MEMBERS.has(api) || READING.has(api)) return 'consumer';
+  if (WRITING.has(api) || transactionalId !== undefined) return 'producer';
+  return (askedGroup ?? group) === undefined ? undefined : 'consumer';
+}
+
+/** Producers do not get past a damaged batch, although Kafka calls that error retriable. */
+const isPassing = ({ errorCode = ErrorCode.NONE, isUnanswered }: ClientError): boolean =>
+  isUnanswered !== true &&
+  errorCode !== ErrorCode.CORRUPT_MESSAGE &&
+  (RETRIABLE_ERRORS.has(errorCode) || ALSO_RETRIED.has(errorCode));
+
+/** Returns undefined for an error that is overcome, or that healthy clients get, too. */
+function tenseOf(error: ClientError, { holds }: Finding, running: RunningBroker): 'present' | 'past' | undefined {
+  const { errorCode = ErrorCode.NONE, count, firstMs, lastMs, connectionId = -1 } = error;
+  const ageMs = running.services.clock.monotonic() - lastMs;
+  const within = (ms: number) => (ageMs <= ms ? 'present' : 'past');
+  if (holds !== undefined) return holds ? within(RECENT_MS) : undefined;
+  if (isPassing(error)) return count >= PERSISTENT_COUNT && lastMs - firstMs >= PERSISTENT_MS ? within(ONGOING_MS) : undefined;
+  // `reset.ts` explains what a reset does to the clients that stay connected.
+  if (RECOVERED.has(errorCode))
+    return lastResetOf(running)?.connectionIds.has(connectionId) === true ? undefined : within(FRESH_MS);
+  // Another application may have the same client id, so a client that seems to have returned makes the error only less likely.
+  const mayHaveReturned = error.api !== 'produce' && !isStillRefused(error, running) && hasReturned(error, running);
+  return mayHaveReturned ? 'past' : within(RECENT_MS);
+}
+
+/** A fenced client is replaced by one that looks the same. */
+const FENCED: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.FENCED_INSTANCE_ID,
+  ErrorCode.PRODUCER_FENCED,
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+]);
+
+function isStillRefused({ errorCode, connectionId }: ClientError, { connections }: RunningBroker): boolean {
+  return FENCED.has(errorCode) || [...connections()].some(({ id, memberIds }) => id === connectionId && memberIds === undefined);
+}
+
+function causeOf(error: ClientError, tie: Tie, role: Role, running: RunningBroker): Cause | undefined {
+  const name = ERROR_NAMES.get(error.errorCode ?? ErrorCode.NONE) ?? '';
+  const advice = error.refusal === undefined ? adviceOn(name) : adviceOnRefusal(error.refusal, error);
+  const finding = findingOn(error, role, running);
+  const tense = tenseOf(error, finding, running);
+  if (advice === undefined || tense === undefined || (tense === 'past' && tie !== 'known')) return undefined;
+  const { cause, remedy, action } = { ...advice, ...finding };
+  const evidence = [
+    whatHappened(error, name, running.services.clock.monotonic()),
+    finding.evidence,
+    tense === 'past' ? 'The error has not come again, so it may be overcome' : undefined,
+    tie === 'known' ? undefined : DOUBT,
+  ];
+  return {
+    basis: tie === 'known' && tense === 'present' ? 'told' : 'guess',
+    cause,
+    evidence: evidence.filter((sentence) => sentence !== undefined).join('. '),
+    remedy,
+    ...(action && { action }),
+    // A member that has dropped out does not explain the commits of a client that never was one.
+    ...(error.refusal === undefined && !isOfOutsider(error) && { error: name }),
+  };
+}
+
+const duration = (ms: number): string => (ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`);
+
+function whatHappened(error: ClientError, name: string, nowMs: number): string {
+  const { api, clientId, host, requester, count, firstMs, lastMs, topic, partition } = error;
+  const user =
+    requester === undefined || requester.principal.name === 'ANONYMOUS' ? '' : ` (${textOfPrincipal(requester.principal)})`;
+  const client = `${clientId === '' ? 'a client' : `client ${clientId}`}${user} at ${host}`;
+  const ago = `${duration(nowMs - lastMs)} ago`;
+  const when = count === 1 ? `once, ${ago}` : `${count} times in the last ${duration(nowMs - firstMs)}, most recently ${ago}`;
+  const isGeneral = error.reason === undefined || error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
+  const reason = isGeneral ? '' : `: ${error.reason.replace(/(?:(?<=\d)\))?[.?]$/, '')}`;
+  if (api === undefined) return `The listener ${error.listenerName} closed the connection of ${client} ${when}${reason}`;
+  const place = topic === undefined ? '' : ` for ${partition === undefined ? topic : `${topic}-${partition}`}`;
+  const unanswered = error.isUnanswered === true ? '. With acks=0, the producer gets no error' : '';
+  return `${SERVER_APIS[api].name}${place} of ${client} failed with ${name} ${when}${reason}${unanswered}`;
 }
 
 export function throttled({ members }: Group, { services: { quotas }, connections }: RunningBroker): readonly Cause[] {

@@ -49,6 +49,7 @@ export function rememberReset(running: RunningBroker, groups: readonly Group[]):
   const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
   return () => {
     for (const connection of connections) connection.missingTopic = undefined;
+    running.clientErrors.clear();
     lastResets.set(services, {
       // A reset may set the clock back.
       timeMs: Math.min(startMs, clock.now()),

@@ -1,0 +1,233 @@
+/**
+ * Remembers the latest errors that clients got, and the connections that the broker refused, for `explain`. Every broker loads
+ * this file, so it only collects facts. `explain/clients.ts` interprets them.
+ *
+ * An entry contains only numbers and short texts of its own, and no part of a request's memory.
+ */
+import type { ConnectionInfo } from '../api/context.ts';
+import type { ApiName } from '../wire/generated/apis.ts';
+import { ErrorCode } from '../wire/generated/errors.ts';
+import type { RequestHead } from '../wire/header.ts';
+import type { Requester } from '../wire/requester.ts';
+import type { Clock } from '../world/clock.ts';
+import type { Struct } from './decoding.ts';
+import { isOfBroker } from './faults/fetches.ts';
+
+/** The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot displace the others. */
+const MOST_ENTRIES = 200;
+const MOST_OF_RESPONSE = 20;
+const MOST_CHARACTERS = 300;
+/** After such a pause, the count of an error begins again. */
+const PAUSE_MS = 60_000;
+
+/** Healthy clients get these errors in normal operation. */
+const ROUTINE: ReadonlySet<unknown> = new Set([
+  ErrorCode.MEMBER_ID_REQUIRED,
+  ErrorCode.CONCURRENT_TRANSACTIONS,
+  ErrorCode.TOPIC_ALREADY_EXISTS,
+]);
+/** Errors of other APIs matter only if they belong to a group, a topic or a transactional id. */
+const WITHOUT_SUBJECT: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHandshake']);
+const TOPIC_RESOURCE = 2;
+const GROUP_KEY = 0;
+const TRANSACTION_KEY = 1;
+
+/** Why the broker closed a connection. `request`: the request was unreadable or unsupported. */
+export type Closing = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
+
+/** What is known of a client. A connection that fails early has only an address. */
+interface Peer extends Partial<ConnectionInfo> {
+  readonly remoteHost: string;
+  readonly listenerName: string;
+  readonly requester?: Requester;
+}
+
+export interface Client {
+  readonly clientId: string;
+  readonly host: string;
+  readonly listenerName: string;
+  readonly connectionId: number | undefined;
+  readonly requester: Requester | undefined;
+  /** The group and the topic that the client has last asked for on this connection. */
+  readonly askedGroup: string | undefined;
+  readonly askedTopic: string | undefined;
+}
+
+interface Place {
+  readonly groupId?: string | undefined;
+  readonly transactionalId?: string | undefined;
+  readonly topic?: string | undefined;
+  readonly topicId?: string | undefined;
+  readonly partition?: number | undefined;
+}
+
+interface Facts extends Place {
+  readonly api?: ApiName | undefined;
+  readonly errorCode?: number;
+  readonly refusal?: Closing;
+  /** The broker's message, or its reason if the response has no place for it. */
+  readonly reason?: string | undefined;
+  /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
+  readonly isUnanswered?: boolean;
+  /** The operation that the authorizer denied. */
+  readonly operation?: number | undefined;
+  /** The values of the request that may have caused the error. */
+  readonly asked?: ReturnType<typeof askedIn>;
+}
+
+/** Times are those of the monotonic clock. Of several partitions with the same error, an entry names one. */
+export interface ClientError extends Facts, Client {
+  readonly count: number;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+/** The latest closed connection from a host to a listener. */
+export interface Visit extends Client, Pick<ConnectionInfo, 'localHost' | 'localPort'> {
+  readonly lastMs: number;
+  /** Whether any connection from the host has sent a request that clients send only to advertised addresses. */
+  readonly hasArrived: boolean;
+}
+
+/** A slice of a string keeps the whole string in memory, so the slice is copied. */
+export const keptText = (text: string): string =>
+  text.length > MOST_CHARACTERS ? Buffer.from(text.slice(0, MOST_CHARACTERS)).toString() : text;
+
+const textOf = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? keptText(value) : undefined);
+const numberOf = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value));
+const structsIn = (value: unknown): readonly Struct[] =>
+  Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
+
+export class ClientErrors {
+  readonly #clock: Clock;
+  /** By kind of subject, the latest last. */
+  readonly #errors = new Map<string, Map<string, ClientError>>();
+  readonly #visits = new Map<string, Visit>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The latest first. */
+  get all(): readonly ClientError[] {
+    return [...this.#errors.values()].flatMap((kind) => [...kind.values()].reverse()).sort((a, b) => b.lastMs - a.lastMs);
+  }
+
+  get visits(): readonly Visit[] {
+    return [...this.#visits.values()];
+  }
+
+  clear(): void {
+    this.#errors.clear();
+    for (const [key, { hasArrived }] of this.#visits) if (!hasArrived) this.#visits.delete(key);
+  }
+
+  /** `head` has to be positioned before the body of the request. */
+  answered(head: RequestHead, peer: Peer, response: Struct, isUnanswered = false): void {
+    const { name: api } = head.served;
+    if (api === 'apiVersions' || ROUTINE.has(response['errorCode'])) return;
+    if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
+    const request = head.served.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
+    if (isOfBroker(head, request)) return;
+    const found = new Map<string, Facts>();
+    collect(response, placeIn(request, {}, request), request, found);
+    const client = clientOf(peer, head.clientId);
+    for (const facts of found.values()) {
+      if (kindOf(facts) === 'other' && !WITHOUT_SUBJECT.has(api)) continue;
+      this.#add({ ...facts, api, isUnanswered, operation: peer.deniedOperation, asked: askedIn(request, facts) }, client);
+    }
+  }
+
+  refused(peer: Peer, clientId: string, refusal: Closing, reason: string): void {
+    this.#add({ refusal, reason: keptText(reason) }, clientOf(peer, clientId));
+  }
+
+  closed(peer: ConnectionInfo, clientId: string, hasArrived: boolean): void {
+    const key = `${peer.listenerName} ${peer.remoteHost}`;
+    if (this.#visits.get(key)?.hasArrived === true) return;
+    const { localHost, localPort } = peer;
+    const visit = { ...clientOf(peer, clientId), localHost, localPort, hasArrived, lastMs: this.#clock.monotonic() };
+    keepLatest(this.#visits, key, visit);
+  }
+
+  #add(facts: Facts, client: Client): void {
+    const kind = kindOf(facts);
+    const entries = this.#errors.get(kind) ?? new Map<string, ClientError>();
+    this.#errors.set(kind, entries);
+    const { clientId, host, listenerName, requester, askedGroup } = client;
+    const who = [clientId, host, listenerName, requester?.principal.name, askedGroup];
+    const key = JSON.stringify([keyOf(facts), facts.api, facts.refusal, ...who]);
+    const nowMs = this.#clock.monotonic();
+    const before = entries.get(key);
+    const { count, firstMs } = before !== undefined && nowMs - before.lastMs < PAUSE_MS ? before : { count: 0, firstMs: nowMs };
+    keepLatest(entries, key, { ...facts, ...client, count: count + 1, firstMs, lastMs: nowMs });
+  }
+}
+
+function keepLatest<T>(entries: Map<string, T>, key: string, entry: T): void {
+  entries.delete(key);
+  entries.set(key, entry);
+  const [oldest = key] = entries.keys();
+  if (entries.size > MOST_ENTRIES) entries.delete(oldest);
+}
+
+export const clientOf = (
+  { id, remoteHost, listenerName, requester, askedGroup, askedTopic }: Peer,
+  clientId: string,
+): Client => ({
+  clientId: keptText(clientId),
+  host: remoteHost,
+  listenerName,
+  connectionId: id,
+  requester,
+  askedGroup: textOf(askedGroup),
+  askedTopic: textOf(askedTopic),
+});
+
+function kindOf({ groupId, transactionalId, topic, topicId }: Place): string {
+  if (groupId !== undefined) return 'group';
+  if (transactionalId !== undefined) return 'transaction';
+  return (topic ?? topicId) === undefined ? 'other' : 'topic';
+}
+
+const keyOf = ({ errorCode, groupId, transactionalId, topic, topicId }: Facts): string =>
+  JSON.stringify([errorCode, groupId, transactionalId, topic ?? topicId]);
+
+/** Goes by the names of fields, because the generated table of places is too large to load for the errors of healthy clients. */
+function collect(struct: Struct, outer: Place, request: Struct, found: Map<string, Facts>): void {
+  if (found.size >= MOST_OF_RESPONSE) return;
+  const place = placeIn(struct, outer, request);
+  const errorCode = Number(struct['errorCode'] || struct['partitionErrorCode'] || struct['acknowledgeErrorCode'] || 0);
+  if (errorCode !== ErrorCode.NONE && !ROUTINE.has(errorCode)) {
+    const ofRecord = structsIn(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
+    const facts = { ...place, errorCode, reason: textOf(ofRecord ?? struct['reason'] ?? struct['errorMessage']) };
+    found.set(keyOf(facts), facts);
+  }
+  for (const value of Object.values(struct)) for (const inner of structsIn(value)) collect(inner, place, request, found);
+}
+
+function placeIn(struct: Struct, outer: Place, { keyType }: Struct): Place {
+  const resource = struct['resourceType'] === TOPIC_RESOURCE ? struct['resourceName'] : undefined;
+  return {
+    groupId: textOf(keyType === GROUP_KEY ? struct['key'] : struct['groupId']) ?? outer.groupId,
+    transactionalId: textOf(keyType === TRANSACTION_KEY ? struct['key'] : struct['transactionalId']) ?? outer.transactionalId,
+    topic: textOf(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ?? outer.topic,
+    topicId: textOf(struct['topicId']) ?? outer.topicId,
+    partition: numberOf(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ?? outer.partition,
+  };
+}
+
+function askedIn(request: Struct, { topic, topicId, partition }: Place) {
+  const fetched = structsIn(request['topics']).find((one) =>
+    topic === undefined ? one['topicId'] === topicId : one['topic'] === topic,
+  );
+  const assignors = structsIn(request['protocols']).map(({ name }) => name);
+  return {
+    generation: numberOf(request['generationIdOrMemberEpoch'] ?? request['generationId']),
+    timeoutMs: numberOf(request['sessionTimeoutMs'] ?? request['transactionTimeoutMs']),
+    instanceId: textOf(request['groupInstanceId'] ?? request['instanceId']),
+    protocolType: textOf(request['protocolType']),
+    assignors: textOf(request['serverAssignor'] ?? assignors.join(', ')),
+    offset: numberOf(structsIn(fetched?.['partitions']).find((one) => one['partition'] === partition)?.['fetchOffset']),
+  };
+}
