@@ -80,6 +80,11 @@ export class Faults {
     return pointOf(false);
   }
 
+  /** @internal Limits a fault to the requests for which `matches` returns true. */
+  narrow(fault: Fault, matches: NonNullable<ActiveFault['matches']>): void {
+    for (const one of this.#all) if (one === fault) one.matches = matches;
+  }
+
   /** In the order in which they were set. Finished faults stay with their hits until they are removed. */
   list(): readonly Fault[] {
     return [...this.#all];

@@ -2,7 +2,7 @@
 import { addPartitions } from '../admin/topic-changes.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
-import type { Fault, FaultFrequency, FaultPoint } from '../lab/faults.ts';
+import type { FaultFrequency, FaultPoint } from '../lab/faults.ts';
 import { COMMITS, OF_MEMBERS } from './requests.ts';
 import type { Quiet } from './run.ts';
 import type { InputRecord } from './setup.ts';
@@ -10,11 +10,12 @@ import type { Trial } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
 const EARLY_COMMIT_MS = 700;
-/** Kubernetes waits 30 seconds. An application that still works after this time does not react. */
-const GRACE_MS = 5000;
+/** The default of `auto.commit.interval.ms`. */
+const AUTO_COMMIT_MS = 5000;
 const SLOW_MS = 1000;
 const RESTART_MS = 500;
-const REFRESH_MS = 15_000;
+const REFRESH_MS = 60_000;
+export const WHILE_WRITING = 'while a write was under way';
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
 const BAD_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
@@ -24,6 +25,8 @@ export interface Moment {
   readonly before: readonly InputRecord[];
   /** The records that it gets afterwards. */
   readonly after: readonly InputRecord[];
+  /** The time for which a held request waits before the process is killed. */
+  readonly holdMs: number;
   /** Lets the held request continue. */
   release(): void;
 }
@@ -42,8 +45,14 @@ export interface Event {
   readonly name: string;
   /** What happens, for people. */
   readonly about: string;
-  /** Why the event cannot happen to tests, which write their own input. */
+  /** Whether the event only happens to services. */
   readonly needsInput?: true;
+  /** The signal with which the event ends the process. Such events do not happen to tests. */
+  readonly stop?: NodeJS.Signals;
+  /** Whether each topic gets a run, because each may have its own producer and its own handling of errors. */
+  readonly strikesEachTopic?: true;
+  /** Whether Kafka Streams refuses to go on after the event if it has internal topics, whatever the application does. */
+  readonly breaksState?: true;
   /** Whether the event happens to members of groups. */
   readonly needsMembers?: true;
   /** Several faults share a run. They are taken apart only if the application does not survive them. */
@@ -67,30 +76,18 @@ const onWrite = (fault: Strike['fault']): readonly Strike[] => [{ apis: ['Produc
 export const EVENTS: readonly Event[] = [
   {
     name: 'killed',
-    about: 'the process ended while a write was under way, and was started again',
-    needsInput: true,
+    about: `the process ended ${WHILE_WRITING}, and was started again`,
+    stop: 'SIGKILL',
+    strikesEachTopic: true,
     strikes: WORK,
-    async happen({ trial }) {
-      await trial.pause(EARLY_COMMIT_MS);
-      await trial.kill();
-      await trial.forgetProcess();
-      trial.start();
-    },
+    happen: (moment) => replace(moment, 'SIGKILL'),
   },
   {
     name: 'deployed',
-    about: 'the process got SIGTERM while a write was under way, and was started again',
-    needsInput: true,
+    about: `the process got SIGTERM ${WHILE_WRITING}, and was started again`,
+    stop: 'SIGTERM',
     strikes: WORK,
-    async happen({ trial, release }) {
-      const isEnding = trial.kill('SIGTERM', GRACE_MS);
-      // An application that ends at once leaves the write behind. Others wait for its answer.
-      await Promise.race([isEnding, trial.pause(EARLY_COMMIT_MS)]);
-      release();
-      await isEnding;
-      await trial.forgetProcess();
-      trial.start();
-    },
+    happen: (moment) => replace(moment, 'SIGTERM'),
   },
   {
     name: 'session-ends',
@@ -105,6 +102,7 @@ export const EVENTS: readonly Event[] = [
   {
     name: 'lost-answer',
     about: 'a write was stored, but its connection broke before the answer',
+    strikesEachTopic: true,
     strikes: onWrite((point) => point.after().disconnect()),
   },
   {
@@ -134,34 +132,35 @@ export const EVENTS: readonly Event[] = [
     name: 'refused-write',
     about: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED, once',
     isVisible: true,
+    strikesEachTopic: true,
     strikes: onWrite((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
   },
   {
     name: 'more-partitions',
     about: 'the input topic got one more partition, with records in it',
     needsInput: true,
+    breaksState: true,
     strikes: WORK,
     pass: ({ trial, after }) => widen(trial, after),
   },
   {
     name: 'leader-dies',
     about: 'the leader died after a write, before its followers had the records',
+    strikesEachTopic: true,
     strikes: onWrite((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
   },
   {
     name: 'broker-restarts',
     about: 'the connection of a write broke, and the broker was away for half a second',
-    strikes: onWrite((point) => point.disconnect()),
-    async happen({ trial }) {
-      await trial.broker.restart({ pauseMs: RESTART_MS });
-    },
+    strikes: [{ apis: ['Produce', ...COMMITS], fault: (point) => point.disconnect() }],
+    happen: ({ trial }) => trial.restartBroker(RESTART_MS),
   },
   {
     name: 'second-instance',
     about: 'a second process of the application joined while the first one worked',
     needsInput: true,
     strikes: WORK,
-    happen: ({ trial }) => trial.startSecond(),
+    happen: ({ trial, release }) => trial.startSecond(release),
   },
   {
     name: 'idle-week',
@@ -226,18 +225,27 @@ async function widen(trial: Trial, after: readonly InputRecord[]): Promise<reado
 }
 
 /** Returns the API whose request marks the moment; undefined if the application uses none of them. */
-const apiOf = ({ apis }: Strike, counts: Quiet['counts']): string | undefined => apis.find((api) => (counts.get(api) ?? 0) > 0);
+export const apiOf = ({ apis }: Pick<Strike, 'apis'>, counts: Quiet['counts']): string | undefined =>
+  apis.find((api) => (counts.get(api) ?? 0) > 0);
 
 export const canStrike = ({ strikes, needsMembers }: Event, { counts }: Pick<Quiet, 'counts'>): boolean =>
   strikes.some((strike) => apiOf(strike, counts) !== undefined) &&
   (needsMembers !== true || OF_MEMBERS.some((api) => counts.has(api)));
 
-/** Sets the faults of an event, each for another request. `share`: when they strike, as a share of all requests. */
-export function arm({ broker }: Trial, { strikes }: Event, { counts, isAckedByAll }: Quiet, share: number): Fault[] {
-  return strikes.flatMap((strike, index) => {
-    const api = apiOf(strike, counts);
-    if (api === undefined) return [];
-    const n = Math.max(1, Math.ceil((counts.get(api) ?? 0) * share * ((index + 1) / strikes.length)));
-    return [strike.fault(broker.faults.on(api), isAckedByAll).onCall(n)];
-  });
+/** Ends the process while its request is held, and starts another one. */
+async function replace({ trial, release, holdMs }: Moment, signal: NodeJS.Signals): Promise<void> {
+  if (signal === 'SIGKILL') await trial.pause(holdMs);
+  const isEnding = trial.kill(signal);
+  // An application that ends at once leaves the write behind. Others wait for its answer.
+  if (signal === 'SIGTERM') {
+    await Promise.race([isEnding, trial.pause(EARLY_COMMIT_MS)]);
+    release();
+  }
+  await isEnding;
+  await trial.startAgain();
+}
+
+/** Returns how long a write is held before a kill. A client that commits on a timer needs a whole interval for an early commit. */
+export function holdMsOf({ commitDelayMs }: Quiet): number {
+  return EARLY_COMMIT_MS + (commitDelayMs > EARLY_COMMIT_MS ? AUTO_COMMIT_MS : 0);
 }

@@ -1,15 +1,16 @@
 /** Runs the application with one event, and reports what this event has cost. */
 import type { FaultHit } from '../lab/faults/fault.ts';
+import { messageOf } from '../basics/thrown.ts';
+import { aboutOf, type Aim, aimsOf } from './aims.ts';
 import type { Baseline } from './baseline.ts';
 import { evidenceOf } from './evidence.ts';
 import { canStrike, type Event } from './events.ts';
 import { remedyOf } from './remedy.ts';
 import type { Run } from './run.ts';
-import { runService } from './service.ts';
+import { runOnce } from './run-once.ts';
 import { explanationIn } from './test-output.ts';
-import { runTests } from './tests.ts';
 import type { Setup } from './setup.ts';
-import { judge, type Judged, MISSED } from './verdict.ts';
+import { judge, type Judged, MISSED, type Verdict } from './verdict.ts';
 
 export interface Outcome extends Judged {
   readonly event: string;
@@ -25,15 +26,10 @@ export interface Outcome extends Judged {
   readonly durationMs: number;
 }
 
-export async function strike(setup: Setup, event: Event, baseline: Baseline): Promise<Outcome> {
-  const outcome = await strikeOnce(setup, event, baseline);
-  if (event.strikes.length === 1 || outcome.verdict === 'survived' || outcome.verdict === 'missed') return outcome;
-  for (const one of event.strikes) {
-    const alone = await strikeOnce(setup, { ...event, about: one.about ?? event.about, strikes: [one] }, baseline);
-    if (alone.verdict === outcome.verdict) return alone;
-  }
-  return outcome;
-}
+/** Tests that fail run again this often. */
+const REPEATS = 2;
+/** Of several runs, the report shows the one whose verdict comes first here. */
+const WORST_FIRST: readonly Verdict[] = ['failed', 'not-judged', 'twice', 'survived', 'missed'];
 
 const WITHOUT_RUN = {
   ...MISSED,
@@ -46,42 +42,86 @@ const WITHOUT_RUN = {
   durationMs: 0,
 };
 
-async function strikeOnce(setup: Setup, event: Event, { expected, quiet, notJudged }: Baseline): Promise<Outcome> {
-  const { name, about } = event;
-  if (notJudged !== undefined) return { ...WITHOUT_RUN, event: name, about, verdict: 'not-judged', note: notJudged };
-  if (!canStrike(event, quiet)) return { ...WITHOUT_RUN, event: name, about };
+/** Only throws if the proof is interrupted. Any other failure of the proof itself leaves the event not judged. */
+export async function strike(setup: Setup, event: Event, baseline: Baseline): Promise<Outcome> {
+  const { quiet, notJudged } = baseline;
+  const withoutRun = { event: event.name, about: event.about, ...WITHOUT_RUN };
+  if (notJudged !== undefined) return { ...withoutRun, verdict: 'not-judged', note: notJudged };
+  if (!canStrike(event, quiet)) return withoutRun;
+  if (event.breaksState === true && quiet.hasState)
+    return { ...withoutRun, note: 'left out, because Kafka Streams needs a reset of its internal topics after it' };
   const startedMs = setup.clock.monotonic();
-  const run = setup.input.length > 0 ? runService : runTests;
-  const judged = async (place: Setup): Promise<readonly [Run, Judged]> => {
-    const result = await run(place, name, quiet, event);
-    return [result, judge(result, event, expected)];
-  };
-  const [result, verdict] = setup.input.length > 0 ? await judged(setup) : await confirmed(setup, judged);
-  const isFine = verdict.verdict === 'survived' || verdict.verdict === 'missed';
-  return {
-    event: name,
-    about,
-    ...verdict,
-    struck: result.hit,
-    stuck: result.stuckAt,
-    exits: result.exits,
-    evidence: isFine ? [] : evidenceOf(result),
-    remedy: isFine ? undefined : remedyOf(event, verdict, result),
-    printed: result.exits.length === 0 ? [] : explanationIn(result.printed),
-    durationMs: setup.clock.monotonic() - startedMs,
-  };
+  const outcomes: Outcome[] = [];
+  const missed: string[] = [];
+  for (const aim of aimsOf(event, quiet, setup)) {
+    const outcome = await strikeApart(setup, event, aim, baseline);
+    outcomes.push(outcome);
+    if (outcome.verdict === 'failed') break;
+    if (outcome.verdict === 'missed') missed.push(aim.topic === undefined ? 'one of its places' : `a write to ${aim.topic}`);
+  }
+  const [worst = withoutRun] = outcomes.toSorted((a, b) => WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict));
+  const isPartial = missed.length > 0 && (worst.verdict === 'survived' || worst.verdict === 'twice');
+  const notes = [...(worst.note === undefined ? [] : [worst.note]), `it never struck ${missed.join(', or ')}`];
+  return { ...worst, note: isPartial ? notes.join('; ') : worst.note, durationMs: setup.clock.monotonic() - startedMs };
 }
 
-/** A failed test is weak evidence, because it may only be in a hurry. So the event strikes again, also at another place. */
-async function confirmed(
-  setup: Setup,
-  judged: (setup: Setup) => Promise<readonly [Run, Judged]>,
-): Promise<readonly [Run, Judged]> {
-  const [run, first] = await judged(setup);
-  if (first.verdict !== 'failed') return [run, first];
-  for (const at of [setup.at > 0.5 ? setup.at / 2 : (1 + setup.at) / 2, setup.at]) {
-    const [, again] = await judged({ ...setup, at });
-    if (again.verdict === 'failed') return [run, first];
+/** If the faults of an event cost something together, looks for one that costs the same alone. */
+async function strikeApart(setup: Setup, event: Event, aim: Aim, baseline: Baseline): Promise<Outcome> {
+  const outcome = await strikeOnce(setup, event, aim, baseline);
+  if (event.strikes.length === 1 || !hasCost(outcome)) return outcome;
+  for (const one of event.strikes) {
+    const alone = await strikeOnce(setup, { ...event, about: one.about ?? event.about, strikes: [one] }, aim, baseline);
+    if (alone.verdict === outcome.verdict) return alone;
   }
-  return [run, { ...first, verdict: 'survived', note: `${first.note ?? 'failed'}, but not when it was repeated` }];
+  return outcome;
 }
+
+const hasCost = ({ verdict }: Judged): boolean => verdict === 'failed' || verdict === 'twice';
+
+async function strikeOnce(setup: Setup, event: Event, aim: Aim, baseline: Baseline): Promise<Outcome> {
+  const named = { event: event.name, about: aboutOf(event, aim) };
+  if (!canStrike(event, baseline.quiet)) return { ...named, ...WITHOUT_RUN };
+  try {
+    const [run, judged] = await judgedRun(setup, event, aim, baseline);
+    return {
+      ...named,
+      ...judged,
+      struck: run.hit,
+      stuck: run.stuckAt,
+      exits: run.exits,
+      evidence: hasCost(judged) ? evidenceOf(run) : [],
+      remedy: hasCost(judged) ? remedyOf(event, judged, run) : undefined,
+      printed: run.exits.length === 0 ? [] : explanationIn(run.endings.at(-1)?.printed ?? run.printed),
+      durationMs: 0,
+    };
+  } catch (error) {
+    setup.signal.throwIfAborted();
+    return { ...named, ...WITHOUT_RUN, verdict: 'not-judged', note: messageOf(error) };
+  }
+}
+
+async function judgedRun(setup: Setup, event: Event, aim: Aim, { expected, quiet }: Baseline): Promise<readonly [Run, Judged]> {
+  let { at } = setup;
+  const attempt = async (name: string): Promise<readonly [Run, Judged]> => {
+    const run = await runOnce({ ...setup, at }, name, quiet, { event, aim });
+    return [run, judge(run, event, expected)];
+  };
+  let [run, judged] = await attempt(event.name);
+  if (judged.verdict === 'missed' && quiet.kind !== 'service') {
+    // The command sent fewer, larger requests than before. Its first one is certain to come.
+    at = 0;
+    [run, judged] = await attempt(event.name);
+  }
+  if (judged.verdict !== 'failed' || quiet.kind !== 'tests') return [run, judged];
+  // A failed test is weak evidence, because it may only be in a hurry. So the event strikes again, at the same request.
+  const notJudged = (reason: string): Judged => ({ ...judged, verdict: 'not-judged', note: `${costIn(judged)}, but ${reason}` });
+  let isRepeated = false;
+  for (let repeat = 0; repeat < REPEATS && !isRepeated; repeat++)
+    isRepeated = (await attempt(`${event.name}-again`))[1].verdict === 'failed';
+  if (!isRepeated) return [run, notJudged(`not in ${REPEATS} more runs with the event at the same request`)];
+  if (run.exits[0] === 0) return [run, judged];
+  const { exits } = await runOnce(setup, `${event.name}-without`, quiet);
+  return [run, exits[0] === 0 ? judged : notJudged('the tests now also fail without any event')];
+}
+
+const costIn = ({ note }: Judged): string => note ?? 'the records differed';

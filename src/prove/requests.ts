@@ -50,3 +50,26 @@ export function commitIn({ request, topics: names }: Pick<Seen, 'request' | 'top
   );
   return { groupId, memberId, offsets: new Map(offsets) };
 }
+
+/**
+ * Returns a test for the requests of a run, in their order: whether a request commits a higher offset than all before it. Many
+ * clients also commit while they have nothing to do.
+ */
+export function advancing(): (one: Seen) => boolean {
+  const highest = new Map<string, number>();
+  return (one) => {
+    if (!COMMITS.includes(one.api)) return false;
+    const { groupId, offsets } = commitIn(one);
+    let isHigher = false;
+    for (const [place, offset] of offsets) {
+      const key = JSON.stringify([groupId, place]);
+      if (offset <= (highest.get(key) ?? 0)) continue;
+      highest.set(key, offset);
+      isHigher = true;
+    }
+    return isHigher;
+  };
+}
+
+/** Whether Kafka Streams keeps the state of an application in this topic. */
+export const isOfStreams = (topic: string): boolean => /-(?:changelog|repartition)$/.test(topic);

@@ -1,60 +1,43 @@
-/** Runs a service once: feeds it, lets the event strike in the first two thirds of its input, and waits until it is done. */
+/** Runs a service once. It gets two thirds of its input, in which the event strikes, and then the rest. */
 import type { Fault } from '../lab/faults.ts';
-import { arm, type Event } from './events.ts';
-import { totalOf } from './lag.ts';
+import { type Aimed, arm, isHit } from './aims.ts';
+import { holdMsOf } from './events.ts';
 import { NOT_CONNECTED, type Quiet, type Run, runOf } from './run.ts';
-import type { Setup } from './setup.ts';
+import type { InputRecord, Setup } from './setup.ts';
 import { explanationIn } from './test-output.ts';
 import { Trial } from './trial.ts';
+import { catchUp, finish } from './waiting.ts';
 
 const TICK_MS = 50;
-/** A service that has not committed everything may do so later: clients commit every 5 seconds by default. */
-const PATIENCE_MS = 8000;
-/** The same for a service that has committed nothing, if it never paused for longer. */
-const SHORT_PATIENCE_MS = 3000;
-/** A run that takes longer is stuck, even if the service still tries. */
-const MOST_MS = 45_000;
-/** The same between two parts of the input, where a mistake costs nothing but a second try. */
-const CAUGHT_UP_MS = 300;
+/** The time for a service to do something towards its start, such as joining its group, and the time for the whole start. */
 const STARTUP_MS = 90_000;
-/** The same for an application that already reads other partitions. */
+const MOST_STARTUP_MS = 300_000;
+/** The same for an application that already reads other partitions of the input. */
 const READS_OTHERS_MS = 30_000;
 const BEFORE_EVENT = 2 / 3;
+/** Records arrive at most this long before a commit that is due, and the last one this shortly before it. */
+const LONGEST_LEAD_MS = 1000;
+const SHORTEST_LEAD_MS = 4;
+/** The share of the records that arrive after that time, in case the commit is late. */
+const AFTER_DUE = 1 / 4;
 
-export async function runService(setup: Setup, name: string, quiet?: Quiet, event?: Event): Promise<Run> {
+export async function runService(setup: Setup, name: string, quiet?: Quiet, aimed?: Aimed): Promise<Run> {
   const { clock, input } = setup;
   const trial = await Trial.open(setup, name);
   try {
-    if (quiet !== undefined) await trial.commitStart(quiet.readers);
+    if (quiet !== undefined) await trial.commitStart(quiet.readers.filter(({ topic }) => trial.isInput(topic)));
     trial.start();
     await reads(trial, setup);
     await trial.noteStart();
     const startedMs = clock.monotonic();
     const cut = Math.ceil(input.length * BEFORE_EVENT);
     let faults: readonly Fault[] = [];
-    if (event !== undefined && quiet !== undefined) {
-      faults = arm(trial, event, quiet, BEFORE_EVENT * setup.at);
+    if (aimed !== undefined && quiet !== undefined) faults = await feedWithEvent(trial, setup, quiet, aimed, cut);
+    else {
       await trial.feed(input.slice(0, cut));
-      await strikes(trial, setup, quiet, faults);
-      let fed = cut;
-      if (!faults.some(isHit)) {
-        // The application sent fewer, larger requests than before. So its next ones mark the moment.
-        for (const fault of faults) fault.remove();
-        faults = arm(trial, event, quiet, 0);
-        fed = Math.ceil((cut + input.length) / 2);
-        await trial.feed(input.slice(cut, fed));
-        await strikes(trial, setup, quiet, faults);
-      }
-      const release = (): void => {
-        for (const fault of faults) fault.release();
-      };
-      const moment = { trial, before: input.slice(0, fed), after: input.slice(fed), release };
-      trial.isAfterEvent = true;
-      if (faults.some(isHit)) await event.happen?.(moment);
-      release();
-      if (event.pass !== undefined) await catchesUp(trial, setup, quiet);
-      await trial.feed((await event.pass?.(moment)) ?? moment.after);
-    } else await trial.feed(input);
+      await catchUp(trial, setup, quiet);
+      await trial.feed(input.slice(cut));
+    }
     const stuckAt = await finish(trial, setup, quiet);
     return await runOf(trial, clock.monotonic() - startedMs, faults, stuckAt);
   } finally {
@@ -62,15 +45,103 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, even
   }
 }
 
+/** Feeds all input, and lets the event happen. Returns its faults. */
+async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Aimed, cut: number): Promise<readonly Fault[]> {
+  const { input } = setup;
+  const { event, aim } = aimed;
+  let faults: readonly Fault[] = [];
+  const armAt = (share: number): void => {
+    for (const fault of faults) fault.remove();
+    faults = arm(trial, event, aim, quiet, share);
+    // Work that a commit has overtaken may be done a few milliseconds later.
+    if (aim.isStored === true) for (const fault of faults) fault.onHit(() => void trial.kill(event.stop));
+  };
+  const hasStruck = (): boolean => faults.some(isHit);
+  const strikes = (): Promise<void> => catchUp(trial, setup, quiet, () => faults.every(isHit));
+  if (aim.isStored === true) await feedBeforeCommit(trial, setup, quiet, input.slice(0, cut), () => armAt(0), hasStruck);
+  else {
+    armAt(BEFORE_EVENT * setup.at);
+    await trial.feed(input.slice(0, cut));
+  }
+  await strikes();
+  let fed = cut;
+  // The application sent fewer, larger requests than before, or only writes to this topic later. So its next ones mark the moment.
+  for (const end of [Math.ceil((cut + input.length) / 2), ...(aim.topic === undefined ? [] : [input.length])]) {
+    if (hasStruck()) break;
+    armAt(0);
+    await trial.feed(input.slice(fed, end));
+    fed = end;
+    await strikes();
+  }
+  // A request that is hit from now on would wait for an event that never happens.
+  if (!hasStruck()) for (const fault of faults) fault.remove();
+  const release = (): void => {
+    for (const fault of faults) fault.release();
+  };
+  const holdMs = aim.isCommit === true ? 0 : holdMsOf(quiet);
+  const moment = { trial, before: input.slice(0, fed), after: input.slice(fed), holdMs, release };
+  trial.isAfterEvent = hasStruck();
+  if (hasStruck()) await event.happen?.(moment);
+  release();
+  await catchUp(trial, setup, quiet);
+  await trial.feed((await event.pass?.(moment)) ?? moment.after);
+  return faults;
+}
+
+/**
+ * Feeds records so that some of them have just arrived when the service commits. A service that commits on a timer would otherwise
+ * have finished them long before, even if it does not wait for its work.
+ */
+async function feedBeforeCommit(
+  trial: Trial,
+  setup: Setup,
+  quiet: Quiet,
+  records: readonly InputRecord[],
+  armNow: () => void,
+  hasStruck: () => boolean,
+): Promise<void> {
+  const { clock, at } = setup;
+  const { traffic } = trial;
+  const left = [...records];
+  const commitAfter = async (count: number): Promise<number> => {
+    const before = traffic.commits.length;
+    await trial.feed(left.splice(0, Math.min(count, left.length - 1)));
+    await catchUp(trial, setup, quiet, () => traffic.commits.length > before);
+    return traffic.commits.at(-1)?.timeMs ?? clock.now();
+  };
+  await trial.feed(left.splice(0, Math.floor(records.length * at * BEFORE_EVENT)));
+  await catchUp(trial, setup, quiet, () => false);
+  const firstMs = await commitAfter(1);
+  const secondMs = await commitAfter(1);
+  const intervalMs = secondMs - firstMs;
+  armNow();
+  for (const leadMs of leadsOf(left.length, intervalMs)) {
+    if (hasStruck()) break;
+    const waitMs = secondMs + intervalMs - leadMs - clock.now();
+    if (waitMs > 0) await trial.pause(waitMs);
+    await trial.feed(left.splice(0, 1));
+  }
+  await trial.feed(left);
+}
+
+/** Nobody knows how long the work for a record takes. So the times before the commit shrink by a constant factor. */
+function leadsOf(count: number, intervalMs: number): number[] {
+  const longestMs = Math.max(SHORTEST_LEAD_MS, Math.min(LONGEST_LEAD_MS, intervalMs / 2));
+  const rising = (length: number): number[] =>
+    Array.from({ length }, (_unused, index) => SHORTEST_LEAD_MS * (longestMs / SHORTEST_LEAD_MS) ** ((index + 1) / length));
+  const late = Math.floor(count * AFTER_DUE);
+  return [...rising(count - late).reverse(), ...rising(late).map((ms) => -ms)];
+}
+
 /** Waits until the application reads all partitions, because it may start at their end. */
-async function reads(trial: Trial, { clock, input, signal }: Setup): Promise<void> {
-  const deadlineMs = clock.monotonic() + STARTUP_MS;
+async function reads(trial: Trial, { clock, input, progress }: Setup): Promise<void> {
+  const deadlineMs = clock.monotonic() + MOST_STARTUP_MS;
   for (;;) {
-    signal.throwIfAborted();
     const idleMs = trial.traffic.idleMs();
     const missing = await trial.unread([...new Set(input.map(({ topic }) => topic))]);
     if (missing.length === 0) return;
-    const isLate = clock.monotonic() > deadlineMs || (trial.traffic.fetched.size > 0 && idleMs > READS_OTHERS_MS);
+    progress(`waiting until the application ${trial.traffic.isConnected ? `reads ${missing[0]}` : 'connects'}`);
+    const isLate = clock.monotonic() > deadlineMs || idleMs > (trial.readsInput ? READS_OTHERS_MS : STARTUP_MS);
     if (isLate || trial.hasGivenUp) throw new Error([notRead(trial, missing[0]), ...explanationIn(trial.output)].join('\n'));
     await trial.pause(TICK_MS);
   }
@@ -80,54 +151,4 @@ function notRead({ hasGivenUp, exits, traffic: { requests, fetched } }: Trial, p
   const what = hasGivenUp ? `ended with exit code ${exits.at(-1)?.status} before it read` : 'does not read';
   const read = fetched.size === 0 ? 'It has read no topic' : `It reads only ${[...fetched].join(', ')}`;
   return `the application ${what} ${place} of --input. ${requests.length === 0 ? NOT_CONNECTED : read}`;
-}
-
-const isHit = ({ hits }: Fault): boolean => hits.length > 0;
-
-/** Waits until each fault has hit a request, or until the application has nothing left to do. */
-const strikes = (trial: Trial, setup: Setup, quiet: Quiet, faults: readonly Fault[]): Promise<void> =>
-  catchesUp(trial, setup, quiet, () => faults.every(isHit));
-
-/** Waits until the application has committed all its input or stays idle, or until `isOver`. */
-async function catchesUp(trial: Trial, { signal }: Setup, quiet: Quiet, isOver = (): boolean => false): Promise<void> {
-  // An application without committed offsets may still be starting to work on its first record.
-  const patienceMs = Math.max(SHORT_PATIENCE_MS, 2 * quiet.longestPauseMs);
-  while (!isOver() && !trial.hasGivenUp) {
-    signal.throwIfAborted();
-    const idleMs = trial.traffic.idleMs();
-    if (idleMs > CAUGHT_UP_MS) {
-      const lag = await trial.lag();
-      const isCaughtUp = lag.behind.size > 0 && totalOf(lag) === 0;
-      if (isCaughtUp || idleMs > (lag.behind.size > 0 ? PATIENCE_MS : patienceMs)) return;
-    }
-    await trial.pause(TICK_MS / 5);
-  }
-}
-
-/** Waits until the application has finished. Returns the records that it never reads if it does not. */
-async function finish(trial: Trial, { clock, signal, ...setup }: Setup, quiet: Quiet | undefined): Promise<Run['stuckAt']> {
-  const settledMs = Math.max(setup.settledMs, 2 * (quiet?.longestPauseMs ?? 0));
-  const patienceMs = Math.max(PATIENCE_MS, 2 * settledMs);
-  const startedMs = clock.monotonic();
-  let deadlineMs = startedMs + Math.max(MOST_MS, 4 * (quiet?.durationMs ?? 0));
-  for (;;) {
-    signal.throwIfAborted();
-    await trial.pause(TICK_MS);
-    const idleMs = trial.traffic.idleMs();
-    const now = clock.monotonic();
-    // A process that was started again needs as long as the first one before it reads anything.
-    if (trial.traffic.fetched.size === 0 && !trial.hasGivenUp && now < startedMs + STARTUP_MS) {
-      trial.traffic.worked();
-      deadlineMs = Math.max(deadlineMs, now + MOST_MS);
-      continue;
-    }
-    const isLate = now > deadlineMs;
-    if (idleMs < settledMs && !isLate && !trial.hasGivenUp) continue;
-    const lag = await trial.lag();
-    if (trial.hasGivenUp) return lag.behind;
-    const left = totalOf(lag);
-    if (lag.behind.size > 0 && left === 0 && !lag.isRebalancing) return undefined;
-    if (quiet?.isComplete(await trial.outputs()) === true) return undefined;
-    if (isLate || (idleMs > patienceMs && !lag.isRebalancing)) return left > 0 ? lag.behind : undefined;
-  }
 }

@@ -33,7 +33,7 @@ export interface Launched {
 }
 
 export interface Setup {
-  /** The records to feed to a service. Without any, the application ends by itself. */
+  /** The records to feed to a service. Tests and producers have none. */
   readonly input: readonly InputRecord[];
   readonly schemas?: InputSchemas;
   /** Parts of records that never count. */
@@ -44,14 +44,23 @@ export interface Setup {
   readonly at: number;
   /** A service without writes and commits for this time is done, if it has read everything. */
   readonly settledMs: number;
+  /** An application that has input left and commits nothing for this time is stuck. The other limits are multiples of it. */
+  readonly stuckMs: number;
+  /** Whether the command line says that it runs tests, which are never killed. */
+  readonly isNamedAsTests: boolean;
   readonly clock: Clock;
+  /** Tells the user what the run is waiting for. */
+  progress(text: string): void;
   startBroker(): Promise<Broker>;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
   prepare(run: string): Promise<string>;
   /** Starts the application. Its output goes to a file in the folder. */
   launch(broker: Broker, folder: string): Launched;
-  /** Runs the command of `--check`, and returns the rows that it prints. Throws an Error if it fails. Absent without the flag. */
-  readonly check?: ((broker: Broker, folder: string) => Promise<readonly string[]>) | undefined;
+  /**
+   * Runs the command of `--check`, and returns the rows that it prints. Returns an Error if the command fails, and throws one if
+   * another try is of no use. Absent without the flag.
+   */
+  readonly check?: ((broker: Broker, folder: string) => Promise<readonly string[] | Error>) | undefined;
   /** The last lines that the application printed in this folder. */
   output(folder: string): string;
   printedBytes(folder: string): number;

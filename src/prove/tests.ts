@@ -1,55 +1,131 @@
-/** Runs a command that ends by itself, such as tests, while an event strikes. */
-import { arm, type Event } from './events.ts';
+/** Runs a command without input while an event strikes: tests, or a producer, which may run for ever. */
+import type { Fault } from '../lab/faults.ts';
+import { type Aimed, arm, isHit } from './aims.ts';
+import { holdMsOf } from './events.ts';
+import { OF_MEMBERS } from './requests.ts';
+import { Results } from './results.ts';
 import { type Quiet, type Run, runOf } from './run.ts';
 import type { Setup } from './setup.ts';
 import { isReported } from './test-output.ts';
 import { Trial } from './trial.ts';
+import { secondsOf, stuckMsOf } from './waiting.ts';
 
 const TICK_MS = 50;
-/** A command that runs longer than this, and several times longer than without an event, is stuck. */
-const MOST_MS = 60_000;
-const MOST_TIMES = 4;
-/** A command that takes much longer than without an event is stuck earlier if it sends nothing for this time. */
+/** A command that takes this many times longer than without an event is late. */
 const LATE_TIMES = 2;
-const IDLE_MS = 20_000;
-/** The same after the results of the tests were printed, when only a client that is still open keeps the process alive. */
+/** After the results of the tests were printed, only a client that is still open keeps the process alive. */
 const REPORTED_IDLE_MS = 3000;
-/** A command that only reads from its broker for this time is a service. Others may compile something first. */
-const MOST_READING_MS = 2 * 60_000;
-const MOST_SILENT_MS = 10 * 60_000;
+/**
+ * In multiples of `stuckMs`: the time without writes after which a producer is done, the time after which a run ends, and the time
+ * for a command that has not read anything, because it may compile something first.
+ */
+const QUIET = 1 / 4;
+const MOST = 2;
+const MOST_SILENT = 10;
 
-export async function runTests(setup: Setup, name: string, quiet?: Quiet, event?: Event): Promise<Run> {
-  const { clock, signal, at } = setup;
+/** `done`: a producer has written everything, but stays. */
+type End = 'exited' | 'done' | 'stuck';
+
+export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?: Aimed): Promise<Run> {
+  const { clock, at } = setup;
   const trial = await Trial.open(setup, name);
   try {
-    const faults = event === undefined || quiet === undefined ? [] : arm(trial, event, quiet, at);
+    trial.endsByItself = quiet?.kind !== 'relay';
     await trial.noteStart();
-    const startedMs = clock.monotonic();
+    const faults = aimed === undefined || quiet === undefined ? [] : arm(trial, aimed.event, aimed.aim, quiet, at);
+    const results = new Results(trial, setup, quiet);
+    let startedMs = clock.monotonic();
+    const endOf = async (): Promise<End | undefined> => {
+      const elapsedMs = clock.monotonic() - startedMs;
+      if (quiet?.kind === 'relay') return endOfRelay(trial, setup, quiet, results, elapsedMs);
+      if (!trial.isRunning) return 'exited';
+      return quiet === undefined ? endOfFirst(trial, setup, elapsedMs) : endOfTests(trial, setup, quiet, elapsedMs);
+    };
     trial.start();
-    let happen = event?.happen;
-    while (trial.exits.length === 0 && !isStuck(trial, clock.monotonic() - startedMs, quiet)) {
-      signal.throwIfAborted();
-      if (happen !== undefined && faults.some(({ hits }) => hits.length > 0)) {
-        await happen({ trial, before: [], after: [], release: () => undefined });
-        happen = undefined;
-      }
+    let end: End | undefined;
+    while (end === undefined) {
       await trial.pause(TICK_MS);
+      setup.progress(trial.endsByItself ? 'waiting until the command ends' : 'waiting until the application stops writing');
+      if (!trial.isAfterEvent && aimed !== undefined && quiet !== undefined && faults.some(isHit)) {
+        await happen(trial, aimed, quiet, faults);
+        startedMs = clock.monotonic();
+      }
+      end = await endOf();
     }
-    signal.throwIfAborted();
-    return await runOf(trial, clock.monotonic() - startedMs, faults, trial.exits.length === 0 ? new Map() : undefined);
+    if (end === 'done') trial.endsByItself = false;
+    const isProducer = quiet?.kind === 'relay' || end === 'done' || (end === 'exited' && isJob(trial, setup));
+    const run = await runOf(trial, clock.monotonic() - startedMs, faults, end === 'stuck' ? new Map() : undefined);
+    return { ...run, isProducer };
   } finally {
     await trial.close();
   }
 }
 
-/** Without an earlier run, nobody knows how long the command takes. So it has time as long as it does or prints something. */
-function isStuck(trial: Trial, elapsedMs: number, quiet: Quiet | undefined): boolean {
-  const idleMs = trial.traffic.idleMs();
-  if (quiet === undefined) {
-    if (trial.silentMs() > (trial.traffic.fetched.size > 0 ? MOST_READING_MS : MOST_SILENT_MS)) return true;
-    return idleMs > MOST_MS && isReported(trial.output);
-  }
-  if (elapsedMs > Math.max(MOST_MS, MOST_TIMES * quiet.durationMs)) return true;
-  if (elapsedMs < LATE_TIMES * quiet.durationMs || idleMs < REPORTED_IDLE_MS) return false;
-  return idleMs > IDLE_MS || isReported(trial.output);
+async function happen(trial: Trial, { event }: Aimed, quiet: Quiet, faults: readonly Fault[]): Promise<void> {
+  const release = (): void => {
+    for (const fault of faults) fault.release();
+  };
+  trial.isAfterEvent = true;
+  await event.happen?.({ trial, before: [], after: [], holdMs: holdMsOf(quiet), release });
+  release();
 }
+
+/** Whether the command writes records, and nothing shows that it is a test or a consumer. */
+function mayBeProducer({ traffic, output }: Trial, { isNamedAsTests }: Setup): boolean {
+  if (isNamedAsTests || traffic.writes === 0) return false;
+  return !traffic.requests.some(({ api }) => OF_MEMBERS.includes(api)) && !isReported(output);
+}
+
+/** A command that reads what it wrote, and then ends, checks something. */
+function isJob(trial: Trial, setup: Setup): boolean {
+  trial.traffic.follow();
+  return trial.traffic.fetched.size === 0 && mayBeProducer(trial, setup);
+}
+
+/** Without an earlier run, nobody knows how long the command takes. So it has time as long as it does or prints something. */
+function endOfFirst(trial: Trial, setup: Setup, elapsedMs: number): End | undefined {
+  const { stuckMs } = setup;
+  const { traffic } = trial;
+  const idleMs = traffic.idleMs();
+  if (idleMs > QUIET * stuckMs && mayBeProducer(trial, setup)) return 'done';
+  if (traffic.writingMs > MOST * stuckMs && mayBeProducer(trial, setup)) throw stillWrites(elapsedMs);
+  if (trial.silentMs() > (traffic.fetched.size > 0 ? MOST : MOST_SILENT) * stuckMs) return 'stuck';
+  return idleMs > stuckMs && isReported(trial.output) ? 'stuck' : undefined;
+}
+
+function endOfTests(trial: Trial, setup: Setup, quiet: Quiet, elapsedMs: number): End | undefined {
+  const idleMs = trial.traffic.idleMs();
+  if (elapsedMs < LATE_TIMES * quiet.durationMs) return undefined;
+  if (idleMs > setup.stuckMs || (idleMs > REPORTED_IDLE_MS && isReported(trial.output))) return 'stuck';
+  if (elapsedMs < (MOST + 1) * stuckMsOf(setup, quiet)) return undefined;
+  throw new Error(
+    `the command still works after ${secondsOf(elapsedMs)}; without an event it takes ${secondsOf(quiet.durationMs)}`,
+  );
+}
+
+async function endOfRelay(
+  trial: Trial,
+  setup: Setup,
+  quiet: Quiet,
+  results: Results,
+  elapsedMs: number,
+): Promise<End | undefined> {
+  if (trial.hasGivenUp) return 'stuck';
+  const { traffic } = trial;
+  const idleMs = traffic.idleMs();
+  const stuckMs = stuckMsOf(setup, quiet);
+  // Missing records may still come: a relay may wait until the locks of the process before it have expired.
+  if (idleMs > stuckMs) {
+    if (traffic.requests.length === 0) throw new Error(`the application has not connected within ${secondsOf(elapsedMs)}`);
+    return 'done';
+  }
+  if (elapsedMs > (MOST + 1) * stuckMs) throw stillWrites(elapsedMs);
+  if (!traffic.isConnected || idleMs < Math.max(setup.settledMs, 2 * quiet.longestPauseMs)) return undefined;
+  return (await results.look()) && results.isComplete ? 'done' : undefined;
+}
+
+const stillWrites = (elapsedMs: number): Error =>
+  new Error(
+    `the application still writes after ${secondsOf(elapsedMs)}, so that its runs cannot be compared. ` +
+      'Give it a fixed amount of work, for example with --between',
+  );

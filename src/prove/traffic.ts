@@ -1,13 +1,13 @@
 /** Follows the requests of the application: whether it works, what it reads, and how much it writes. */
+import type { FaultHit } from '../lab/faults/fault.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestRecorder } from '../lab/requests/request-recorder.ts';
 import type { Clock } from '../world/clock.ts';
+import { advancing } from './requests.ts';
 
-/** Requests that show progress. Fetches and heartbeats do not, because idle clients send them, too. */
+/** Requests that show work. Idle clients also send fetches and commits, which only count if their offsets move. */
 const WORK = new Set([
   'Produce',
-  'OffsetCommit',
-  'TxnOffsetCommit',
   'ShareAcknowledge',
   'AddPartitionsToTxn',
   'EndTxn',
@@ -21,7 +21,11 @@ interface FetchedTopic {
   readonly topic?: string;
   readonly topicId?: string;
   /** The index has another name in ShareFetch. */
-  readonly partitions: readonly { readonly partition?: number; readonly partitionIndex?: number }[];
+  readonly partitions: readonly {
+    readonly partition?: number;
+    readonly partitionIndex?: number;
+    readonly fetchOffset?: number;
+  }[];
 }
 
 export class Traffic {
@@ -32,8 +36,20 @@ export class Traffic {
   #workedMs: number;
   /** The longest time without work between two requests that show work. */
   longestPauseMs = 0;
-  /** Partitions that the application has read, as `topic-partition`. */
+  /** Partitions that the application has read since it started, as `topic-partition`. */
   readonly fetched = new Set<string>();
+  /** The commits with a higher offset than those before. */
+  readonly commits: RecordedRequest[] = [];
+  /** The number of writes. */
+  writes = 0;
+  /** The time between the first write and the last one. */
+  writingMs = 0;
+  #firstWriteMs: number | undefined;
+  /** Whether the application has sent anything since it started. */
+  isConnected = false;
+  #isAdvancing = advancing();
+  /** The last fetch offset for each connection and partition. */
+  readonly #fetchOffsets = new Map<string, number | undefined>();
 
   constructor(recorder: RequestRecorder, clock: Clock, nameOf: (topicId: string) => string | undefined) {
     this.#recorder = recorder;
@@ -48,36 +64,65 @@ export class Traffic {
 
   /** Counts something else as work, such as a new process. */
   worked(): void {
-    const now = this.#clock.monotonic();
-    this.#workedMs = now;
+    this.#workedMs = this.#clock.monotonic();
   }
 
   /** Forgets what the application has read, when it starts again. */
   restarted(): void {
+    this.follow();
     this.fetched.clear();
+    this.isConnected = false;
+    this.#isAdvancing = advancing();
     this.worked();
   }
 
   /** Returns the time since the last work. */
   idleMs(): number {
+    this.follow();
+    return this.#clock.monotonic() - this.#workedMs;
+  }
+
+  /** Whether this commit, which has just arrived, has a higher offset than those before. */
+  isAdvancing({ clientId, correlationId }: Pick<FaultHit, 'clientId' | 'correlationId'>): boolean {
+    this.follow();
+    const isSame = (one: RecordedRequest): boolean => one.clientId === clientId && one.correlationId === correlationId;
+    return this.commits.some((one) => isSame(one) && one.durationMs === undefined);
+  }
+
+  /** Reads the requests that have arrived since the last call. */
+  follow(): void {
     const now = this.#clock.monotonic();
     const requests = this.#recorder.list();
     let at = requests.length;
     while (at > 0 && (requests[at - 1]?.id ?? 0) > this.#lastId) at--;
     for (const one of requests.slice(at)) this.#note(one, now);
     this.#lastId = requests.at(-1)?.id ?? this.#lastId;
-    return now - this.#workedMs;
   }
 
   #note(one: RecordedRequest, now: number): void {
-    if (one.api === 'Fetch' || one.api === 'ShareFetch') {
-      const { topics = [] } = (one.request ?? {}) as { readonly topics?: readonly FetchedTopic[] };
-      for (const { topic, topicId, partitions } of topics)
-        for (const { partition, partitionIndex = partition } of partitions)
-          this.fetched.add(`${topic || this.#nameOf(topicId ?? '')}-${partitionIndex}`);
+    if (!this.isConnected) this.#workedMs = now;
+    this.isConnected = true;
+    if (one.api === 'Fetch' || one.api === 'ShareFetch') this.#noteFetch(one, now);
+    if (one.api === 'Produce') {
+      this.writes++;
+      this.#firstWriteMs ??= now;
+      this.writingMs = now - this.#firstWriteMs;
+      this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#workedMs);
     }
-    if (!WORK.has(one.api)) return;
-    if (one.api === 'Produce') this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#workedMs);
-    this.#workedMs = now;
+    const isAdvancing = this.#isAdvancing(one);
+    if (isAdvancing) this.commits.push(one);
+    if (isAdvancing || WORK.has(one.api)) this.#workedMs = now;
+  }
+
+  #noteFetch({ request, connectionId }: RecordedRequest, now: number): void {
+    const { topics = [] } = (request ?? {}) as { readonly topics?: readonly FetchedTopic[] };
+    for (const { topic, topicId, partitions } of topics)
+      for (const { partition, partitionIndex = partition, fetchOffset } of partitions) {
+        const place = `${topic || this.#nameOf(topicId ?? '')}-${partitionIndex}`;
+        const key = `${connectionId} ${place}`;
+        if (!this.fetched.has(place) || (this.#fetchOffsets.get(key) ?? fetchOffset) !== fetchOffset) this.#workedMs = now;
+        this.fetched.add(place);
+        this.#fetchOffsets.set(key, fetchOffset);
+      }
   }
 }

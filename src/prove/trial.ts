@@ -1,7 +1,5 @@
 /** One run of the application, with a broker of its own. A service that exits is started again, as Kubernetes does. */
-import { describedGroups } from '../admin/group-kinds.ts';
 import { moveOffsets } from '../admin/group-changes.ts';
-import { listedGroups } from '../admin/groups.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
@@ -11,6 +9,8 @@ import { placeOf } from '../client/partition-offsets.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
+import { type Backlog, backlogOf } from './backlog.ts';
+import { isOfStreams } from './requests.ts';
 import { type Lag, lagOf, type Reader } from './lag.ts';
 import { outputOf } from './outputs.ts';
 import type { Rows } from './run.ts';
@@ -24,14 +24,15 @@ const MOST_RESTARTS = 3;
 const RESTART_MS = 300;
 /** Time to react to SIGTERM, which a container needs to hear. The data of the run is not needed any more. */
 const STOP_MS = 300;
-/** Time for a second process to start and to join its group. */
+/** The same in a deployment. Kubernetes waits 30 seconds, but an application that still works after this time does not react. */
+const GRACE_MS = 5000;
+/** A write is held for this time while a second process joins its group. Clients would soon send the write again. */
 const JOIN_MS = 15_000;
+const MOST_JOIN_MS = 120_000;
 const TICK_MS = 50;
 const GROUP_KEY = 0;
 /** Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open transaction. */
 const LONGEST_TRANSACTION = '16m';
-/** Topics in which Kafka Streams keeps the state of an application. */
-const OF_STREAMS = /-(?:changelog|repartition)$/;
 
 export interface Exit {
   readonly status: number;
@@ -57,6 +58,14 @@ export class Trial {
   #program: Launched | undefined;
   #ended: Promise<void> = Promise.resolve();
   #second: Launched | undefined;
+  /** Whether the application is expected to end. Otherwise, it is started again when it does. */
+  endsByItself: boolean;
+  #stopping: Promise<void> = Promise.resolve();
+  /** The last change to the broker or the process. Such changes run one after the other. */
+  #change: Promise<void> = Promise.resolve();
+  /** Why the application could not be started again. */
+  #failure: { readonly cause: unknown } | undefined;
+  #writesBeforeInput = 0;
   #isClosed = false;
   #printed = { bytes: 0, atMs: 0 };
 
@@ -66,9 +75,11 @@ export class Trial {
     this.broker = broker;
     this.#laboratory = laboratory;
     this.traffic = traffic;
+    this.endsByItself = setup.input.length === 0;
   }
 
   static async open(setup: Setup, name: string): Promise<Trial> {
+    setup.progress('preparing the run');
     const folder = await setup.prepare(name);
     const broker = await setup.startBroker();
     const laboratory = await broker.laboratory;
@@ -84,9 +95,25 @@ export class Trial {
     return this.#laboratory.kafka;
   }
 
-  /** Whether the application ends by itself. */
-  get isTest(): boolean {
-    return this.#setup.input.length === 0;
+  get #inputs(): readonly string[] {
+    return [...new Set(this.#setup.input.map(({ topic }) => topic))];
+  }
+
+  isInput(topic: string): boolean {
+    return this.#setup.input.some((one) => one.topic === topic);
+  }
+
+  get isRunning(): boolean {
+    return this.#program !== undefined;
+  }
+
+  /** Whether the present process has fetched any input. Kafka Streams first restores its state from other topics. */
+  get readsInput(): boolean {
+    return this.isRunning && [...this.traffic.fetched].some((place) => this.isInput(place.replace(/-\d+$/, '')));
+  }
+
+  get hasWrittenSinceInput(): boolean {
+    return this.traffic.writes > this.#writesBeforeInput;
   }
 
   /** Whether the application has ended so often that it is not started again. */
@@ -134,26 +161,45 @@ export class Trial {
     const program = this.#setup.launch(this.broker, this.#folder);
     this.#program = program;
     this.traffic.restarted();
-    this.#ended = program.status.then((status) => this.#onExit(program, status));
+    this.#ended = program.status
+      .then((status) => this.#onExit(program, status))
+      .catch((cause: unknown) => void (this.#failure = { cause }));
   }
 
   async #onExit(program: Launched, status: number): Promise<void> {
     if (this.#program !== program) return;
     this.#program = undefined;
     this.exits.push({ status, timeMs: this.#setup.clock.now(), isAfterEvent: this.isAfterEvent, printed: this.output });
-    if (this.isTest || this.hasGivenUp) return;
-    await this.pause(RESTART_MS);
-    if (this.#isClosed) return;
-    await this.forgetProcess();
-    if (!this.#isClosed) this.start();
+    if (this.endsByItself || this.hasGivenUp) return;
+    await sleep(this.#setup.clock, RESTART_MS);
+    await this.startAgain();
+  }
+
+  /** Starts a process in place of one that has ended, unless another one runs already. */
+  startAgain(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#isClosed || this.#program !== undefined) return;
+      await this.#forgetProcess();
+      if (!this.#isClosed) this.start();
+    });
+  }
+
+  restartBroker(pauseMs: number): Promise<void> {
+    return this.#inTurn(() => this.broker.restart({ pauseMs }));
+  }
+
+  #inTurn(change: () => Promise<void>): Promise<void> {
+    const done = this.#change.then(change);
+    this.#change = done.catch(() => undefined);
+    return done;
   }
 
   /** Ends the application in a way that it cannot see coming, and waits until it has ended. */
-  async kill(signal: NodeJS.Signals = 'SIGKILL', graceMs = STOP_MS): Promise<void> {
+  kill(signal: NodeJS.Signals = 'SIGKILL', graceMs = GRACE_MS): Promise<void> {
     const program = this.#program;
     this.#program = undefined;
-    if (program === undefined) return;
-    await this.#stop(program, signal, graceMs);
+    if (program !== undefined) this.#stopping = this.#stop(program, signal, graceMs);
+    return this.#stopping;
   }
 
   async #stop(program: Launched, signal: NodeJS.Signals, graceMs: number): Promise<void> {
@@ -163,26 +209,31 @@ export class Trial {
     timer.cancel();
   }
 
-  /** Starts another process, and waits until it has joined a group. It may also end, if only one can use a port or a file. */
-  async startSecond(): Promise<void> {
-    const { clock } = this.#setup;
-    const before = await this.#countMembers();
+  /**
+   * Starts another process, and waits until it has joined a group. It may also end, if only one can use a port or a file. Throws an
+   * Error if it does neither, although the first process is a member.
+   */
+  async startSecond(release: () => void): Promise<void> {
+    const { clock, progress } = this.#setup;
+    const before = (await this.backlog()).memberCount;
     const second = this.#setup.launch(this.broker, this.#folder);
     this.#second = second;
     let hasEnded = false;
     void second.status.then(() => (hasEnded = true));
-    const deadlineMs = clock.monotonic() + JOIN_MS;
-    while (!hasEnded && clock.monotonic() < deadlineMs && (await this.#countMembers()) <= before) await this.pause(TICK_MS);
+    const startedMs = clock.monotonic();
+    progress('waiting until the second process joins the group');
+    while (!hasEnded && (await this.backlog()).memberCount <= before) {
+      const elapsedMs = clock.monotonic() - startedMs;
+      if (elapsedMs > JOIN_MS) release();
+      if (elapsedMs > JOIN_MS && before === 0) break;
+      if (elapsedMs > MOST_JOIN_MS) throw new Error('the second process has not joined the group within 2 minutes');
+      await this.pause(TICK_MS);
+    }
     this.traffic.worked();
   }
 
-  async #countMembers(): Promise<number> {
-    const groups = await describedGroups(await listedGroups(this.kafka), this.kafka, this.kafka.any);
-    return groups.reduce((sum, { members }) => sum + members.length, 0);
-  }
-
   /** Ends the sessions and the transactions of a process that has ended, so that a new one can go on at once. */
-  async forgetProcess(): Promise<void> {
+  async #forgetProcess(): Promise<void> {
     await this.expelAll();
     const { time } = this.broker;
     await time.advance(LONGEST_TRANSACTION, { keepMembers: true });
@@ -197,6 +248,7 @@ export class Trial {
 
   /** Writes records in their order within each partition. */
   async feed(records: readonly InputRecord[]): Promise<void> {
+    this.#writesBeforeInput = this.traffic.writes;
     const mapped = (await this.#setup.schemas?.mapped(records, this.broker)) ?? records;
     for (const [name, ofTopic] of groupedBy(mapped, ({ topic }) => topic)) {
       const [topic] = await topicsOf(this.kafka, [name]);
@@ -216,7 +268,11 @@ export class Trial {
   }
 
   lag(): Promise<Lag> {
-    return lagOf([...new Set(this.#setup.input.map(({ topic }) => topic))], this.kafka);
+    return lagOf(this.#inputs, this.kafka);
+  }
+
+  backlog(): Promise<Backlog> {
+    return backlogOf(this.#inputs, this.broker, this.kafka);
   }
 
   /** What the application has written, in the order of time. */
@@ -240,13 +296,25 @@ export class Trial {
   async noteStart(): Promise<void> {
     this.outputsBefore = (await this.outputs()).length;
     // The application may create its table only with the first row.
-    this.#rowsBefore = (await this.#setup.check?.(this.broker, this.#folder).catch(() => [])) ?? [];
+    this.#rowsBefore = (await this.rowsSoFar())?.after ?? [];
   }
 
-  /** Runs the command of `--check`. Returns undefined if there is none. */
-  async rows(): Promise<Rows | undefined> {
+  /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */
+  async rowsSoFar(): Promise<Rows | undefined> {
     const after = await this.#setup.check?.(this.broker, this.#folder);
-    return after === undefined ? undefined : { before: this.#rowsBefore, after };
+    return after === undefined || after instanceof Error ? undefined : { before: this.#rowsBefore, after };
+  }
+
+  /** The same at the end of the run. Throws an Error if the command fails. */
+  async rows(): Promise<Rows | undefined> {
+    const { check } = this.#setup;
+    const rows = await this.rowsSoFar();
+    if (check === undefined || rows !== undefined) return rows;
+    // The application may hold a lock on its database.
+    await this.#stopAll();
+    const after = await check(this.broker, this.#folder);
+    if (after instanceof Error) throw after;
+    return { before: this.#rowsBefore, after };
   }
 
   /** The last lines that the application printed. */
@@ -262,16 +330,25 @@ export class Trial {
     return Math.min(this.traffic.idleMs(), now - this.#printed.atMs);
   }
 
-  readonly pause = (ms: number): Promise<void> => sleep(this.#setup.clock, ms);
+  /** Throws if the proof is interrupted, or if the application could not be started again. */
+  async pause(ms: number): Promise<void> {
+    await sleep(this.#setup.clock, ms);
+    this.#setup.signal.throwIfAborted();
+    if (this.#failure !== undefined) throw this.#failure.cause;
+  }
 
-  async close(): Promise<void> {
+  async #stopAll(): Promise<void> {
     this.#isClosed = true;
     if (this.#second !== undefined) await this.#stop(this.#second, 'SIGTERM', STOP_MS);
-    await this.kill('SIGTERM');
+    await this.kill('SIGTERM', STOP_MS);
     await this.#ended;
+  }
+
+  async close(): Promise<void> {
+    await this.#stopAll();
     await this.broker.stop();
     await this.#setup.clear(this.#folder);
   }
 }
 
-const isOwn = (topic: string): boolean => topic === SCHEMAS_TOPIC || OF_STREAMS.test(topic);
+const isOwn = (topic: string): boolean => topic === SCHEMAS_TOPIC || isOfStreams(topic);

@@ -62,7 +62,7 @@ describe('blumfeld prove', () => {
       }
       return 'none';
     };
-    expect(errorOf('--only', 'killed')).to.equal('--only killed needs a service with --input TOPIC=FILE');
+    expect(errorOf('--only', 'bad-record')).to.equal('--only bad-record needs a service with --input TOPIC=FILE');
     expect(errorOf('--input', 'orders')).to.equal('--input orders has another form than TOPIC=FILE');
     expect(errorOf('--input', `orders=${folder}/none`)).to.include(`there is no file ${folder}/none`);
     expect(errorOf('--only', 'kiled')).to.equal('--only kiled is not an event; did you mean killed? See blumfeld prove --list');

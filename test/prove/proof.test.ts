@@ -35,6 +35,9 @@ function setupFor(handle: Handle, options: { readonly idempotent: boolean }, fro
     unordered: new Set(),
     at: 0.5,
     settledMs: 100,
+    stuckMs: 30_000,
+    isNamedAsTests: false,
+    progress: () => undefined,
     clock: new NodeClock(),
     signal: new AbortController().signal,
     startBroker: () => Broker.start({ port: 0, topics: { orders: 2, invoices: 2 }, settings: BROKER_SETTINGS }),
@@ -106,7 +109,13 @@ describe('Proving an application', () => {
   it('shows a new partition even to clients that ignore an error because they are rebalancing', async () => {
     const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'widened');
     const consumer = new PlainClient(address(trial.broker.bootstrapServers));
-    const input = await eventNamed('more-partitions').pass?.({ trial, before: [], after: INPUT, release: () => undefined });
+    const input = await eventNamed('more-partitions').pass?.({
+      trial,
+      before: [],
+      after: INPUT,
+      holdMs: 0,
+      release: () => undefined,
+    });
     expect(input?.some(({ partition }) => partition === 2)).to.equal(true);
     const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const fetch = { maxWaitMs: 10, minBytes: 1, topics: [{ topic: 'orders', partitions }] };
@@ -215,6 +224,7 @@ function setupForTests(options: { readonly idempotent: boolean }): Setup {
   return {
     ...setupFor(bill, options),
     input: [],
+    isNamedAsTests: true,
     output: () => printed,
     launch: (broker) => ({ status: test(broker), signal: () => undefined }),
   };

@@ -19,14 +19,17 @@ import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
 
 export const PROVE_FLAGS = {
   input: repeated('TOPIC=FILE', 'records for a service, as `blumfeld consume --json` prints them', {
-    otherwise: 'COMMAND ends by itself, like tests',
+    otherwise: 'COMMAND runs tests, or is a producer',
   }),
   'from-schema-registry': single('URL', 'schema registry from which [the schemas of the input](prove.md#schemas) are copied', {
     otherwise: 'those of `--schema`',
   }),
   'from-schema-registry-ca': single('FILE', 'PEM file with its CA'),
   between: single('COMMAND', "runs before each run, for example to empty the application's database"),
-  check: single('COMMAND', 'runs after each run and prints what the application has stored elsewhere, one row on each line'),
+  check: single(
+    'COMMAND',
+    'prints what the application has stored elsewhere, one row on each line; the rows are compared like records',
+  ),
   port: single('PORT', "the broker's port in every run, for an application whose address is in a file", {
     parse: portOf,
     otherwise: 'a free port',
@@ -56,6 +59,8 @@ export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
   readonly schemas: InputSchemas;
   readonly events: readonly Event[];
+  /** Whether `--only` names the events. */
+  readonly isChosen: boolean;
   readonly between: string | undefined;
   readonly check: string | undefined;
   /** Undefined: exactly-once if the application writes in transactions. */
@@ -95,7 +100,8 @@ export function proveOptions(
     },
     input,
     schemas: new SchemaMapping(sourceRegistryOf(values), environment['SCHEMA_REGISTRY_URL'] !== undefined),
-    events: input.length > 0 ? events : forTests(events, values.only.length > 0),
+    events: input.length > 0 ? events : withoutInput(events, values.only.length > 0),
+    isChosen: values.only.length > 0,
     between: values.between,
     check: values.check,
     isExactlyOnce: promise === undefined ? undefined : promise === 'exactly-once',
@@ -127,7 +133,7 @@ function eventsOf(only: readonly string[], without: readonly string[]): readonly
 }
 
 /** Leaves out the events that need the input of a service. */
-function forTests(events: readonly Event[], isChosen: boolean): readonly Event[] {
+function withoutInput(events: readonly Event[], isChosen: boolean): readonly Event[] {
   const missing = events.find(({ needsInput }) => needsInput === true);
   if (isChosen && missing !== undefined) throw new Error(`--only ${missing.name} needs a service with --input TOPIC=FILE`);
   return events.filter(({ needsInput }) => needsInput !== true);

@@ -8,7 +8,7 @@ import { isAccepted } from '../../prove/accepted.ts';
 import { junitOf } from '../../prove/junit.ts';
 import { baselineOf } from '../../prove/baseline.ts';
 import { type Outcome, strike } from '../../prove/proof.ts';
-import { EVENTS } from '../../prove/events.ts';
+import { type Event, EVENTS } from '../../prove/events.ts';
 import { EXIT, exitCodeOf, jsonOf, lineOf, reportOf } from '../../prove/report.ts';
 import type { Setup } from '../../prove/setup.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -18,6 +18,7 @@ import type { Files } from '../../world/files.ts';
 import { shownLines } from '../client/output.ts';
 import { command } from '../command.ts';
 import { splitAtCommand } from '../run/options.ts';
+import { Progress } from './progress.ts';
 import { setupOf } from './setup.ts';
 import { PROVE_FLAGS, proveOptions, type ProveOptions } from './options.ts';
 import { onSignals } from '../signals.ts';
@@ -37,34 +38,59 @@ export const PROVE = command({
     const files = new NodeFiles();
     const options = proveOptions(args, process.env, files);
     const interruption = new AbortController();
-    onSignals(() => interruption.abort(new Error('interrupted')));
-    const clock = new NodeClock();
-    return proveAll(
-      options,
-      setupOf(options, { clock, files, interruption }, (sources) => Broker.startFrom(sources)),
-      files,
+    // Node.js would end with exit code 1, which says that the application has failed.
+    onSignals(
+      () => interruption.abort(new Error('interrupted')),
+      () => process.exit(EXIT.unusable),
     );
+    process.on('uncaughtException', (error) => {
+      process.exitCode = EXIT.unusable;
+      interruption.abort(new Error(`not judged, because prove itself has failed: ${messageOf(error)}`));
+    });
+    const clock = new NodeClock();
+    const progress = new Progress(clock, (text) => process.stderr.write(text));
+    const machine = { clock, files, interruption, progress: (state: string) => void (progress.state = state) };
+    try {
+      return await proveAll(
+        options,
+        setupOf(options, machine, (sources) => Broker.startFrom(sources)),
+        files,
+        progress,
+      );
+    } finally {
+      progress.end();
+    }
   },
 });
 
-async function proveAll(options: ProveOptions, setup: Setup, files: Files): Promise<number> {
+async function proveAll(options: ProveOptions, setup: Setup, files: Files, progress: Progress): Promise<number> {
   const { json, junit, accepted, command, again } = options;
   if (junit !== undefined) files.makeDirectory(dirname(junit));
   const startedMs = setup.clock.monotonic();
-  const show = (text: string): void => void (json || process.stderr.write(shownLines(text)));
-  show(setup.input.length > 0 ? 'Two runs without an event\n' : `Two runs without an event, until ${command[0]} ends\n`);
+  progress.begin('without an event');
+  if (!json) progress.show('Two runs without an event');
   const baseline = await baselineOf(setup, options.isExactlyOnce);
   const outcomes: Outcome[] = [];
-  for (const event of options.events) {
+  for (const event of baseline.quiet.kind === 'tests' ? eventsForTests(options) : options.events) {
+    progress.begin(event.name);
     const outcome = await strike(setup, event, baseline);
     outcomes.push(outcome);
     if (json) process.stdout.write(`${jsonOf(outcome, baseline.notes)}\n`);
-    else show(`${lineOf(outcome)}\n`);
+    else progress.show(lineOf(outcome));
   }
+  setup.signal.throwIfAborted();
   const totalMs = setup.clock.monotonic() - startedMs;
   const isKnown = (outcome: Outcome): boolean => isAccepted(outcome, accepted);
   const proof = { baseline, outcomes, totalMs, isKnown, again };
   if (!json) process.stdout.write(shownLines(reportOf(proof)));
   if (junit !== undefined) files.writeFile(junit, junitOf(command.join(' '), proof));
   return exitCodeOf(proof);
+}
+
+/** Leaves out the events that end the process, because tests cannot continue where they were. */
+function eventsForTests({ events, isChosen }: ProveOptions): readonly Event[] {
+  const stopping = events.find(({ stop }) => stop !== undefined);
+  if (isChosen && stopping !== undefined)
+    throw new Error(`--only ${stopping.name} needs a producer, or a service with --input TOPIC=FILE; this command runs tests`);
+  return events.filter(({ stop }) => stop === undefined);
 }

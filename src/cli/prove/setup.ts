@@ -1,5 +1,5 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Broker, BrokerSources } from '../../broker/broker.ts';
 import { BROKER_SETTINGS, type Setup } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -12,18 +12,24 @@ import { environmentFor } from '../run/environment.ts';
 
 const OUTPUT = 'output.log';
 const SETTLED_MS = 1500;
+/** Longer than the commit interval of Kafka Streams, and than the session of a member that has gone. */
+const STUCK_MS = 60_000;
+/** A word of a command line that runs tests: `npm test`, `pytest`, `mvn verify`, `orders.spec.js`. */
+const OF_TESTS =
+  /(?:^|[^a-z])(?:tests?|specs?|e2e|verify|pytest|unittest|jest|vitest|mocha|rspec|phpunit|ctest|tox)(?:$|[^a-z])/i;
 const DEFAULTS = { origin: 'default', values: new Map(Object.entries(BROKER_SETTINGS)) };
 
 interface Machine {
   readonly clock: Clock;
   readonly files: Files;
+  readonly progress: Setup['progress'];
   /** Stops the proof for a reason. */
   readonly interruption: AbortController;
 }
 
 export function setupOf(
   options: ProveOptions,
-  { clock, files, interruption }: Machine,
+  { clock, files, interruption, progress }: Machine,
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): Setup {
   const { command, input, ignored, unordered, at, keep, between, check } = options;
@@ -36,7 +42,10 @@ export function setupOf(
     unordered,
     at,
     settledMs: SETTLED_MS,
+    stuckMs: STUCK_MS,
+    isNamedAsTests: command.some((word) => OF_TESTS.test(basename(word))),
     clock,
+    progress,
     signal: interruption.signal,
     async startBroker() {
       const broker = await startBroker({ ...options.broker, sources: [DEFAULTS, ...options.broker.sources], requests: true });

@@ -34,8 +34,13 @@ export async function runBetween(command: string, variables: Environment, folder
     throw new Error(`--between ${command} ended with exit code ${status}\n${lastLines(machine.files, path)}`.trimEnd());
 }
 
-/** Returns the lines of standard output. Throws an Error if the command fails, does not end, or prints too much. */
-export async function rowsOf(command: string, variables: Environment, folder: string, machine: Machine): Promise<string[]> {
+/** Returns the lines of standard output. Returns an Error if the command fails, and throws one if it exceeds a limit. */
+export async function rowsOf(
+  command: string,
+  variables: Environment,
+  folder: string,
+  machine: Machine,
+): Promise<string[] | Error> {
   const { clock, files } = machine;
   const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
   for (const path of Object.values(paths)) files.writeFile(path, '');
@@ -48,7 +53,7 @@ export async function rowsOf(command: string, variables: Environment, folder: st
       throw new Error(`--check ${command} has not ended after ${CHECK_SECONDS} s; it has to print the rows and end`);
   });
   if (status !== 0)
-    throw new Error(
+    return new Error(
       `--check ${command} ended with exit code ${status}\n${lastLines(files, paths.errors, SHOWN_LINES)}`.trimEnd(),
     );
   return fileText(files.readFile(paths.output))

@@ -132,6 +132,8 @@ export interface ActiveFault extends Fault {
   calls: number;
   /** Absent if the fault counts only the requests to this broker. */
   readonly count?: SharedCount | undefined;
+  /** Requests for which this function returns false do not count. */
+  matches?: (request: Pick<FaultHit, 'clientId' | 'correlationId'>) => boolean;
 }
 
 export interface FaultyBroker {

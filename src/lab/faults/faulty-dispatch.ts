@@ -56,7 +56,7 @@ export class FaultyDispatch {
     if (fault.scope.clientId === undefined && isOfBroker(head, request)) return go(head);
     if (fault.effect.kind === 'error' && !isPossible(fault.effect.code, request, head.served.name)) return go(head);
     const hit = this.#partsOf(request, head, fault.scope);
-    if (hit.length === 0 || !isHit(fault)) return go(head);
+    if (hit.length === 0 || fault.matches?.(head) === false || !isHit(fault)) return go(head);
     this.#note(fault, head, hit);
     // Keeps the layer installed for a delayed request, because this may be the last hit of the last fault.
     const release = this.#source.hold();

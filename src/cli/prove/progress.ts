@@ -1,0 +1,44 @@
+/** Tells the user what a proof is doing, so that it is never silent for long. */
+import type { Clock } from '../../world/clock.ts';
+import { secondsOf } from '../../prove/waiting.ts';
+import { shownLines } from '../client/output.ts';
+
+/** Half of the ten seconds that the manual promises, because timers are late on a busy machine. */
+const EVERY_MS = 5000;
+
+export class Progress {
+  readonly #clock: Clock;
+  readonly #write: (text: string) => void;
+  #step = '';
+  #startedMs = 0;
+  #timer: { cancel(): void } | undefined;
+  /** What the present step is waiting for. */
+  state = '';
+
+  constructor(clock: Clock, write: (text: string) => void) {
+    this.#clock = clock;
+    this.#write = write;
+  }
+
+  begin(step: string): void {
+    this.#step = step;
+    this.#startedMs = this.#clock.monotonic();
+    if (this.#timer === undefined) this.#wait();
+  }
+
+  show(line: string): void {
+    this.#write(shownLines(`${line}\n`));
+    this.#wait();
+  }
+
+  end(): void {
+    this.#timer?.cancel();
+  }
+
+  #wait(): void {
+    this.#timer?.cancel();
+    this.#timer = this.#clock.after(EVERY_MS, () =>
+      this.show(`    ...  ${this.#step}, ${secondsOf(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`),
+    );
+  }
+}
