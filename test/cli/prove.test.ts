@@ -7,6 +7,7 @@ import { argumentsOf } from '../../src/cli/arguments.ts';
 import { PROVE } from '../../src/cli/prove/prove.ts';
 import { proveOptions } from '../../src/cli/prove/options.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
+import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 describe('blumfeld prove', () => {
@@ -79,11 +80,23 @@ describe('blumfeld prove', () => {
     expect(existsSync(join(folder, 'reports'))).to.equal(true);
   });
 
+  it('gives the broker the port of --port, and shows its progress in a pipe, also with --json', async () => {
+    const port = await freePort();
+    const stop = join(folder, 'stop');
+    const wait = `echo $KAFKA_BOOTSTRAP_SERVERS; until [ -e ${stop} ]; do sleep 0.1; done; exit 3`;
+    const { child, ended } = runCommand(['prove', '--json', '--port', String(port), '--', 'sh', '-c', wait], { TMPDIR: folder });
+    child.stderr?.once('data', () => writeFileSync(stop, ''));
+    const { code, stdout, stderr } = await ended;
+    expect([code, stdout]).to.deep.equal([2, '']);
+    expect(stderr).to.match(/^ +\.\.\. {2}without an event, \d+ s: /);
+    expect(stderr).to.include(`127.0.0.1:${port}`);
+  });
+
   it('ends with exit code 2 if the application does not start', async () => {
     for (const kind of [['--input', `orders=${input}`], []]) {
       const { code, stderr } = await runCommand(['prove', ...kind, '--', 'no-such-command'], { TMPDIR: folder }).ended;
       expect(code).to.equal(2);
-      expect(stderr).to.match(/^Two runs without an event.*\nblumfeld: no-such-command is not a command\n$/);
+      expect(stderr).to.match(/^Two runs without an event\n(?: +\.\.\. .*\n)*blumfeld: no-such-command is not a command\n$/);
     }
   });
 });

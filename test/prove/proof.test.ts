@@ -192,30 +192,54 @@ describe('Proving an application', () => {
     expect([right.verdict, right.note, right.struck?.api]).to.deep.equal(['survived', undefined, 'Produce']);
   });
 
+  it('strikes each topic that tests write, even one with few of the writes', async () => {
+    const { verdict, struck } = await outcomeOf('lost-answer', setupForTests({ idempotent: false }, 12));
+    expect(verdict).to.equal('failed');
+    expect(struck?.topic).to.match(/^orders-/);
+  });
+
+  it('does not judge tests that fail only once, or that then also fail without an event', async () => {
+    const notes = [[3], [3, 4, 5]].map(async (failing) => {
+      const setup = setupForTests({ idempotent: true });
+      let runs = 0;
+      const launch: Setup['launch'] = (broker, folder) => {
+        const { status, signal } = setup.launch(broker, folder);
+        return { signal, status: status.then((code) => (failing.includes(++runs) ? 1 : code)) };
+      };
+      const { verdict, note } = await outcomeOf('lost-answer', { ...setup, launch });
+      return `${verdict}: ${note}`;
+    });
+    expect(await Promise.all(notes)).to.deep.equal([
+      'not-judged: the command failed, but not in 2 more runs with the event at the same request',
+      'not-judged: the command failed, but the tests now also fail without any event',
+    ]);
+  });
+
   it('accepts that tests fail when a write is refused', async () => {
     const { verdict, note } = await outcomeOf('refused-write', setupForTests({ idempotent: true }));
     expect([verdict, note]).to.deep.equal(['survived', 'the test writes failed, so the error was noticed']);
   });
 });
 
-/** A test that writes four orders to a topic with a random name and counts them. */
-function setupForTests(options: { readonly idempotent: boolean }): Setup {
+/** A test that writes four orders to a topic with a random name and counts them. It first writes `others` records elsewhere. */
+function setupForTests(options: { readonly idempotent: boolean }, others = 0): Setup {
   let printed = '';
   async function test(broker: Broker): Promise<number> {
     printed = '';
     const topic = `orders-${randomUUID()}`;
-    const producer = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING }).producer({
-      ...options,
-      maxInFlightRequests: 1,
-    });
+    const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+    const producer = kafka.producer({ ...options, maxInFlightRequests: 1 });
+    const careful = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
     try {
+      if (others > 0) await careful.connect();
+      for (let n = 0; n < others; n++) await careful.send({ topic: 'invoices', messages: [{ value: `invoice ${n}` }] });
       await producer.connect();
       for (const value of ['1', '2', '3', '4']) await producer.send({ topic, messages: [{ key: 'a', value }] });
     } catch {
       printed = 'not ok 1 - writes';
       return 1;
     } finally {
-      await producer.disconnect();
+      await Promise.all([producer.disconnect(), careful.disconnect()]);
     }
     const count = (await broker.messages(topic)).length;
     printed = count === 4 ? 'ok 1 - counts orders' : 'not ok 1 - counts orders';

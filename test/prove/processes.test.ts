@@ -1,0 +1,99 @@
+/** Proves sinks and producers that run as processes, with shorter times than the command has. */
+import { expect } from 'chai';
+import { Broker } from '../../src/broker/broker.ts';
+import { argumentsOf } from '../../src/cli/arguments.ts';
+import { proveOptions } from '../../src/cli/prove/options.ts';
+import { PROVE } from '../../src/cli/prove/prove.ts';
+import { setupOf } from '../../src/cli/prove/setup.ts';
+import { baselineOf } from '../../src/prove/baseline.ts';
+import { EVENTS } from '../../src/prove/events.ts';
+import { type Outcome, strike } from '../../src/prove/proof.ts';
+import type { Setup } from '../../src/prove/setup.ts';
+import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeFiles } from '../../src/world/node-files.ts';
+
+const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
+let proofs = 0;
+
+function setupWith(...args: string[]): Setup {
+  const files = new NodeFiles();
+  const options = proveOptions(argumentsOf('prove', PROVE, args), {}, files);
+  const machine = { clock: new NodeClock(), files, interruption: new AbortController(), progress: () => undefined };
+  const setup = setupOf(options, machine, (sources) => Broker.startFrom(sources));
+  const number = proofs++;
+  return { ...setup, settledMs: 200, prepare: (run) => setup.prepare(`${number}-${run}`) };
+}
+
+function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): Setup {
+  const command = ['env', `MISTAKE=${mistake}`, process.execPath, 'compat/prove/node/sink.mjs'];
+  return { ...setupWith('--topic', 'orders:2', '--check', check, '--', ...command), input: ORDERS };
+}
+
+const relay = (...variables: string[]): Setup => ({
+  ...setupWith('--topic', 'events', '--', 'env', ...variables, process.execPath, 'compat/prove/node/relay.mjs'),
+  stuckMs: 5000,
+});
+
+async function outcomesOf(setup: Setup, ...names: string[]): Promise<Outcome[]> {
+  const baseline = await baselineOf(setup, undefined);
+  return Promise.all(EVENTS.filter(({ name }) => names.includes(name)).map((event) => strike(setup, event, baseline)));
+}
+
+const costsOf = (outcomes: readonly Outcome[]): string[] =>
+  outcomes.map(({ verdict, lost, doubled, note }) => {
+    if (verdict === 'not-judged') return `not judged: ${note}`;
+    if (lost.length > 0) return 'lost';
+    return doubled.length > 0 ? 'doubled' : verdict;
+  });
+
+const errorOf = (setup: Setup): Promise<string> =>
+  baselineOf(setup, undefined).then(
+    () => 'none',
+    (error: Error) => error.message,
+  );
+
+describe('Proving a process', () => {
+  it('finds the rows that a sink loses or doubles when it is killed', async () => {
+    const mistakes = ['', 'commits-first', 'commits-on-timer', 'inserts-twice'];
+    const outcomes = await Promise.all(mistakes.map((mistake) => outcomesOf(sink(mistake), 'killed')));
+    expect(costsOf(outcomes.flat())).to.deep.equal(['survived', 'lost', 'lost', 'doubled']);
+  });
+
+  it('reports a sink that exits at a bad record, with what it printed', async () => {
+    const [outcome] = await outcomesOf(sink('dies-of-bad-record'), 'bad-record');
+    expect(outcome).to.deep.include({ verdict: 'failed', halt: 'exits at a bad record', exits: [3, 3, 3, 3] });
+    expect(outcome?.printed).to.include('cannot read the order');
+  });
+
+  it('judges nothing if the check fails or prints too much', async () => {
+    const [failing, endless] = await Promise.all([errorOf(sink('', 'echo no table >&2; exit 4')), errorOf(sink('', 'yes'))]);
+    expect(failing).to.match(/ended with exit code 4\nno table$/);
+    expect(endless).to.include('prints more than 16 MiB');
+  });
+
+  it('kills producers, whether they end or not, and starts one again that exits while the broker restarts', async () => {
+    const [right, wrong, job, endless] = await Promise.all([
+      outcomesOf(relay(), 'killed', 'broker-restarts'),
+      outcomesOf(relay('MISTAKE=marks-first'), 'killed'),
+      outcomesOf(relay('MISTAKE=marks-first', 'ENDS=1'), 'deployed'),
+      errorOf(relay('MISTAKE=never-quiet')),
+    ]);
+    expect(costsOf([...right, ...wrong, ...job])).to.deep.equal(['doubled', 'survived', 'lost', 'lost']);
+    expect(right[1]?.exits).to.deep.equal([1]);
+    expect(endless).to.match(/^the application still writes after/);
+  });
+
+  it('leaves an event not judged if the proof itself fails', async () => {
+    const setup = relay('ENDS=1');
+    const baseline = await baselineOf(setup, undefined);
+    const broken = { ...setup, prepare: () => Promise.reject(new Error('the disk is full')) };
+    const outcomes = await Promise.all(EVENTS.slice(0, 1).map((event) => strike(broken, event, baseline)));
+    expect(costsOf(outcomes)).to.deep.equal(['not judged: the disk is full']);
+  });
+
+  it('tells tests from producers by their command line', () => {
+    const commands = ['npm test', 'npm run test:e2e', 'mvn verify', 'python -m pytest', 'node tests/relay.js', 'node latest.js'];
+    const found = commands.map((command) => setupWith('--', ...command.split(' ')).isNamedAsTests);
+    expect(found).to.deep.equal([true, true, true, true, false, false]);
+  });
+});
