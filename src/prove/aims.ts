@@ -30,7 +30,9 @@ export function aimsOf(event: Event, quiet: Quiet, { check }: Pick<Setup, 'check
   if (!isSink) return atWrites;
   if (event.stop === undefined) return event.needsInput === true ? [{ isCommit: true }] : atWrites;
   // A stored commit shows work that was not done before it. A lost commit shows work that must not be done twice.
-  return [{ isCommit: true, isStored: true }, { isCommit: true }, ...(counts.has('Produce') ? atWrites : [])];
+  const stored: Aim = { isCommit: true, isStored: true };
+  // The kill races with that work, and may come too late on a busy machine. So it gets a second try.
+  return [stored, ...(event.stop === 'SIGKILL' ? [stored] : []), { isCommit: true }, ...(counts.has('Produce') ? atWrites : [])];
 }
 
 /** Says what happened, for people. */

@@ -237,11 +237,12 @@ async function replace({ trial, release, holdMs }: Moment, signal: NodeJS.Signal
   if (signal === 'SIGKILL') await trial.pause(holdMs);
   const isEnding = trial.kill(signal);
   // An application that ends at once leaves the write behind. Others wait for its answer.
-  if (signal === 'SIGTERM') {
-    await Promise.race([isEnding, trial.pause(EARLY_COMMIT_MS)]);
-    release();
-  }
+  const hasEnded =
+    signal === 'SIGKILL' || (await Promise.race([isEnding.then(() => true), trial.pause(EARLY_COMMIT_MS)])) === true;
+  if (!hasEnded) release();
   await isEnding;
+  // The broker may not have noticed yet that the connection is closed.
+  for (const fault of trial.broker.faults.list()) fault.drop();
   await trial.startAgain();
 }
 

@@ -14,6 +14,7 @@ const STARTUP_MS = 90_000;
 const MOST_STARTUP_MS = 300_000;
 /** The same for an application that already reads other partitions of the input. */
 const READS_OTHERS_MS = 30_000;
+const MS_PER_SECOND = 1000;
 const BEFORE_EVENT = 2 / 3;
 /** Records arrive at most this long before a commit that is due, and the last one this shortly before it. */
 const LONGEST_LEAD_MS = 1000;
@@ -113,11 +114,14 @@ async function feedBeforeCommit(
   await catchUp(trial, setup, quiet, () => false);
   const firstMs = await commitAfter(1);
   const secondMs = await commitAfter(1);
-  const intervalMs = secondMs - firstMs;
+  // A commit may be late, but never early, and long intervals are whole seconds.
+  const measuredMs = secondMs - firstMs;
+  const intervalMs = Math.round(measuredMs / MS_PER_SECOND) * MS_PER_SECOND || measuredMs;
+  const dueMs = Math.min(secondMs, firstMs + intervalMs) + intervalMs;
   armNow();
   for (const leadMs of leadsOf(left.length, intervalMs)) {
     if (hasStruck()) break;
-    const waitMs = secondMs + intervalMs - leadMs - clock.now();
+    const waitMs = dueMs - leadMs - clock.now();
     if (waitMs > 0) await trial.pause(waitMs);
     await trial.feed(left.splice(0, 1));
   }

@@ -84,7 +84,9 @@ describe('blumfeld prove', () => {
     const port = await freePort();
     const stop = join(folder, 'stop');
     const wait = `echo $KAFKA_BOOTSTRAP_SERVERS; until [ -e ${stop} ]; do sleep 0.1; done; exit 3`;
-    const { child, ended } = runCommand(['prove', '--json', '--port', String(port), '--', 'sh', '-c', wait], { TMPDIR: folder });
+    const { process: child, ended } = runCommand(['prove', '--json', '--port', String(port), '--', 'sh', '-c', wait], {
+      TMPDIR: folder,
+    });
     child.stderr?.once('data', () => writeFileSync(stop, ''));
     const { code, stdout, stderr } = await ended;
     expect([code, stdout]).to.deep.equal([2, '']);

@@ -232,7 +232,7 @@ function setupForTests(options: { readonly idempotent: boolean }, others = 0): S
     const careful = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
     try {
       if (others > 0) await careful.connect();
-      for (let n = 0; n < others; n++) await careful.send({ topic: 'invoices', messages: [{ value: `invoice ${n}` }] });
+      for (let n = 0; n < others; n++) await careful.send({ topic: 'invoices', messages: [{ key: 'a', value: `invoice ${n}` }] });
       await producer.connect();
       for (const value of ['1', '2', '3', '4']) await producer.send({ topic, messages: [{ key: 'a', value }] });
     } catch {

@@ -10,7 +10,7 @@ const consumer = new Kafka({ brokers: servers.split(','), logLevel: logLevel.ERR
 appendFileSync(table, '');
 
 async function insert({ value }) {
-  await sleep(mistake === 'commits-on-timer' ? 100 : 5);
+  await sleep(mistake === 'commits-on-timer' ? 400 : 5);
   const { id } = JSON.parse(value.toString());
   const row = `order ${id}`;
   if (mistake === 'inserts-twice' || !readFileSync(table, 'utf8').split('\n').includes(row)) appendFileSync(table, `${row}\n`);
