@@ -1,7 +1,7 @@
 /** Turns the lines that `--check` prints into records without a key, so that they are compared field by field. */
 import { structureOf } from '../basics/json.ts';
 import { type OutputRecord, without } from './comparison.ts';
-import type { Rows } from './run.ts';
+import type { Rows } from './setup.ts';
 
 /** Stands for the topic of rows. No topic can have this name. */
 export const ROWS = '(check)';

@@ -5,6 +5,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Reader } from './lag.ts';
 import { advancing, ALL_REPLICAS, COMMITS, isOfStreams, OF_MEMBERS, writeIn } from './requests.ts';
+import type { Rows } from './setup.ts';
 import { stableNames } from './topic-names.ts';
 import type { Exit, Trial } from './trial.ts';
 
@@ -34,13 +35,6 @@ export interface Quiet {
   readonly durationMs: number;
   /** Whether these outputs contain all that the application should write. */
   isComplete(outputs: readonly OutputRecord[], rows?: Rows): boolean;
-}
-
-/** What the command of `--check` has printed, one row on each line. */
-export interface Rows {
-  /** Before the application got any input. Empty if the command failed then, for example because a table was missing. */
-  readonly before: readonly string[];
-  readonly after: readonly string[];
 }
 
 export interface Run {

@@ -25,6 +25,13 @@ export interface InputSchemas {
 /** All records stay, so that they can be compared later, even if a week passes for the broker. */
 export const BROKER_SETTINGS = { 'log.retention.ms': '-1', 'log.cleaner.enable': 'false' };
 
+/** What the command of `--check` has printed, one row on each line. */
+export interface Rows {
+  /** Before the application got any input. Empty if the command failed then, for example because a table was missing. */
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+}
+
 /** The running application. */
 export interface Launched {
   /** The exit code as in a shell. */

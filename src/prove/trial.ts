@@ -6,6 +6,7 @@ import { produceBatch } from '../client/writer/produce-request.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
+import { Refusal } from '../wire/refusal.ts';
 import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
@@ -13,8 +14,7 @@ import { type Backlog, backlogOf } from './backlog.ts';
 import { isOfStreams } from './requests.ts';
 import { type Lag, lagOf, type Reader } from './lag.ts';
 import { outputOf } from './outputs.ts';
-import type { Rows } from './run.ts';
-import type { InputRecord, Launched, Setup } from './setup.ts';
+import type { InputRecord, Launched, Rows, Setup } from './setup.ts';
 import { Traffic } from './traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
@@ -30,6 +30,7 @@ const GRACE_MS = 5000;
 const JOIN_MS = 15_000;
 const MOST_JOIN_MS = 120_000;
 const TICK_MS = 50;
+const MOST_TRIES = 400;
 const GROUP_KEY = 0;
 /** Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open transaction. */
 const LONGEST_TRANSACTION = '16m';
@@ -268,11 +269,23 @@ export class Trial {
   }
 
   lag(): Promise<Lag> {
-    return lagOf(this.#inputs, this.kafka);
+    return this.#onceLoaded(() => lagOf(this.#inputs, this.kafka));
   }
 
   backlog(): Promise<Backlog> {
-    return backlogOf(this.#inputs, this.broker, this.kafka);
+    return this.#onceLoaded(() => backlogOf(this.#inputs, this.broker, this.kafka));
+  }
+
+  /** The broker refuses questions about a group or a topic while it creates or loads them. */
+  async #onceLoaded<T>(ask: () => Promise<T>): Promise<T> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!(error instanceof Refusal) || tries === MOST_TRIES) throw error;
+      }
+      await this.pause(TICK_MS);
+    }
   }
 
   /** What the application has written, in the order of time. */
