@@ -38,8 +38,10 @@ describe('the notices', function () {
   it('contain the version and licence of packages in the command and in the console', () => {
     const notices = readFileSync(join('build/bin', NOTICES), 'utf8');
     const files = {
+      '@msgpack/msgpack': 'LICENSE',
       '@preact/signals-core': 'LICENSE',
       assemblyscript: 'NOTICE',
+      fflate: 'LICENSE',
       preact: 'LICENSE',
       protobufjs: 'LICENSE',
       typebox: 'license',

@@ -5,7 +5,8 @@ import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../client/reader/fetch.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { clientCommand, type Session } from './client/command.ts';
+import { type Action, clientCommand, type Session } from './client/command.ts';
+import { FORMAT_FLAGS, FormatDecoder, loadFormats, PARTS } from './client/data-formats.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { type Output, warn } from './client/output.ts';
 import { recordFormat, type TopicRecord } from './client/record-format.ts';
@@ -29,6 +30,7 @@ export const CONSUME = clientCommand({
     format: single('FORMAT', FORMAT, { default: '%s\\n' }),
     group: single('NAME', 'joins this group, continues at its committed offsets, and runs until it is stopped'),
     uncommitted: toggle('includes records of open and aborted transactions'),
+    ...FORMAT_FLAGS,
     ...SCHEMA_FLAGS,
   },
   action(values, topics) {
@@ -39,13 +41,20 @@ export const CONSUME = clientCommand({
     const max = values.max ?? Infinity;
     const isolationLevel = values.uncommitted ? READ_UNCOMMITTED : READ_COMMITTED;
     const schemasFor = schemasOf(values);
-    const printerFor = (session: Session) => {
-      const schemas = schemasFor(session.client);
-      return new Printer(session.out, max, async (one) => {
-        const record = (await schemas?.decoded(one)) ?? one;
-        return session.isJson ? Buffer.from(`${jsonLine(record)}\n`) : format(record, session.out.isTerminal);
-      });
-    };
+    const formats = { key: values['key-format'], value: values['value-format'] };
+    const otherParts = PARTS.filter((part) => formats[part] === undefined);
+    const printing =
+      (read: (session: Session, printer: Printer) => Promise<void>): Action =>
+      async (session) => {
+        const schemas = schemasFor(session.client);
+        const decoder = new FormatDecoder(await loadFormats(formats));
+        const printer = new Printer(session.out, max, async (one) => {
+          const record = decoder.decoded((await schemas?.decoded(one, otherParts)) ?? one);
+          return session.isJson ? Buffer.from(`${jsonLine(record)}\n`) : format(record, session.out.isTerminal);
+        });
+        await read(session, printer);
+        decoder.end();
+      };
     const { group } = values;
     if (group !== undefined) {
       if (typeof from === 'object' || values.partition.length > 0)
@@ -53,11 +62,11 @@ export const CONSUME = clientCommand({
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
       const reader = { isolationLevel, autoOffsetReset: from === 'latest' ? from : 'earliest', warn } as const;
-      return (session) => consumeAsMember(session, topic, group, reader, printerFor(session));
+      return printing((session, printer) => consumeAsMember(session, topic, group, reader, printer));
     }
     const partitions = values.partition.flatMap((text) => text.split(',')).map(partitionOf);
     const options = { partitions, from, isFollowing: values.follow, isolationLevel };
-    return (session) => consume(session, topic, options, printerFor(session));
+    return printing((session, printer) => consume(session, topic, options, printer));
   },
 });
 

@@ -3,14 +3,16 @@ import type { KafkaClient } from '../client/kafka-client.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { nearestName } from '../basics/nearest-name.ts';
 import { clientCommand, type Session } from './client/command.ts';
+import { encoderOf, FORMAT_FLAGS, loadFormats, PARTS } from './client/data-formats.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
 import { ACKS, deliveryMsOf } from './client/producer-configs.ts';
-import { type Encode, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
+import { type Encoder, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
 import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
 import { SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
+import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { messageOf } from '../basics/thrown.ts';
 import { oneOf, repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
@@ -23,6 +25,7 @@ const FLAGS = {
   delimiter: single('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
   compression: single('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', { parse: oneOf(CODEC_NAMES), default: 'none' }),
   acks: single('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
+  ...FORMAT_FLAGS,
   'key-schema': single('SUBJECT', 'encodes JSON keys by the latest schema of this subject, or by the schema with this id', {
     otherwise: '`TOPIC-key`, if it exists',
   }),
@@ -45,11 +48,13 @@ export const PRODUCE = clientCommand({
     const readerWith = values.json ? jsonReader : plainReader(values);
     const encodersFor = encodersOf(values, topic);
     const delimiter = unescaped(values.delimiter);
+    const valueFormat = values['value-format'];
     return async (session) => {
       const encoders = await encodersFor(session);
       const read = readerWith(encoders);
       if (records.length > 0) return produce(session, options, read, [records.map((text) => Buffer.from(text))]);
-      if (!values.json && encoders.value === undefined)
+      // An empty line is a text, but no other value.
+      if (!values.json && (encoders.value === undefined || (valueFormat !== undefined && isText(valueFormat))))
         return produce(session, options, read, piecesOf(process.stdin, delimiter));
       const lines = new JsonLines(delimiter);
       return produce(session, options, read, lines.ofStream(process.stdin), lines);
@@ -86,32 +91,50 @@ async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<v
 /** By default, the topic determines the subjects of its schemas. */
 function encodersOf(values: Values<typeof FLAGS>, topic: string): (session: Session) => Promise<Encoders> {
   const schemasFor = schemasOf(values);
+  const formats = { key: formatOf(values, 'key'), value: formatOf(values, 'value') };
   return async ({ client }) => {
+    const loaded = await loadFormats(formats);
+    const chosen = { key: loaded.key && encoderOf(loaded.key), value: loaded.value && encoderOf(loaded.value) };
+    if (PARTS.every((part) => chosen[part] !== undefined)) return chosen;
     const schemas = schemasFor(client);
     const isNamed = (values['key-schema'] ?? values['value-schema']) !== undefined;
-    if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return {};
-    const encoderOf = async (part: 'key' | 'value'): Promise<Encode | undefined> => {
+    if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return chosen;
+    const bySchema = async (part: 'key' | 'value'): Promise<Encoder | undefined> => {
       const given = values[`${part}-schema`];
       const subject = `${topic}-${part}`;
-      const encode = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.message : undefined);
-      if (encode === undefined && given !== undefined) throw new Failure(`There is no schema ${given}`, EXIT.missing);
-      return encode;
+      const encoder = await schemas?.encoder(given ?? subject, subject, part === 'value' ? values.message : undefined);
+      if (encoder === undefined && given !== undefined) throw new Failure(`There is no schema ${given}`, EXIT.missing);
+      return encoder;
     };
-    const [key, value] = await Promise.all([encoderOf('key'), encoderOf('value')]);
+    const [key, value] = await Promise.all(PARTS.map(async (part) => chosen[part] ?? bySchema(part)));
     return { key, value };
   };
+}
+
+function formatOf(values: Values<typeof FLAGS>, part: 'key' | 'value'): DataFormat | undefined {
+  const format = values[`${part}-format`];
+  if (format === undefined) return undefined;
+  if (values[`${part}-schema`] !== undefined) throw new Error(`Use either --${part}-format or --${part}-schema`);
+  if (!canEncode(format) && !values.json)
+    throw new Error(`--${part}-format ${format.name} can only be read; name the schema's file, such as order.proto`);
+  const { message } = values;
+  if (part === 'key' || message === undefined) return format;
+  if (format.name !== 'protobuf' || (format.message ?? message) !== message)
+    throw new Error(`--message ${message} contradicts --value-format; write --value-format FILE.proto#${message}`);
+  return { ...format, message };
 }
 
 const jsonReader =
   (encoders: Encoders): Read =>
   (piece, number) =>
-    inLine(number, () => recordOfJson(lineText(piece), encoders));
+    naming(`Line ${number}`, () => recordOfJson(lineText(piece), encoders));
 
-function inLine<T>(number: number, read: () => T): T {
+/** `source` begins the sentence of an error. */
+function naming<T>(source: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`Line ${number} ${messageOf(error)}`, { cause: error });
+    throw new Error(`${source} ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -124,13 +147,16 @@ function plainReader(values: Values<typeof FLAGS>): (encoders: Encoders) => Read
     return [Buffer.from(text.slice(0, at)), Buffer.from(text.slice(at + 1))];
   });
   return (encoders) => {
-    // Data that begins with a zero byte is encoded already.
-    const bytesOf = (part: 'key' | 'value', bytes: Buffer): Buffer =>
-      bytes[0] === 0 ? bytes : (encoders[part]?.(lineText(bytes)) ?? bytes);
-    const ofAll = given === undefined ? null : bytesOf('key', Buffer.from(given));
+    const bytesOf = (part: 'key' | 'value', bytes: Buffer): Buffer => {
+      const encoder = encoders[part];
+      if (encoder?.ofText !== undefined) return encoder.ofText(lineText(bytes));
+      // Data that begins with a zero byte has the id of its schema already.
+      return encoder === undefined || bytes[0] === 0 ? bytes : encoder.ofJson(lineText(bytes));
+    };
+    const ofAll = given === undefined ? null : naming(`The key ${given}`, () => bytesOf('key', Buffer.from(given)));
     return (piece, number) => {
       const at = separator.length === 0 ? -1 : piece.indexOf(separator);
-      return inLine(number, () => ({
+      return naming(`Line ${number}`, () => ({
         key: at < 0 ? ofAll : bytesOf('key', piece.subarray(0, at)),
         value: bytesOf('value', at < 0 ? piece : piece.subarray(at + separator.length)),
         headers,

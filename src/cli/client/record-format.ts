@@ -9,13 +9,17 @@ export interface TopicRecord {
   readonly record: KafkaRecord;
   /** True if the broker set the timestamp (LogAppendTime). */
   readonly isAppendTime?: boolean;
-  /** JSON for data with a schema. */
-  readonly decoded?: Decoded;
+  /** JSON for data with a schema or a chosen format. */
+  readonly decoded?: TextsOfParts;
+  /** The text to print instead of that JSON. */
+  readonly shown?: TextsOfParts;
+  /** Why the data does not fit its chosen format. */
+  readonly errors?: TextsOfParts;
 }
 
-export interface Decoded {
-  readonly key: string | undefined;
-  readonly value: string | undefined;
+export interface TextsOfParts {
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
 }
 
 /** The bytes of one field. */
@@ -40,9 +44,9 @@ function joined(headers: readonly RecordHeader[]): Buffer {
 
 const contentOf =
   (part: 'key' | 'value'): Field =>
-  ({ record, decoded }) => {
-    const json = decoded?.[part];
-    return json === undefined ? (record[part] ?? NOTHING) : text(json);
+  ({ record, decoded, shown }) => {
+    const content = shown?.[part] ?? decoded?.[part];
+    return content === undefined ? (record[part] ?? NOTHING) : text(content);
   };
 
 const FIELDS: Readonly<Record<string, Field>> = {

@@ -1,7 +1,8 @@
 /**
  * Converts records to and from JSON. `produce --json` creates the same records from the output of `consume --json`. Text becomes
  * a string, and binary data `{"base64": ...}`. Headers are a list of pairs, because a name can occur several times. `decoded`
- * contains the JSON of keys and values with a schema, beside their bytes. If a record to produce has no bytes, it is encoded.
+ * contains the JSON of keys and values with a schema or a chosen format, beside their bytes, and `errors` says why they do not
+ * fit that format. If a record to produce has no bytes, it is encoded.
  */
 import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
 import { bytesOfBase64 } from '../../basics/base64.ts';
@@ -16,7 +17,7 @@ function jsonBytes(bytes: Buffer | null): JsonBytes {
 }
 
 /** Returns one line. */
-export function jsonLine({ topic, partition, record, decoded }: TopicRecord): string {
+export function jsonLine({ topic, partition, record, decoded, errors }: TopicRecord): string {
   const { offset, timestamp, key, value, headers } = record;
   const pairs = headers.map((header) => [header.key, jsonBytes(header.value)] as const);
   const line = JSON.stringify({
@@ -27,6 +28,7 @@ export function jsonLine({ topic, partition, record, decoded }: TopicRecord): st
     key: jsonBytes(key),
     value: jsonBytes(value),
     ...(pairs.length > 0 ? { headers: pairs } : {}),
+    errors,
   });
   // The JSON of a schema has integers with more digits than JavaScript's numbers.
   const parts = Object.entries(decoded ?? {}).flatMap(([part, json]) => (json === undefined ? [] : [`"${part}":${json}`]));
@@ -43,13 +45,20 @@ export interface ReadRecord {
   readonly partition?: number;
 }
 
-/** Encode JSON by the schema of keys or values. Undefined if they have none. */
+/** Undefined for keys or values that have neither a schema nor a chosen format. */
 export interface Encoders {
-  readonly key?: Encode | undefined;
-  readonly value?: Encode | undefined;
+  readonly key?: Encoder | undefined;
+  readonly value?: Encoder | undefined;
 }
 
-export type Encode = (json: string) => Buffer;
+/** Its functions throw an Error whose message completes a sentence that begins with `Line 7`. */
+export interface Encoder {
+  ofJson(json: string): Buffer;
+  /** Only for a chosen format: encodes what people type, such as text without quotation marks. */
+  ofText?(text: string): Buffer;
+  /** Only for a chosen format: throws if bytes that are encoded already do not fit it. */
+  check?(bytes: Buffer): void;
+}
 
 /** Throws an Error whose message completes a sentence that begins with `Line 7`. */
 export function recordOfJson(line: string, encoders: Encoders = {}): ReadRecord {
@@ -70,14 +79,21 @@ export function recordOfJson(line: string, encoders: Encoders = {}): ReadRecord 
 type Members = Readonly<Record<string, unknown>>;
 
 function partOf(part: keyof Encoders, members: Members, line: string, encoders: Encoders): Buffer | null | undefined {
-  if (members[part] !== undefined) return bytesOf(part, members[part]);
+  const encoder = encoders[part];
+  if (members[part] !== undefined) {
+    const bytes = bytesOf(part, members[part]);
+    // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that `consume` has marked.
+    if (bytes !== null && (members['errors'] as Members | undefined)?.[part] === undefined) encoder?.check?.(bytes);
+    return bytes;
+  }
   if ((members['decoded'] as Members | undefined)?.[part] === undefined) return undefined;
-  const encode = encoders[part];
-  if (encode === undefined)
-    throw new Error(`has a decoded ${part}, for which there is no schema; name one with --${part}-schema`);
+  if (encoder === undefined)
+    throw new Error(
+      `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
+    );
   // This parser keeps all digits of integers.
   const exact = parseJson(line) as ReadonlyMap<string, ReadonlyMap<string, Json>>;
-  return encode(printJson(exact.get('decoded')?.get(part) ?? null));
+  return encoder.ofJson(printJson(exact.get('decoded')?.get(part) ?? null));
 }
 
 function parsed(line: string): unknown {

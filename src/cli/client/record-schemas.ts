@@ -11,7 +11,7 @@ import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { toggle, type Values } from '../flags.ts';
 import { shownLines } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
-import type { Encode } from './record-json.ts';
+import type { Encoder } from './record-json.ts';
 import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_FLAGS, schemasError } from './registry.ts';
 
 export const SCHEMA_FLAGS = {
@@ -61,18 +61,20 @@ export class RecordSchemas {
     this.#find = find;
   }
 
-  async decoded(one: TopicRecord): Promise<TopicRecord> {
-    const [key, value] = [schemaIn(one.record, 'key'), schemaIn(one.record, 'value')];
+  /** Decodes only these parts of the record. */
+  async decoded(one: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
+    const key = parts.includes('key') ? schemaIn(one.record, 'key') : undefined;
+    const value = parts.includes('value') ? schemaIn(one.record, 'value') : undefined;
     if (key === undefined && value === undefined) return one;
     return { ...one, decoded: { key: await this.#textOf('key', key, one), value: await this.#textOf('value', value, one) } };
   }
 
   /**
-   * Returns a function that encodes JSON and puts the schema's id before the data. `schema` is an id, or a subject, whose latest
+   * Returns an encoder that puts the schema's id before the data. `schema` is an id, or a subject, whose latest
    * schema is used. `subject` is that of the topic, and selects the context of an id. `message` is the name of a Protobuf
    * message. Returns undefined if there is no such schema.
    */
-  async encoder(schema: string, subject: string, message: string | undefined): Promise<Encode | undefined> {
+  async encoder(schema: string, subject: string, message: string | undefined): Promise<Encoder | undefined> {
     const registry = await this.registry();
     const { signal } = new AbortController();
     const found = await missingAsUndefined(async () => {
@@ -84,7 +86,7 @@ export class RecordSchemas {
     const codec = await codecFor(found);
     const prefix = Buffer.alloc(5);
     prefix.writeInt32BE(found.id, 1);
-    return (json) => {
+    const ofJson = (json: string): Buffer => {
       try {
         return Buffer.concat([prefix, codec.encode(json, message)]);
       } catch (error) {
@@ -95,6 +97,7 @@ export class RecordSchemas {
         throw new Error(`does not match schema ${found.id} (${schema}): ${messageOf(error)}`, { cause: error });
       }
     };
+    return { ofJson };
   }
 
   /** Returns false if the topic has neither a subject for its keys nor one for its values. */

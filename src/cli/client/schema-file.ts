@@ -42,7 +42,7 @@ export async function schemaIn(file: string, values: FileValues, { registry, sig
   return { schemaType: schemaType as SchemaType, schema: await textIn(file), references };
 }
 
-async function textIn(file: string): Promise<string> {
+export async function textIn(file: string): Promise<string> {
   const bytes = await bytesIn(file);
   try {
     return exactFileText(bytes);

@@ -156,7 +156,8 @@ function inputOf(text: string, files: Files): InputRecord[] {
 function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
   try {
     const line = lineText(bytes);
-    const { key, value, headers } = recordOfJson(line, { key: () => WITHOUT_DATA, value: () => WITHOUT_DATA });
+    const encoder = { ofJson: () => WITHOUT_DATA };
+    const { key, value, headers } = recordOfJson(line, { key: encoder, value: encoder });
     const { partition } = JSON.parse(line) as { readonly partition?: unknown };
     return {
       topic,

@@ -6,6 +6,11 @@
  *     comparison: a field or literal, alone or followed by `==`, `!=`, `<`, `<=`, `>`, `>=` or `contains` and another one
  *     field:      `key`, `value`, `headers`, `partition`, `offset` or `timestamp`, and members: `.total`, `[0]`, `["a b"]`
  */
+import type { JsonNames } from '../../registry/records/codec.ts';
+
+/** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
+export type NamesOfParts = { readonly [Part in 'key' | 'value']?: JsonNames | undefined };
+
 export interface Fields {
   readonly key: unknown;
   readonly value: unknown;
@@ -13,6 +18,7 @@ export interface Fields {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
+  readonly jsonNames: NamesOfParts | undefined;
 }
 
 /** The message describes the error and its position, for people to read. */
@@ -139,11 +145,12 @@ class Parser {
       throw new InvalidExpression(
         `there is no ${text} at character ${at + 1}; a field begins with ${ROOTS.join(', ')}, as in value.${text}, and a text has quotation marks`,
       );
-    return this.#members((fields) => fields[root]);
+    return this.#members(root);
   }
 
-  #members(root: Evaluate): Evaluate {
-    let whole = root;
+  #members(root: (typeof ROOTS)[number]): Evaluate {
+    const part = root === 'key' || root === 'value' ? root : undefined;
+    let whole: Evaluate = (fields) => fields[root];
     for (;;) {
       const outer = whole;
       const isIndex = this.#takes('[');
@@ -153,7 +160,7 @@ class Parser {
       this.#index++;
       if (isIndex && !this.#takes(']')) this.#refuse(']');
       const name = kind === 'text' ? unquoted(text) : text;
-      whole = (fields) => memberOf(outer(fields), name);
+      whole = (fields) => memberOf(outer(fields), name, part && fields.jsonNames?.[part]);
     }
   }
 
@@ -189,10 +196,12 @@ const unquoted = (text: string): string =>
 const isTrue = (value: unknown): boolean => Boolean(value);
 
 /** Only own properties, so that `value.constructor` is a field like any other. */
-function memberOf(value: unknown, name: string): unknown {
+function memberOf(value: unknown, name: string, jsonNames: JsonNames = []): unknown {
   if (value === null || value === undefined) return undefined;
   const holder = Object(value) as Readonly<Record<string, unknown>>;
-  return Object.hasOwn(holder, name) ? holder[name] : undefined;
+  if (Object.hasOwn(holder, name)) return holder[name];
+  const pair = jsonNames.find(([declared, inJson]) => declared === name && Object.hasOwn(holder, inJson));
+  return pair && holder[pair[1]];
 }
 
 type Amount = number | bigint;

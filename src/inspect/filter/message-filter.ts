@@ -3,7 +3,7 @@
  * can decode.
  */
 import { replaceLongIntegers } from '../../registry/formats/json-text.ts';
-import { expression, type Fields, numberOf } from './expression.ts';
+import { expression, type Fields, type NamesOfParts, numberOf } from './expression.ts';
 
 export interface Filters {
   /** Text in the key, ignoring case. */
@@ -24,6 +24,7 @@ export interface Filtered {
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
+  readonly jsonNames?: NamesOfParts | undefined;
 }
 
 export const hasFilter = ({ key, exactKey, value, header, where }: Filters): boolean =>
@@ -95,6 +96,10 @@ class DecodedFields implements Fields {
 
   get timestamp(): number {
     return this.#message.timestamp;
+  }
+
+  get jsonNames(): NamesOfParts | undefined {
+    return this.#message.jsonNames;
   }
 }
 

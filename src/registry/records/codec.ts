@@ -20,6 +20,9 @@ export interface DecodeOptions {
   readonly isReadable?: boolean;
 }
 
+/** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */
+export type JsonNames = readonly (readonly [string, string])[];
+
 /** An example leaves out parts after this number of fields, because types that contain each other could have millions. */
 export const MOST_EXAMPLE_FIELDS = 1000;
 
@@ -34,6 +37,8 @@ export interface RecordCodec {
   encode(json: string, message?: string): Uint8Array<ArrayBuffer>;
   /** JSON with a value for each field, which people replace by their own. `encode` accepts most examples. */
   example(message?: string): string;
+  /** Only Protobuf's fields have two names. */
+  jsonNames?(): JsonNames;
   /** Only Protobuf schemas have several types of messages. */
   readonly messages?: {
     /** The full names in the order of the schema. */

@@ -1,5 +1,12 @@
 /** Describes the types of a Protobuf schema as protobufjs expects them. */
-import protobuf, { type IEnum, type IField, type IMapField, type IType, type Type } from 'protobufjs/light.js';
+import protobuf, {
+  type IEnum,
+  type IField,
+  type IMapField,
+  type IType,
+  type NamespaceBase,
+  type Type,
+} from 'protobufjs/light.js';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type Declarations,
@@ -13,7 +20,7 @@ import {
 import { knownTypes } from '../formats/protobuf/known-types.ts';
 import { parseFile } from '../formats/protobuf/parser.ts';
 import { joined, Scope } from '../formats/protobuf/scope.ts';
-import type { WholeSchema } from './codec.ts';
+import type { JsonNames, WholeSchema } from './codec.ts';
 import { wrongAt } from './mismatch.ts';
 
 /** The values of the fields that are set, by their names in the schema. */
@@ -65,6 +72,10 @@ export class ProtobufTypes {
       this.#root.resolveAll();
     }
     return this.message(found.name);
+  }
+
+  jsonNames(): JsonNames {
+    return jsonNamesIn(this.#root);
   }
 
   #add(file: ProtoFile): void {
@@ -146,6 +157,14 @@ export class ProtobufTypes {
     this.#add(found.file);
     return `.${found.name}`;
   }
+}
+
+function jsonNamesIn(namespace: NamespaceBase): JsonNames {
+  const fields = namespace instanceof protobuf.Type ? namespace.fieldsArray : [];
+  return [
+    ...fields.filter(({ name, jsonName }) => name !== jsonName).map(({ name, jsonName }) => [name, jsonName] as const),
+    ...namespace.nestedArray.flatMap((one) => (one instanceof protobuf.Namespace ? jsonNamesIn(one) : [])),
+  ];
 }
 
 const jsonNamed = (value: string): Option => ({ path: [{ name: 'json_name', isExtension: false }], value });

@@ -31,6 +31,7 @@ export function protobufCodec({ schema, references }: WholeSchema): RecordCodec 
     },
     example: (message) =>
       JSON.stringify(protobufExample(types.message(nameAt(file, message === undefined ? [0] : indexesOf(file, message))))),
+    jsonNames: () => types.jsonNames(),
     messages: {
       names: messageNames(file),
       nameIn: (data) => nameAt(file, indexesIn(data).indexes).replace(/^\./, ''),
@@ -43,13 +44,16 @@ export function messageCodec({ schema, references }: WholeSchema, name: string |
   const file = parseFile(schema);
   if (file.messages.length === 0) throw new Error('the schema has no message');
   if (name === undefined && file.messages.length > 1)
-    throw new Error(`the schema has several messages; choose ${anyOf(file.messages.map((message) => message.name))}`);
+    throw new Error(
+      `the schema has several messages; choose ${anyOf(file.messages.map((message) => message.name))}, as in FILE.proto#MESSAGE`,
+    );
   const types = typesOf(file, references);
   const type = types.message(nameAt(file, name === undefined ? [0] : indexesOf(file, name)));
   return {
     decode: (data, { isReadable = false } = {}) => new ProtobufPrinter(types, isReadable).data(type, data, ''),
     encode: (text) => Uint8Array.from(type.encode(messageFromJson(types, type, parseRecord(text), '')).finish()),
     example: () => JSON.stringify(protobufExample(type)),
+    jsonNames: () => types.jsonNames(),
   };
 }
 

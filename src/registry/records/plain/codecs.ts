@@ -5,7 +5,7 @@ import type { DataFormat, WrapperName } from './data-format.ts';
 /** Loads only the code for this format. Rejects if the format's schema cannot be used. */
 export async function codecOfFormat(format: DataFormat): Promise<RecordCodec> {
   let codec = await innerCodec(format);
-  for (const wrapper of format.wrappers.toReversed()) codec = await wrapped(wrapper, codec);
+  for (const wrapper of format.wrappers.toReversed()) codec = { ...codec, ...(await wrapped(wrapper, codec)) };
   return codec;
 }
 
@@ -27,7 +27,7 @@ async function innerCodec(format: DataFormat): Promise<RecordCodec> {
     case 'float':
       return (await import('./kafka-numbers.ts')).NUMBER_CODECS[format.name];
     case 'msgpack':
-      throw new Error('MessagePack is not supported');
+      return (await import('./msgpack.ts')).MSGPACK_CODEC;
     case 'raw-protobuf':
       return (await import('./raw-protobuf.ts')).RAW_PROTOBUF_CODEC;
     case 'protobuf':

@@ -75,6 +75,8 @@ export const canEncode = ({ name }: DataFormat): boolean => name !== 'raw-protob
 const isScalar = ({ wrappers, name }: DataFormat): boolean =>
   wrappers.every((one) => one === 'gzip') && ['text', 'uuid', ...NUMBER_NAMES].includes(name);
 
+export const isText = (format: DataFormat): boolean => format.name === 'text' && isScalar(format);
+
 /** What people read and search for, from the JSON that the format's codec has decoded. */
 export const textOfJson = (format: DataFormat, json: string): string =>
   isScalar(format) && json.startsWith('"') ? (JSON.parse(json) as string) : json;
