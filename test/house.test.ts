@@ -3,7 +3,7 @@
  * takes well under a second.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, normalize, relative } from 'node:path';
+import { basename, dirname, join, normalize } from 'node:path';
 import { expect } from 'chai';
 
 interface Import {
@@ -17,10 +17,13 @@ const SKIPPED = new Set(['node_modules', 'build', 'data', '.git', 'generated']);
 
 function filesBelow(folder: string, ...endings: string[]): string[] {
   if (!existsSync(folder)) return [];
-  return readdirSync(folder, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && endings.some((ending) => entry.name.endsWith(ending)))
-    .map((entry) => relative('.', join(entry.parentPath, entry.name)))
-    .filter((path) => !path.split('/').some((part) => SKIPPED.has(part)))
+  return readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => !SKIPPED.has(name))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory()) return filesBelow(path, ...endings);
+      return entry.isFile() && endings.some((ending) => path.endsWith(ending)) ? [path] : [];
+    })
     .sort();
 }
 
