@@ -27,6 +27,7 @@ import type { Examiner } from '../world/vitals.ts';
 import type { World } from '../world/world.ts';
 import { compose, type RunningBroker } from './composition.ts';
 import { withProvidedValues } from './settings/config-providers.ts';
+import { isVirtual } from './laboratory/clock-option.ts';
 import { actorsHere, circumstancesOf, openControl } from './laboratory/control.ts';
 import type { ControlConfig, OpenControl } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
@@ -191,6 +192,7 @@ export class Broker {
           world: { ...machine, network: options.world?.network ?? networkOf(settings, options.published) },
           settings: more.length === 0 ? settings : settingsWith(more),
           loggers,
+          graceClock: isVirtual(options.clock) ? new NodeClock() : undefined,
           topics: options.topics,
           olderRelease,
           clusterId: options.clusterId,

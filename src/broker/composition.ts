@@ -33,7 +33,7 @@ import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
 import { interceptionOf } from './laboratory/interception.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from './connections/listener-config.ts';
-import { Listeners } from './connections/listeners.ts';
+import { Listeners, type ListenersOptions } from './connections/listeners.ts';
 import { producerIdsFrom } from './producer-ids.ts';
 import { clientQuotasBy, mutationsOfBroker } from './quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
@@ -49,7 +49,7 @@ import { createTopics, internalTopics, topicsOfOneBroker } from './topics.ts';
 import type { StoreCheck } from './security/tls-changes.ts';
 import { undoAll, type Undo } from './undo.ts';
 
-export interface CompositionOptions extends StorageOptions {
+export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
   readonly topics: readonly TopicToCreate[];
   /** Lets tests stop a broker in the middle of a transaction. */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
@@ -90,6 +90,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const listeners = new Listeners({
       network: world.network,
       clock: world.clock,
+      graceClock: options.graceClock,
       settings,
       log: loggers.of('kafka.network.SocketServer'),
       apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),

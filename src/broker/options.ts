@@ -9,7 +9,7 @@ import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { World } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from './settings/environment.ts';
-import { beginningOf, type ClockOption } from './laboratory/clock-option.ts';
+import { type ClockOption, isVirtual } from './laboratory/clock-option.ts';
 import { LOG_LEVELS, type Logger, type LogLevel } from './logger.ts';
 import { nearestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
@@ -165,7 +165,7 @@ export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
   like: optional({ ...text, described: "a release such as 'kafka:2.8'" }),
   clock: optional({
     described: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
-    has: (value) => value === 'virtual' || beginningOf(value) !== undefined || clock.has(value),
+    has: (value) => isVirtual(value) || clock.has(value),
   }),
   requests: { described: 'true or false', has: (value) => typeof value === 'boolean' },
   control: {

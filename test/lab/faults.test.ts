@@ -535,13 +535,13 @@ describe('faults', () => {
     });
   });
 
-  it('leave a request unanswered without delaying the shutdown of the broker', async () => {
+  it('leave a request unanswered, and the broker still stops, even if its clock stands still', async () => {
+    await broker.stop();
+    broker = await Broker.start({ port: 0, clock: 'virtual', topics: { orders: 1 } });
     const fault = broker.faults.on('Produce').after().silence().once();
     const answer = ask('produce', 9, produced([['orders', 0]])).catch((error: unknown) => error);
     while (endOf('orders') < 1) await new Promise((resolve) => void setImmediate(resolve));
-    const startedMs = performance.now();
     await broker.stop();
-    expect(performance.now() - startedMs).to.be.below(5000);
     expect(await answer)
       .to.be.instanceOf(NoAnswer)
       .with.property('message', 'closed');

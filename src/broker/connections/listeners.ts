@@ -35,6 +35,8 @@ const MOST_DISCONNECTED_MEMBERS = 1000;
 export interface ListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
+  /** Ends the grace period of a shutdown, if `clock` stands still. */
+  readonly graceClock?: Clock | undefined;
   readonly settings: BrokerConfigs;
   readonly log: Logger;
   /** The APIs that the listener serves. Default: the APIs of a broker. */
@@ -199,7 +201,7 @@ export class Listeners {
     const unanswered = new Set(this.#connections);
     if (unanswered.size === 0) return;
     await new Promise<void>((resolve) => {
-      const grace = this.#o.clock.after(STOP_GRACE_MS, resolve);
+      const grace = (this.#o.graceClock ?? this.#o.clock).after(STOP_GRACE_MS, resolve);
       for (const connection of this.#connections) {
         connection.stop(() => {
           unanswered.delete(connection);

@@ -10,8 +10,10 @@ export function clockOf(given: ClockOption): Clock {
   return 'virtual' in given ? new VirtualClock(beginningOf(given)) : given;
 }
 
+export const isVirtual = (given: unknown): boolean => given === 'virtual' || beginningOf(given) !== undefined;
+
 /** Start time of a virtual clock, in milliseconds. */
-export function beginningOf(given: unknown): number | undefined {
+function beginningOf(given: unknown): number | undefined {
   if (typeof given !== 'object' || given === null || !('virtual' in given)) return undefined;
   const { virtual } = given;
   const ms = typeof virtual === 'number' || typeof virtual === 'object' ? Number(virtual ?? NaN) : NaN;
