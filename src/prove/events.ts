@@ -246,7 +246,7 @@ async function replace({ trial, release, holdMs }: Moment, signal: NodeJS.Signal
   await trial.startAgain();
 }
 
-/** Returns how long a write is held before a kill. A client that commits on a timer needs a whole interval for an early commit. */
+/** Returns how long a write is held before a kill. An early commit on a timer may take a whole interval. */
 export function holdMsOf({ commitDelayMs }: Quiet): number {
   return EARLY_COMMIT_MS + (commitDelayMs > EARLY_COMMIT_MS ? AUTO_COMMIT_MS : 0);
 }

@@ -135,7 +135,8 @@ function fewest(tallies: readonly ReadonlyMap<string, number>[]): ReadonlyMap<st
 
 function writesIn(runs: readonly Run[]): Quiet['writes'] {
   const written = runs.map(({ requests }) => requests.flatMap(({ api, topics }) => (api === 'Produce' ? topics : [])));
-  const [first, last] = [new Set(written[0]), new Set(written.at(-1))];
+  const first = new Set(written[0]);
+  const last = new Set(written.at(-1));
   const stableName = stableNames(first, last);
   const nameOf = (topic: string): string => {
     const name = stableName(topic);

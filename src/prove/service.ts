@@ -66,7 +66,7 @@ async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Ai
   }
   await strikes();
   let fed = cut;
-  // The application sent fewer, larger requests than before, or only writes to this topic later. So its next ones mark the moment.
+  // The application sent fewer, larger requests than before, or writes to this topic later. Its next ones mark the moment.
   for (const end of [Math.ceil((cut + input.length) / 2), ...(aim.topic === undefined ? [] : [input.length])]) {
     if (hasStruck()) break;
     armAt(0);
@@ -90,8 +90,8 @@ async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Ai
 }
 
 /**
- * Feeds records so that some of them have just arrived when the service commits. A service that commits on a timer would otherwise
- * have finished them long before, even if it does not wait for its work.
+ * Feeds records so that some of them have just arrived when the service commits. A service that commits on a timer would
+ * otherwise have finished them long before, even if it does not wait for its work.
  */
 async function feedBeforeCommit(
   trial: Trial,

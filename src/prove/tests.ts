@@ -16,8 +16,8 @@ const LATE_TIMES = 2;
 /** After the results of the tests were printed, only a client that is still open keeps the process alive. */
 const REPORTED_IDLE_MS = 3000;
 /**
- * In multiples of `stuckMs`: the time without writes after which a producer is done, the time after which a run ends, and the time
- * for a command that has not read anything, because it may compile something first.
+ * In multiples of `stuckMs`: the time without writes after which a producer is done, the time after which a run ends, and
+ * the time for a command that has not read anything, because it may compile something first.
  */
 const QUIET = 1 / 4;
 const MOST = 2;

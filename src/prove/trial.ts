@@ -211,8 +211,8 @@ export class Trial {
   }
 
   /**
-   * Starts another process, and waits until it has joined a group. It may also end, if only one can use a port or a file. Throws an
-   * Error if it does neither, although the first process is a member.
+   * Starts another process, and waits until it has joined a group. It may also end, if only one can use a port or a file.
+   * Throws an Error if it does neither, although the first process is a member.
    */
   async startSecond(release: () => void): Promise<void> {
     const { clock, progress } = this.#setup;

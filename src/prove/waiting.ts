@@ -41,8 +41,8 @@ interface Look {
 }
 
 /**
- * Looks at the service again and again, except while it starts or rebalances. Ends when `isOver`, or when the service has given up.
- * Throws an Error if a start or a rebalance does not end.
+ * Looks at the service again and again, except while it starts or rebalances. Ends when `isOver`, or when the service has
+ * given up. Throws an Error if a start or a rebalance does not end.
  */
 async function* looksAt(
   trial: Trial,
@@ -110,8 +110,8 @@ const mayCommit = ({ isCommitting, memberCount }: Backlog, quiet: Quiet | undefi
   isCommitting || (quiet === undefined && memberCount > 0);
 
 /**
- * Waits until the service has finished. Returns the records that it never commits if it is stuck. Throws an Error if the time runs
- * out while it still works.
+ * Waits until the service has finished. Returns the records that it never commits if it is stuck. Throws an Error if the time
+ * runs out while it still works.
  */
 export async function finish(trial: Trial, setup: Setup, quiet: Quiet | undefined): Promise<Run['stuckAt']> {
   const { settledMs } = setup;

@@ -4,11 +4,13 @@ import { reasonToStopTests } from '../../src/prove/baseline.ts';
 import { canStrike, EVENTS } from '../../src/prove/events.ts';
 import type { Run } from '../../src/prove/run.ts';
 
+const COMMIT = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }] };
+
 const reasonFor = (status: number | undefined, printed: string, ...apis: readonly string[]): string | undefined =>
   reasonToStopTests({
     exits: status === undefined ? [] : [status],
     printed,
-    requests: apis.map((api) => ({ api })),
+    requests: apis.map((api) => ({ api, topics: [], request: COMMIT })),
   } as unknown as Run);
 
 describe('A command without any event', () => {
