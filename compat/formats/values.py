@@ -184,7 +184,8 @@ def cases():
     yield "json", indented, json.dumps(tagged(value)), has_value, has_value
 
     order = proto_order()
-    data = order.SerializeToString()
+    # Otherwise, each process has its own order of the entries of a map.
+    data = order.SerializeToString(deterministic=True)
     as_json = json.dumps(json_format.MessageToDict(order, preserving_proto_field_name=random.random() < 0.5))
     yield PROTO, data, as_json, lambda ours: json_format.Parse(ours, Order()) == order, lambda ours: Order.FromString(ours) == order
     yield "raw-protobuf", data, "", lambda ours: same_fields(json.loads(ours), fields_in(data)), lambda ours: ours == data

@@ -1,5 +1,5 @@
 /**
- * Sends random values of other serializers through `blumfeld produce` and `consume`, in both directions. Each argument is a judge.
+ * Sends random values of other serializers through `blumfeld produce` and `consume`. Each argument is a judge.
  * `JUDGE write SEED COUNT` prints a line for each value: the format, the bytes in base64 and the JSON, separated by tabs. `JUDGE
  * check SEED COUNT` reads Blumfeld's JSON for those bytes and Blumfeld's bytes for that JSON, and prints `ok` or the difference.
  */
@@ -18,12 +18,11 @@ interface Value {
 }
 
 const checks = new Checks();
-const broker = await Broker.start({ port: 0 });
-let topics = 0;
 
 /** Returns the line for the judge for each value. */
 async function converted(format: string, values: readonly Value[]): Promise<ReadonlyMap<Value, string>> {
-  const flags = [`values-${++topics}`, '--json', '--value-format', format];
+  await using broker = await Broker.start({ port: 0, topics: { values: 1 } });
+  const flags = ['values', '--json', '--value-format', format];
   const input = values.flatMap(({ base64, json }) => {
     const asBytes = `{"value":{"base64":"${base64}"}}\n`;
     return [asBytes, json === '' ? asBytes : `{"decoded":{"value":${json}}}\n`];
@@ -61,5 +60,4 @@ async function judged(judge: string): Promise<void> {
 
 console.log(`SEED=${SEED}`);
 for (const judge of process.argv.slice(2)) await judged(judge).catch((error: unknown) => checks.broke('a judge', error));
-await broker.stop();
 checks.end();
