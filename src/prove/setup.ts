@@ -10,6 +10,8 @@ export interface InputRecord extends NewRecord {
   readonly partition?: number | undefined;
   /** The JSON of a key or value with a schema. */
   readonly decoded?: { readonly key?: string | undefined; readonly value?: string | undefined } | undefined;
+  /** The parts whose bytes have a format without a registry, even if they begin like the id of a schema. */
+  readonly plainParts?: readonly ('key' | 'value')[];
 }
 
 /** Input with schemas has the ids of another registry than that of a run. */

@@ -30,6 +30,7 @@ describe('blumfeld produce and consume with formats', function () {
       '9007199254740993 8 {"a":1.0}\n -1 null\n',
     );
     const lines = await shown(['consume', 'counts', '--json', ...formats]);
+    expect(lines).to.include('"formats":{"key":"long","value":"msgpack"},"decoded":{"key":9007199254740993,');
     await shown(['produce', 'copy', '--json', ...formats], lines.replaceAll(/"key":.*,"decoded"/g, '"decoded"'));
     expect(await shown(['consume', 'copy', '--json', ...formats])).to.equal(lines.replaceAll('"counts"', '"copy"'));
   });

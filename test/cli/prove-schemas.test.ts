@@ -1,7 +1,7 @@
 /** Input with the schema ids of another registry, and results with schemas. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { decodedIn, SchemaMapping, WITHOUT_DATA } from '../../src/cli/prove/schemas.ts';
+import { decodedIn, plainPartsIn, SchemaMapping, WITHOUT_DATA } from '../../src/cli/prove/schemas.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
 import { outputOf } from '../../src/prove/outputs.ts';
 import type { InputRecord } from '../../src/prove/setup.ts';
@@ -47,6 +47,15 @@ describe('The schemas of a proof', () => {
     } finally {
       await other.stop();
     }
+  });
+
+  it('leave a value alone that has a format without a registry', async () => {
+    await register('orders-value', avro(ID));
+    const plainParts = plainPartsIn('{"value":"","formats":{"value":"msgpack"}}');
+    expect(await bytesOf(new SchemaMapping(undefined, false), { ...order(90), plainParts })).to.deep.equal([
+      [0, 0, 0, 0, 90, 14],
+    ]);
+    expect(() => plainPartsIn('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');
   });
 
   it('are those of the run, by which records are encoded anew if their bytes do not fit', async () => {

@@ -131,7 +131,12 @@ export class FormatDecoder {
   #withPart(one: TopicRecord, part: RecordPart, bytes: Buffer, { format, codec, flag }: LoadedFormat): TopicRecord {
     try {
       const json = codec.decode(bytes);
-      return { ...one, decoded: { ...one.decoded, [part]: json }, shown: { ...one.shown, [part]: textOfJson(format, json) } };
+      return {
+        ...one,
+        decoded: { ...one.decoded, [part]: json },
+        formats: { ...one.formats, [part]: formatText(format) },
+        shown: { ...one.shown, [part]: textOfJson(format, json) },
+      };
     } catch (error) {
       const why = messageOf(error);
       if (this.#misfits < MOST_WARNINGS)

@@ -11,6 +11,8 @@ export interface TopicRecord {
   readonly isAppendTime?: boolean;
   /** JSON for data with a schema or a chosen format. */
   readonly decoded?: TextsOfParts;
+  /** The chosen formats by which the data was decoded. */
+  readonly formats?: TextsOfParts;
   /** The text to print instead of that JSON. */
   readonly shown?: TextsOfParts;
   /** Why the data does not fit its chosen format. */

@@ -17,7 +17,7 @@ function jsonBytes(bytes: Buffer | null): JsonBytes {
 }
 
 /** Returns one line. */
-export function jsonLine({ topic, partition, record, decoded, errors }: TopicRecord): string {
+export function jsonLine({ topic, partition, record, decoded, formats, errors }: TopicRecord): string {
   const { offset, timestamp, key, value, headers } = record;
   const pairs = headers.map((header) => [header.key, jsonBytes(header.value)] as const);
   const line = JSON.stringify({
@@ -28,6 +28,7 @@ export function jsonLine({ topic, partition, record, decoded, errors }: TopicRec
     key: jsonBytes(key),
     value: jsonBytes(value),
     ...(pairs.length > 0 ? { headers: pairs } : {}),
+    formats,
     errors,
   });
   // The JSON of a schema has integers with more digits than JavaScript's numbers.

@@ -14,7 +14,7 @@ import { portOf, repeated, single, toggle } from '../flags.ts';
 import { recordOfJson } from '../client/record-json.ts';
 import { JsonLines, lineText } from '../client/record-lines.ts';
 import { sourceRegistryOf } from '../client/registry.ts';
-import { decodedIn, SchemaMapping, WITHOUT_DATA } from './schemas.ts';
+import { decodedIn, plainPartsIn, SchemaMapping, WITHOUT_DATA } from './schemas.ts';
 import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
 
 export const PROVE_FLAGS = {
@@ -165,6 +165,7 @@ function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
       value,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
       decoded: decodedIn(line),
+      plainParts: plainPartsIn(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };
   } catch (error) {

@@ -23,6 +23,16 @@ export function decodedIn(line: string): InputRecord['decoded'] {
   return Object.fromEntries([...(decoded as ReadonlyMap<string, Json>)].map(([part, json]) => [part, printJson(json)]));
 }
 
+/** The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their bytes here. */
+export function plainPartsIn(line: string): readonly RecordPart[] {
+  const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & { formats?: Partial<Record<RecordPart, unknown>> };
+  const parts = (['key', 'value'] as const).filter((part) => members.formats?.[part] !== undefined);
+  const missing = parts.find((part) => members[part] === undefined);
+  if (missing !== undefined)
+    throw new Error(`has a ${missing} with a format, but without its bytes; keep the member "${missing}"`);
+  return parts;
+}
+
 interface Version extends SubjectVersion {
   readonly id: number;
   readonly codec: RecordCodec;
@@ -137,7 +147,7 @@ export class SchemaMapping implements InputSchemas {
 }
 
 const namedIn = (record: InputRecord, part: RecordPart): SchemaOfBytes | undefined =>
-  schemaIn({ ...record, headers: record.headers ?? [] }, part);
+  record.plainParts?.includes(part) ? undefined : schemaIn({ ...record, headers: record.headers ?? [] }, part);
 
 async function versionsIn(registry: SchemaRegistry, subject: string): Promise<readonly Version[]> {
   const all = (await missingAsUndefined(() => registry.versions(subject, signal))) ?? [];

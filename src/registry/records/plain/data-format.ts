@@ -2,11 +2,11 @@
 import { nearestName } from '../../../basics/nearest-name.ts';
 import type { WholeSchema } from '../codec.ts';
 
-export const NUMBER_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
+const NUMBER_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
 /** The formats that need no file. */
 export const PLAIN_NAMES = ['text', 'json', ...NUMBER_NAMES, 'uuid', 'msgpack', 'raw-protobuf'] as const;
 /** The formats that contain data of another format. */
-export const WRAPPER_NAMES = ['time-window', 'session-window', 'window-store', 'gzip'] as const;
+const WRAPPER_NAMES = ['time-window', 'session-window', 'window-store', 'gzip'] as const;
 
 export type NumberName = (typeof NUMBER_NAMES)[number];
 export type WrapperName = (typeof WRAPPER_NAMES)[number];

@@ -1,7 +1,7 @@
 /**
  * Converts MessagePack. What JSON does not have is an object with one member: `$binary`, `$timestamp`, `$extension`, `$float` or
- * `$map`. The library converts single values. Arrays and maps are converted here, because the library's objects lose the order and
- * the types of keys and the difference between 1 and 1.0, and because it allocates any length that an array claims.
+ * `$map`. The library converts single values. Arrays and maps are converted here, because the library's objects lose the order
+ * and the types of keys and the difference between 1 and 1.0, and because it allocates any length that an array claims.
  */
 import { decodeTimestampToTimeSpec, Decoder, Encoder, encodeTimeSpecToTimestamp, EXT_TIMESTAMP, ExtData } from '@msgpack/msgpack';
 import { base64Of, bytesOf } from '../../../basics/browser-base64.ts';
