@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { csvCells, csvLine } from '../../src/cli/kafka-tools/reset-plan.ts';
 import { table } from '../../src/console/messages/spreadsheet.ts';
 
 describe('tables for spreadsheets', () => {
@@ -9,6 +10,20 @@ describe('tables for spreadsheets', () => {
 
   it('keep numbers and words unchanged', () => {
     expect(table([['-17.5', 'plain', '']])).to.equal('-17.5,plain,\r\n');
+  });
+
+  it('quote cells with semicolons or tabs, at which some spreadsheets split', () => {
+    expect(table([['a;=1+1', 'a\t=1+1']])).to.equal('"a;=1+1","a\t=1+1"\r\n');
+  });
+
+  it('escape control characters', () => {
+    expect(table([['\0=1+1', 'a\u001bb\u202e']])).to.equal('\\u0000=1+1,a\\u001bb\\u202e\r\n');
+  });
+
+  it('have the same quotes in a plan of offsets, which stays readable', () => {
+    const cells = ['a;=1+1', 'a\u001bb', 'orders', '0'];
+    expect(csvLine(cells)).to.equal('"a;=1+1","a\u001bb",orders,0\n');
+    expect(csvCells(csvLine(cells))).to.deep.equal(cells);
   });
 
   it('quote cells with commas, quotes or line breaks', () => {

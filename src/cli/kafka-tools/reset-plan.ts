@@ -1,10 +1,10 @@
 /** Reads and writes offsets as lines of `topic,partition,offset`, with the group first if there are several groups. */
 import type { Committed } from '../../admin/group-kinds.ts';
+import { csvCell } from '../../basics/csv.ts';
 import { fileText } from '../../basics/file-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 
-export const csvLine = (cells: readonly string[]): string =>
-  `${cells.map((cell) => (/[",\s]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)).join(',')}\n`;
+export const csvLine = (cells: readonly string[]): string => `${cells.map(csvCell).join(',')}\n`;
 
 /** Cells can be quoted. Quotes within a cell are doubled. */
 export const csvCells = (line: string): readonly string[] =>

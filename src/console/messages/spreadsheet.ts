@@ -1,4 +1,6 @@
 /** Writes CSV. Spreadsheets run a cell that begins like a formula, so an apostrophe marks such a cell as text. */
+import { csvCell } from '../../basics/csv.ts';
+import { plain } from '../plain.ts';
 
 const FORMULA = /^\s*[=+\-@\t\r＝＋－＠]/;
 /** Negative numbers begin like a formula, but are safe. */
@@ -8,6 +10,6 @@ export const table = (rows: readonly (readonly string[])[]): string =>
   rows.map((cells) => `${cells.map(cell).join(',')}\r\n`).join('');
 
 function cell(text: string): string {
-  const safe = FORMULA.test(text) && !NUMBER.test(text) ? `'${text}` : text;
-  return /[",\r\n]/.test(safe) || safe !== safe.trim() ? `"${safe.replaceAll('"', '""')}"` : safe;
+  const shown = plain(text);
+  return csvCell(FORMULA.test(shown) && !NUMBER.test(shown) ? `'${shown}` : shown);
 }
