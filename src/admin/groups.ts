@@ -6,7 +6,7 @@ import { answeredErrorOf, Refusal } from '../wire/refusal.ts';
 import { type Committed, committedOffsets, describedGroups, type Group } from './group-kinds.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { missing, refusalFor, refuse } from '../client/refused.ts';
+import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -44,35 +44,23 @@ export async function listedGroups(kafka: Kafka): Promise<readonly ListedGroup[]
   return lists.flat().sort(byId);
 }
 
-/** Returns whether an available broker has a group. Unlike a request for a coordinator, this creates no topic. */
+/**
+ * Returns whether a broker lists a group. Throws if none does and a broker has not answered. Unlike a request for a coordinator,
+ * this creates no topic.
+ */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
-  const { answers } = await askEachBroker(kafka, (nodeId) => groupsOf(nodeId, kafka));
-  return answers.some((groups) => groups.length > 0);
-}
-
-/** Throws only if no broker answers. */
-async function askEachBroker<T>(kafka: Kafka, ask: (nodeId: number) => Promise<T>) {
-  const answers: T[] = [];
-  const refusals = new Map<number, Refusal>();
-  const asking = (await kafka.brokerIds()).map(async (nodeId) => {
-    try {
-      answers.push(await ask(nodeId));
-    } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      refusals.set(nodeId, error);
-    }
-  });
-  await Promise.all(asking);
-  const [first] = refusals.values();
-  if (answers.length === 0 && first !== undefined) throw first;
-  return { answers, refusals };
+  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), (nodeId) => groupsOf(nodeId, kafka));
+  if (answers.some((groups) => groups.length > 0)) return true;
+  const [refusal] = refusals.values();
+  if (refusal !== undefined) throw refusal;
+  return false;
 }
 
 /** With `topic`, returns only the groups that read this topic, with their lag in it. `omitted` names what the list lacks. */
 export async function groupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
   const denied = new Set<string>();
-  const { answers, refusals } = await askEachBroker(kafka, async (nodeId) => {
+  const { answers, refusals } = await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
     const ask: Ask = (name, request) => kafka.broker(nodeId, name, request);
     const listed = await groupsOf(nodeId, kafka);
     const found: Awaited<ReturnType<typeof summariesOf>> = [];
@@ -82,6 +70,8 @@ export async function groupSummaries(kafka: Kafka, topic?: string) {
     }
     return found;
   });
+  const [first] = refusals.values();
+  if (answers.length === 0 && first !== undefined) throw first;
   const omitted = [...refusals]
     .sort(([a], [b]) => a - b)
     .map(([nodeId, refusal]) => {

@@ -2,7 +2,7 @@
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
-import { allAvailable } from '../client/refused.ts';
+import { askEachBroker } from '../client/refused.ts';
 
 /**
  * Returns the size of each replica of the topics in bytes: a map by broker id, then by `placeOf`. Omits brokers that do not
@@ -18,7 +18,7 @@ export async function replicaSizes(
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     })) ?? null;
   const sizes = new Map<number, ReadonlyMap<string, number>>();
-  const answers = (await kafka.brokerIds()).map(async (nodeId) => {
+  await askEachBroker(await kafka.brokerIds(), async (nodeId) => {
     const { results } = await kafka.broker(nodeId, 'describeLogDirs', { topics });
     // Before version 3, a refused request has no error code, and only no log directories.
     if (results.length === 0) return;
@@ -34,6 +34,5 @@ export async function replicaSizes(
     );
     sizes.set(nodeId, new Map(replicas));
   });
-  await allAvailable(answers);
   return sizes;
 }

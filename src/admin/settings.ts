@@ -1,13 +1,13 @@
 /** Lists the effective configs of topics, brokers, groups, client metrics and loggers with their sources, and changes them. */
+import { textOfHtml } from '../basics/html-text.ts';
 import { BROKER_CONFIG_FACTS } from '../config/sources.ts';
 import { TOPIC_CONFIG_FACTS } from '../config/topic-configs.ts';
 import { nameOfId } from '../wire/acl.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { CLIENT_METRICS_CONFIGS, type ConfigFact, GROUP_CONFIGS } from '../wire/generated/configs.ts';
-import { ErrorCode } from '../wire/generated/errors.ts';
 import { alterConfigs, describedConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { refusalFor, refuse } from '../client/refused.ts';
+import { refuse } from '../client/refused.ts';
 
 export const SETTINGS_KINDS = ['topics', 'brokers', 'groups', 'client-metrics', 'loggers'] as const;
 export type SettingsKind = (typeof SETTINGS_KINDS)[number];
@@ -30,9 +30,9 @@ const KINDS: Readonly<Record<SettingsKind, Kind>> = {
 export async function settingsOf(kind: SettingsKind, name: string, kafka: Kafka) {
   const { type, facts } = KINDS[kind];
   const { errorCode, errorMessage, configs } = await describedConfigs({ type, name }, kafka);
-  const what = shownName(kind, name);
-  if (errorCode !== ErrorCode.NONE) throw refusalFor(`there are no settings of ${what}`, { what, errorCode, errorMessage });
-  return configs.map((config) => {
+  refuse(`the settings of ${shownName(kind, name)}`, 'cannot be read', errorCode, errorMessage);
+  const sorted = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return sorted.map((config) => {
     const fact = facts.get(config.name);
     return {
       name: config.name,
@@ -43,7 +43,7 @@ export async function settingsOf(kind: SettingsKind, name: string, kafka: Kafka)
       type: nameOfId(ConfigType, config.configType),
       defaultValue: config.isSensitive ? null : (fact?.default ?? null),
       validValues: fact?.valid,
-      documentation: config.documentation ?? '',
+      documentation: textOfHtml(config.documentation ?? ''),
       synonyms: config.synonyms.map((one) => ({
         name: one.name,
         value: config.isSensitive ? null : one.value,

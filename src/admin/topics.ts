@@ -110,6 +110,9 @@ function summariesOf(topics: readonly Topic[], leaders: Leaders, { starts, ends,
       endOffsets += end;
       bytes += leaders.bytesOf(leaderId, place) ?? 0;
     }
+    const uncounted = partitions.filter(
+      ({ partitionIndex }) => !ends.has(placeOf({ topic: name, partition: partitionIndex })),
+    ).length;
     const configs = retentions.get(name);
     const replicationFactor = partitions[0]?.replicaNodes.length ?? 0;
     const [cleanupPolicy = '', retentionMs] = [configs?.get('cleanup.policy'), configs?.get('retention.ms')];
@@ -126,6 +129,7 @@ function summariesOf(topics: readonly Topic[], leaders: Leaders, { starts, ends,
       retentionMs: retentionMs === undefined ? null : Number(retentionMs),
       leaderless,
       underReplicated,
+      ...(uncounted === 0 ? {} : { uncounted }),
     };
   });
 }

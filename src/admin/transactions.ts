@@ -5,7 +5,7 @@ import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { byTopic, offsetsAt, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
-import { allAvailable, refuse } from '../client/refused.ts';
+import { askEachBroker, refuse } from '../client/refused.ts';
 
 const OPEN = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']);
 
@@ -70,7 +70,9 @@ async function producersOf(held: readonly Held[], kafka: Kafka): Promise<Readonl
   const leaderOf = ({ topic, partition }: Held): number =>
     topics.find(({ name }) => name === topic)?.partitions.find((one) => one.partitionIndex === partition)?.leaderId ?? -1;
   const found = new Map<string, bigint>();
-  const answers = [...groupedBy(held, leaderOf)].map(async ([leader, led]) => {
+  const byLeader = groupedBy(held, leaderOf);
+  await askEachBroker(byLeader.keys(), async (leader) => {
+    const led = byLeader.get(leader) ?? [];
     const wanted = byTopic(led).map(([name, of]) => ({ name, partitionIndexes: of.map(({ partition }) => partition) }));
     const answer = await kafka.broker(leader, 'describeProducers', { topics: wanted });
     for (const { name, partitions } of answer.topics)
@@ -82,7 +84,6 @@ async function producersOf(held: readonly Held[], kafka: Kafka): Promise<Readonl
         if (holder !== undefined) found.set(place, holder.producerId);
       }
   });
-  await allAvailable(answers);
   return found;
 }
 

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
-import { allAvailable } from './refused.ts';
+import { askEachBroker } from './refused.ts';
 
 export interface TopicPartition {
   readonly topic: string;
@@ -64,11 +64,11 @@ export async function offsetsOfLeaders<P extends TopicPartition>(
   const led = groupedBy(new Map(partitions.map((one) => [placeOf(one), one])).values(), leaderOf);
   led.delete(NO_LEADER);
   const found = new Map<string, number>();
-  const answers = [...led].map(async ([leader, wanted]) => {
+  await askEachBroker(led.keys(), async (leader) => {
     const { topics } = await kafka.broker(leader, 'listOffsets', {
       replicaId: end === 'log_end' ? DEBUGGING_CONSUMER : CONSUMER,
       isolationLevel: end === 'read_committed' ? 1 : 0,
-      topics: byTopic(wanted).map(([name, of]) => ({
+      topics: byTopic(led.get(leader) ?? []).map(([name, of]) => ({
         name,
         partitions: of.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
       })),
@@ -77,6 +77,5 @@ export async function offsetsOfLeaders<P extends TopicPartition>(
       for (const { partitionIndex, offset, errorCode } of told)
         if (errorCode === ErrorCode.NONE) found.set(placeOf({ topic: name, partition: partitionIndex }), Number(offset));
   });
-  await allAvailable(answers);
   return found;
 }

@@ -1,6 +1,6 @@
 /** Converts protocol errors to messages with the failed action, the reason and the remedy. */
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
-import { type ProtocolError, Refusal, type RefusalKind } from '../wire/refusal.ts';
+import { type ProtocolError, reasonIn, Refusal, type RefusalKind } from '../wire/refusal.ts';
 
 interface Words {
   readonly kind: RefusalKind;
@@ -80,14 +80,24 @@ export function refuse(what: string, undone: string, errorCode: number, errorMes
 export function refusalFor(undone: string, error: ProtocolError): Refusal {
   const { errorCode, errorMessage } = error;
   const { kind = 'invalid', why, remedy } = WORDS.get(errorCode) ?? {};
-  const said = errorMessage?.replace(/\.\s*$/, '') || (why ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
+  const said = reasonIn(errorMessage) || (why ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
   return new Refusal(kind, `${undone}: ${said}${remedy === undefined ? '' : `; ${remedy}`}`, error);
 }
 
-/** Waits for the answers of several brokers. Ignores brokers that are unavailable. */
-export async function allAvailable(answers: readonly Promise<void>[]): Promise<void> {
-  for (const answer of await Promise.allSettled(answers))
-    if (answer.status === 'rejected' && !(answer.reason instanceof Refusal)) throw answer.reason;
+/** Asks several brokers at once. `refusals` contains the brokers that are unavailable or refuse, by their ids. */
+export async function askEachBroker<T>(nodeIds: Iterable<number>, ask: (nodeId: number) => Promise<T>) {
+  const answers: T[] = [];
+  const refusals = new Map<number, Refusal>();
+  const asking = [...nodeIds].map(async (nodeId) => {
+    try {
+      answers.push(await ask(nodeId));
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      refusals.set(nodeId, error);
+    }
+  });
+  await Promise.all(asking);
+  return { answers, refusals };
 }
 
 /** `list` is the name of the list in which users find all existing names, such as `topics`. */

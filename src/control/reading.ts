@@ -19,8 +19,13 @@ export interface ReadCluster {
   readonly unsupported: readonly (keyof typeof LATER)[];
 }
 
-/** Lists that releases before 2.7 do not have all, with the requests that they need. */
-const LATER = { users: 'describeUserScramCredentials', quotas: 'describeClientQuotas' } as const;
+/** Lists and functions that older releases lack, with the requests that they need. */
+const LATER = {
+  users: 'describeUserScramCredentials',
+  quotas: 'describeClientQuotas',
+  'incremental-configs': 'incrementalAlterConfigs',
+} as const;
+const LATER_NAMES = Object.keys(LATER) as (keyof typeof LATER)[];
 
 const METADATA = { topics: [], allowAutoTopicCreation: false };
 
@@ -46,18 +51,18 @@ const OF_CLUSTER = [
       clusterId: Type.String(),
       bootstrapServers: Type.String({ description: '`host:port` of each broker, separated by commas' }),
       nodeIds: Type.Array(Type.Integer()),
-      unsupported: Type.Array(Type.Enum(['users', 'quotas']), { description: 'Lists that this release of Kafka does not have' }),
+      unsupported: Type.Array(Type.Enum(LATER_NAMES), {
+        description: 'Lists and functions that this release of Kafka does not have',
+      }),
     }),
     run: async (kafka): Promise<ReadCluster> => {
       const { clusterId, brokers } = await soon(kafka.any('metadata', METADATA), kafka);
+      const taken = await Promise.all(LATER_NAMES.map((name) => kafka.takes(LATER[name])));
       return {
         clusterId: clusterId ?? '',
         bootstrapServers: brokers.map(hostAndPort).join(','),
         nodeIds: brokers.map(({ nodeId }) => nodeId),
-        unsupported: [
-          ...((await kafka.takes(LATER.users)) ? [] : (['users'] as const)),
-          ...((await kafka.takes(LATER.quotas)) ? [] : (['quotas'] as const)),
-        ],
+        unsupported: LATER_NAMES.filter((_, index) => taken[index] === false),
       };
     },
   }),

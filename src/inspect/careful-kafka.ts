@@ -2,16 +2,23 @@
 import { hasGroups, missingGroup } from '../admin/groups.ts';
 import type { Answer, Ask, Draft, Kafka, ReadRate } from '../client/kafka.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
+import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 
 /** A list of topics needs the configs of all. They seldom change, and are the most expensive part for Apache Kafka. */
 const CONFIGS_MAX_AGE_MS = 60_000;
+
+/** No broker lists the groups of a partition without a leader. Older releases create this topic if a request names it. */
+async function hasOffsetsTopic(kafka: Kafka): Promise<boolean> {
+  const { topics } = await kafka.any('metadata', { topics: null, allowAutoTopicCreation: false });
+  return topics.some(({ name }) => name === OFFSETS_TOPIC);
+}
 
 /**
  * Requests no coordinator while there are no groups, because Kafka would create the topic __consumer_offsets. Remembers the
  * configs of several resources for a while, until `forget` is called.
  */
 export function carefully(kafka: Kafka, readRate: ReadRate): { readonly careful: Kafka; forget(): void } {
-  let hadGroups = false;
+  let hasCoordinators = false;
   const known = new Map<string, { readonly untilMs: number; readonly answer: Promise<Answer<'describeConfigs'>> }>();
   const configs = (request: Draft<'describeConfigs'>): Promise<Answer<'describeConfigs'>> => {
     if (request.resources.length < 2) return kafka.any('describeConfigs', request);
@@ -35,8 +42,8 @@ export function carefully(kafka: Kafka, readRate: ReadRate): { readonly careful:
     controller: (name, request) => kafka.controller(name, request),
     broker: (nodeId, name, request, options) => kafka.broker(nodeId, name, request, options),
     coordinator: async (groupId, name, request, options) => {
-      hadGroups ||= await hasGroups(kafka);
-      if (!hadGroups) throw missingGroup(groupId);
+      hasCoordinators ||= (await hasGroups(kafka)) || (await hasOffsetsTopic(kafka));
+      if (!hasCoordinators) throw missingGroup(groupId);
       return kafka.coordinator(groupId, name, request, options);
     },
     brokerIds: () => kafka.brokerIds(),

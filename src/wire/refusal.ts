@@ -32,6 +32,16 @@ export class Refusal extends Error {
   }
 }
 
+const DUMPED_REQUEST = /^Request \S+\(.* (?:needs (\w+) permission|is not authorized)$/s;
+
+/** The reason in a broker's error message, or an empty string. Omits Apache Kafka's dump of a request that it has denied. */
+export function reasonIn(errorMessage: string | null | undefined): string {
+  const said = errorMessage?.replace(/\.\s*$/, '') ?? '';
+  const [dump, permission] = DUMPED_REQUEST.exec(said) ?? [];
+  if (dump === undefined) return said;
+  return permission === undefined ? 'ACLs do not allow it' : `it needs the permission ${permission} on the cluster`;
+}
+
 /** Returns NONE for everything but a Refusal with a protocol error. */
 export const errorCodeOf = (thrown: unknown): number =>
   (thrown instanceof Refusal ? thrown.error?.errorCode : undefined) ?? ErrorCode.NONE;

@@ -110,7 +110,36 @@ describe('blumfeld console with a cluster that still lists a dead broker', funct
     expect(list.omitted?.[0]).to.match(/^The groups of broker 3: No Kafka broker answers on 127/);
   });
 
+  it('says how many partitions of a topic it has not counted', async () => {
+    const { topics } = await shown.ask<TopicList>('GET', 'topics');
+    expect(topics.find(({ name }) => name === 'orders')).to.include({ leaderless: 0, uncounted: 1 });
+  });
+
   it('does not claim that a new setting deletes nothing', async () => {
     expect(await shown.refused('GET', 'expiring?name=orders&setting=retention.ms&value=1')).to.match(/^503 No Kafka broker/);
+  });
+});
+
+describe('blumfeld console with a cluster whose groups are all on a dead broker', function () {
+  this.timeout(60_000);
+
+  it('does not claim that a group is missing', async () => {
+    const cluster = await Cluster.start({
+      brokers: 3,
+      topics: { orders: 1 },
+      settings: { 'broker.session.timeout.ms': '600000' },
+    });
+    const shown = await startConsole(cluster.brokers[0]?.bootstrapServers ?? '', '--allow-changes');
+    try {
+      await shown.ask('POST', 'group/offsets?group=payroll', { to: 'earliest', topic: 'orders' });
+      await cluster.moveCoordinator({ group: 'payroll' }, 3);
+      await untilGroupsAreListed(shown, 1);
+      await cluster.brokers[2]?.kill();
+      expect(await shown.refused('GET', 'group?group=payroll')).to.match(/^503 No Kafka broker answers/);
+    } finally {
+      await shown.stop();
+      for (const broker of cluster.brokers) await broker.kill();
+      await cluster.stop();
+    }
   });
 });

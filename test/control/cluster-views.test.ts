@@ -46,7 +46,8 @@ describe('operations on a cluster', () => {
     expect(orders.map(({ records, partitions, replicationFactor }) => [records, partitions, replicationFactor])).to.deep.equal([
       [6, 6, 2],
     ]);
-    const { partitions } = await ask<TopicDescription>('GET', 'topics/orders');
+    const { partitions, uncounted } = await ask<TopicDescription>('GET', 'topics/orders');
+    expect([orders[0]?.uncounted, uncounted]).to.deep.equal([undefined, undefined]);
     expect(partitions.map(({ partition, endOffset }) => [partition, endOffset])).to.deep.equal(
       [0, 1, 2, 3, 4, 5].map((index) => [index, 1]),
     );

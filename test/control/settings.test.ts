@@ -76,8 +76,8 @@ describe('settings in the control interface', () => {
   });
 
   it('cause an error if the topic or broker does not exist', async () => {
-    expect(await refused('GET', 'settings?kind=topics&name=none')).to.match(/^404 there are no settings of topic none/);
-    expect(await refused('GET', 'settings?kind=brokers&name=77')).to.match(/^400 there are no settings of broker 77/);
+    expect(await refused('GET', 'settings?kind=topics&name=none')).to.match(/^404 the settings of topic none cannot be read/);
+    expect(await refused('GET', 'settings?kind=brokers&name=77')).to.match(/^400 the settings of broker 77 cannot be read/);
     expect(await refused('GET', 'settings?kind=cats&name=tom')).to.match(/^400 kind must be one of topics, brokers/);
   });
 });

@@ -1,7 +1,7 @@
 /** Errors of the client commands, with exit codes for scripts. */
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
-import { answeredErrorOf, Refusal, type RefusalKind } from '../../wire/refusal.ts';
+import { answeredErrorOf, reasonIn, Refusal, type RefusalKind } from '../../wire/refusal.ts';
 
 export const EXIT = {
   done: 0,
@@ -41,8 +41,7 @@ const errorName = (code: number): string => ERROR_NAMES.get(code) ?? `error ${co
 /** Converts an error code of a response, with the broker's error message if there is one. */
 export function failureFor(what: string, code: number, message?: string | null): Failure {
   if (MISSING.includes(code)) return new Failure(`${what} does not exist`, EXIT.missing);
-  const why = message === null || message === undefined || message === '' ? errorName(code) : message.replace(/\.$/, '');
-  return new Failure(`${what}: ${why}`);
+  return new Failure(`${what}: ${reasonIn(message) || errorName(code)}`);
 }
 
 const sentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;

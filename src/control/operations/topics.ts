@@ -19,7 +19,8 @@ const SUMMARY = {
   isInternal: Type.Boolean({ description: 'Whether the topic is internal. Clients cannot write to internal topics' }),
   replicationFactor: Count,
   records: Type.Integer({
-    description: 'Number of offsets between start and end of all partitions. Compacted topics have fewer records',
+    description:
+      'Number of offsets between start and end of all partitions. Topics with transactions or compaction have fewer records',
   }),
   endOffsets: Type.Integer({ description: 'The sum of the log end offsets. It grows with each record written' }),
   bytes: ifAllowed('Size on the disks of the leaders'),
@@ -27,6 +28,9 @@ const SUMMARY = {
   retentionMs: ifAllowed('-1 means no limit'),
   leaderless: Type.Integer({ description: 'Number of partitions without a leader' }),
   underReplicated: Type.Integer({ description: 'Number of under-replicated partitions' }),
+  uncounted: Type.Optional(
+    Type.Integer({ description: 'Number of partitions that the sums omit, because no leader reports their offsets. Default: 0' }),
+  ),
 };
 
 export type TopicSummary = Static<typeof TopicSummary>;
@@ -114,7 +118,7 @@ export const TOPIC_OPERATIONS = [
       const partitions = first.partitions.map((own) =>
         others.reduce((known, other) => withLeadersNumbers(known, other.partitions[own.partition]), own),
       );
-      return { ...others.reduce(added, first), partitions };
+      return { ...others.reduce((sums, other) => added(sums, other, partitions.length), first), partitions };
     },
   }),
   operationOfKafka({
@@ -208,9 +212,11 @@ export const TOPIC_OPERATIONS = [
 type Sums = Omit<TopicSummary, 'partitions'>;
 
 /** Adds up the numbers of two brokers. Each broker has counted only the partitions that it leads. */
-function added<T extends Sums>(one: T, other: Sums): T {
+function added<T extends Sums>(one: T, other: Sums, partitions: number): T {
+  const uncounted = (one.uncounted ?? 0) + (other.uncounted ?? 0) - partitions;
   return {
     ...one,
+    uncounted: uncounted > 0 ? uncounted : undefined,
     records: one.records + other.records,
     endOffsets: one.endOffsets + other.endOffsets,
     bytes: (one.bytes ?? 0) + (other.bytes ?? 0),
@@ -221,7 +227,7 @@ function mergedTopics(all: readonly TopicSummary[]): TopicSummary[] {
   const merged = new Map<string, TopicSummary>();
   for (const one of all) {
     const known = merged.get(one.name);
-    merged.set(one.name, known === undefined ? one : added(known, one));
+    merged.set(one.name, known === undefined ? one : added(known, one, one.partitions));
   }
   return [...merged.values()];
 }

@@ -1,0 +1,28 @@
+import { expect } from 'chai';
+import type { Kafka, ReadRate } from '../../src/client/kafka.ts';
+import { carefully } from '../../src/inspect/careful-kafka.ts';
+
+/** A cluster whose only running broker lists no group. */
+function clusterWith(...names: readonly string[]): Kafka {
+  const topics = names.map((name) => ({ name, errorCode: 0, partitions: [] }));
+  const kafka = {
+    brokerIds: () => Promise.resolve([1]),
+    broker: () => Promise.resolve({ errorCode: 0, groups: [] }),
+    any: () => Promise.resolve({ topics }),
+    coordinator: () => Promise.reject(new Error('the coordinator is not available')),
+  };
+  return carefully(kafka as unknown as Kafka, {} as ReadRate).careful;
+}
+
+const refusalIn = (kafka: Kafka): Promise<unknown> =>
+  kafka.coordinator('billing', 'describeGroups', { groups: ['billing'] }).catch((error: Error) => error.message);
+
+describe('a careful look at a group that no broker lists', () => {
+  it('asks for no coordinator if that would create the offsets topic', async () => {
+    expect(await refusalIn(clusterWith('orders'))).to.include('there is no group billing');
+  });
+
+  it('asks for the coordinator if the offsets topic exists, because its leader may be gone', async () => {
+    expect(await refusalIn(clusterWith('orders', '__consumer_offsets'))).to.equal('the coordinator is not available');
+  });
+});
