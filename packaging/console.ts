@@ -3,9 +3,24 @@
  * styles. Code that only some pages need is in separate files.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { build } from 'esbuild';
+import { basename, join, resolve } from 'node:path';
+import { build, type Plugin } from 'esbuild';
 import { inputsOf } from './notices.ts';
+
+/**
+ * esbuild writes a file for each set of pages that share code, which splits the first page into many small files. If every
+ * component imports the shell, all pages share the code of the first page, and it stays together.
+ */
+const wholeFirstPage = (source: string): Plugin => ({
+  name: 'whole-first-page',
+  setup: (bundler) => {
+    const shell = JSON.stringify(resolve(source, 'shell/shell.tsx'));
+    bundler.onLoad({ filter: /\.tsx$/ }, ({ path }) => ({
+      contents: `${readFileSync(path, 'utf8')}import ${shell};`,
+      loader: 'tsx',
+    }));
+  },
+});
 
 /**
  * `source` is src/console. File names contain a hash of the contents, so that browsers can cache them. Returns the paths of the
@@ -34,6 +49,7 @@ export async function bundleConsole(source: string, target: string): Promise<str
     logLevel: 'warning',
     jsx: 'automatic',
     jsxImportSource: 'preact',
+    plugins: [wholeFirstPage(source)],
   });
   let page = readFileSync(join(source, 'page.html'), 'utf8');
   for (const [path, { entryPoint }] of Object.entries(metafile.outputs)) {
