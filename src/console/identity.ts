@@ -9,7 +9,7 @@ export interface Identity {
   /** Node ids of the running brokers. */
   readonly brokers: readonly number[];
   readonly bootstrapServers: string;
-  /** Lists that the release of the cluster does not have. */
+  /** Lists and functions that the release of the cluster does not have. */
   readonly unsupported: readonly string[];
 }
 

@@ -39,13 +39,13 @@ const OFF = 'ACLs are disabled: every user can do anything';
 const COLUMNS: readonly Column<Acl>[] = [
   {
     title: 'Principal',
-    width: 'minmax(90px, 1fr)',
+    grows: 1,
     sortBy: ({ principal }) => principal,
     cell: ({ principal }) => <bdi class="name">{line(principal)}</bdi>,
   },
   {
     title: 'Permission',
-    width: 'minmax(136px, 1fr)',
+    grows: 1,
     cell: ({ operation, permissionType }) => (
       <span class={permissionType === 'DENY' ? 'bad' : undefined}>
         {permissionType === 'DENY' ? 'cannot ' : 'can '}
@@ -53,8 +53,8 @@ const COLUMNS: readonly Column<Acl>[] = [
       </span>
     ),
   },
-  { title: 'Resource', width: 'minmax(100px, 2fr)', sortBy: resourceOf, cell: (acl) => <bdi>{resourceOf(acl)}</bdi> },
-  { title: 'Host', width: 'minmax(80px, 1fr)', isExtra: true, cell: ({ host }) => (host === '*' ? 'any' : host) },
+  { title: 'Resource', grows: 2, sortBy: resourceOf, cell: (acl) => <bdi>{resourceOf(acl)}</bdi> },
+  { title: 'Host', grows: 1, isExtra: true, cell: ({ host }) => (host === '*' ? 'any' : host) },
 ];
 
 const TYPES = Object.fromEntries(Object.keys(OPERATIONS).map((type) => [type, wordsOf(type)]));

@@ -31,7 +31,7 @@ export function Brokers(): JSX.Element {
 const COLUMNS: readonly Column<BrokerSummary>[] = [
   {
     title: 'Broker',
-    width: 'minmax(110px, 1fr)',
+    grows: 1,
     sortBy: ({ nodeId }) => nodeId,
     cell: ({ nodeId, isController, isFenced }) => (
       <>
@@ -41,17 +41,16 @@ const COLUMNS: readonly Column<BrokerSummary>[] = [
       </>
     ),
   },
-  { title: 'Address', width: 'minmax(130px, 2fr)', cell: ({ host, port }) => `${host}:${port}` },
+  { title: 'Address', grows: 2, cell: ({ host, port }) => `${host}:${port}` },
   {
     title: 'Rack',
-    width: 'minmax(60px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: ({ rack }) => rack,
     cell: ({ rack }) => rack ?? <span class="dim">–</span>,
   },
   {
     title: 'Leader of',
-    width: '72px',
     isNumber: true,
     isExtra: true,
     sortBy: ({ leaders }) => leaders,
@@ -59,7 +58,6 @@ const COLUMNS: readonly Column<BrokerSummary>[] = [
   },
   {
     title: 'Replicas',
-    width: '72px',
     isNumber: true,
     isExtra: true,
     sortBy: ({ replicas }) => replicas,
@@ -67,7 +65,6 @@ const COLUMNS: readonly Column<BrokerSummary>[] = [
   },
   {
     title: 'Size',
-    width: '80px',
     isNumber: true,
     sortBy: (broker) => broker.bytes,
     cell: (broker) => orDash(broker.bytes, bytes),

@@ -43,13 +43,13 @@ export function Quotas(): JSX.Element {
 const COLUMNS: readonly Column<Quota>[] = [
   {
     title: 'Entity',
-    width: 'minmax(140px, 1fr)',
+    grows: 1,
     sortBy: ({ entity }) => entityName(entity),
     cell: ({ entity }) => <bdi class="name">{entityName(entity)}</bdi>,
   },
   {
     title: 'Limits',
-    width: 'minmax(160px, 2fr)',
+    grows: 2,
     cell: ({ values }) =>
       Object.entries(values)
         .map(([name, value]) => `${LIMITS[name]?.title ?? name} ${amountOf(name, value)}`)

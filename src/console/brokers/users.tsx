@@ -41,13 +41,13 @@ export function Users(): JSX.Element {
 const COLUMNS: readonly Column<User>[] = [
   {
     title: 'User',
-    width: 'minmax(120px, 1fr)',
+    grows: 1,
     sortBy: ({ name }) => name,
     cell: ({ name }) => <bdi class="name">{line(name)}</bdi>,
   },
   {
     title: 'Mechanisms',
-    width: 'minmax(160px, 3fr)',
+    grows: 3,
     cell: ({ mechanisms }) => mechanisms.map(({ mechanism }) => mechanism).join(', '),
   },
 ];

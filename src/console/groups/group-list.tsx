@@ -39,7 +39,7 @@ export function GroupList({ label, groups, empty }: GroupListProps): JSX.Element
 const COLUMNS: readonly Column<GroupSummary>[] = [
   {
     title: 'Group',
-    width: 'minmax(120px, 2fr)',
+    grows: 2,
     sortBy: ({ groupId }) => groupId,
     cell: ({ groupId }) => (
       <bdi class="name" title={groupId}>
@@ -47,11 +47,10 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
       </bdi>
     ),
   },
-  { title: 'State', width: 'minmax(84px, 1fr)', sortBy: ({ state }) => state, cell: ({ state }) => <GroupState state={state} /> },
-  { title: 'Type', width: '84px', isExtra: true, sortBy: ({ type }) => type, cell: ({ type }) => type.toLowerCase() },
+  { title: 'State', grows: 1, sortBy: ({ state }) => state, cell: ({ state }) => <GroupState state={state} /> },
+  { title: 'Type', isExtra: true, sortBy: ({ type }) => type, cell: ({ type }) => type.toLowerCase() },
   {
     title: 'Members',
-    width: '72px',
     isNumber: true,
     isExtra: true,
     sortBy: ({ members }) => members,
@@ -59,10 +58,10 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
   },
   {
     title: 'Lag',
-    width: 'minmax(72px, 0.8fr)',
+    grows: 0.8,
     isNumber: true,
     sortBy: ({ lag }) => lag,
     cell: ({ lag }) => orDash(lag, count),
   },
-  { title: 'Topics', width: 'minmax(140px, 2fr)', isExtra: true, cell: ({ topics }) => topics.join(', ') },
+  { title: 'Topics', grows: 2, isExtra: true, cell: ({ topics }) => topics.join(', ') },
 ];

@@ -35,11 +35,9 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
         value !== undefined && (
           <>
             <GroupState state={value.state} />
-            {value.offsets.some(({ lag }) => lag !== null) && (
-              <span>{count(value.offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0))} behind</span>
-            )}
-            <span>{value.type.toLowerCase()}</span>
-            {value.protocol !== '' && <span>{value.protocol}</span>}
+            {value.offsets.length > 0 && <span>{lagOf(value)}</span>}
+            <span>{value.type.toLowerCase()} group</span>
+            {value.protocol !== '' && <span>assignor {line(value.protocol)}</span>}
           </>
         )
       }
@@ -48,22 +46,32 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
     >
       {error !== undefined && <Problem error={error} />}
       {value !== undefined && view === '' && (
-        <>
-          <LikelyCauses groupId={groupId} />
-          {history.timesMs.length > 1 && (
-            <Chart
-              label={`Lag of ${line(groupId)} for each partition over the last minutes`}
-              timesMs={history.timesMs}
-              lines={history.lines}
-            />
-          )}
-          <Offsets group={value} />
-        </>
+        <div class="split lag">
+          <aside class="causes" aria-label="Explanation" tabIndex={0}>
+            <LikelyCauses groupId={groupId} />
+          </aside>
+          <div class="offsets">
+            <Offsets group={value} />
+            {history.timesMs.length > 1 && (
+              <Chart
+                label={`Lag of ${line(groupId)} for each partition over the last minutes`}
+                timesMs={history.timesMs}
+                lines={history.lines}
+              />
+            )}
+          </div>
+        </div>
       )}
       {value !== undefined && view === 'members' && <Members group={value} />}
       {isResetting && value !== undefined && <ResetOffsets group={value} onClose={() => setResetting(false)} onReset={refresh} />}
     </Page>
   );
+}
+
+function lagOf({ offsets }: GroupDescription): string {
+  const known = offsets.flatMap(({ lag }) => lag ?? []);
+  if (known.length === 0) return 'lag unknown';
+  return `${known.length < offsets.length ? 'at least ' : ''}${count(known.reduce((sum, lag) => sum + lag))} behind`;
 }
 
 function useLagHistory(group: GroupDescription | undefined): LagHistory {

@@ -6,6 +6,7 @@ import { ask, at } from '../control-client.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
+import { Problem } from '../parts/states.tsx';
 import { line, plain } from '../plain.ts';
 import { isAnyKafka, isReadOnly } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
@@ -17,14 +18,14 @@ const BASES = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based
 
 const sentence = (text: string): string => plain(/[.!?]$/.test(text) ? text : `${text}.`);
 
-export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element | null {
-  const { value, refresh } = useWatched<Explanation>(at`explain?group=${groupId}`, EVERY_MS);
+export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element {
+  const { value, error, refresh } = useWatched<Explanation>(at`explain?group=${groupId}`, EVERY_MS);
   const [chosen, setChosen] = useState<Action | undefined>();
-  if (value === undefined || value.text === '') return null;
+  if (value === undefined) return error === undefined ? <p class="well">Looking for causes …</p> : <Problem error={error} />;
   return (
     <>
       {value.causes.length === 0 ? (
-        <p class="well">{plain(value.text)}</p>
+        <p class="well">{plain(value.text) || 'No broker has an explanation at the moment.'}</p>
       ) : (
         <section class="why" aria-label="Likely causes">
           {value.causes.map(({ basis, cause, evidence, possibilities, remedy, action }, index) => (

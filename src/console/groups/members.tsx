@@ -33,7 +33,7 @@ const assignmentText = (assignment: GroupMember['assignment']): ComponentChildre
 const COLUMNS: readonly Column<GroupMember>[] = [
   {
     title: 'Client',
-    width: 'minmax(100px, 1fr)',
+    grows: 1,
     sortBy: ({ clientId }) => clientId,
     cell: ({ clientId, memberId }) => (
       <bdi class="name" title={line(memberId)}>
@@ -43,34 +43,33 @@ const COLUMNS: readonly Column<GroupMember>[] = [
   },
   {
     title: 'Address',
-    width: 'minmax(100px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: ({ clientHost }) => clientHost,
     cell: ({ clientHost }) => line(clientHost),
   },
   {
     title: 'Instance id',
-    width: 'minmax(80px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: ({ groupInstanceId }) => groupInstanceId,
     cell: ({ groupInstanceId }) => (groupInstanceId === null ? <span class="dim">–</span> : <bdi>{line(groupInstanceId)}</bdi>),
   },
   {
     title: 'Partitions',
-    width: '76px',
     isNumber: true,
     sortBy: partitionsOf,
     cell: (member) => (partitionsOf(member) === 0 ? <span class="tag warn">none</span> : count(partitionsOf(member))),
   },
   {
     title: 'Assigned',
-    width: 'minmax(140px, 3fr)',
+    grows: 3,
     cell: ({ assignment }) => assignmentText(assignment),
   },
 ];
 
 /** Standby and warm-up tasks, which only streams groups have. */
 const STREAMS_COLUMNS: readonly Column<GroupMember>[] = [
-  { title: 'Standby', width: 'minmax(80px, 2fr)', isExtra: true, cell: ({ standby = [] }) => assignmentText(standby) },
-  { title: 'Warm-up', width: 'minmax(80px, 2fr)', isExtra: true, cell: ({ warmup = [] }) => assignmentText(warmup) },
+  { title: 'Standby', grows: 2, isExtra: true, cell: ({ standby = [] }) => assignmentText(standby) },
+  { title: 'Warm-up', grows: 2, isExtra: true, cell: ({ warmup = [] }) => assignmentText(warmup) },
 ];

@@ -14,7 +14,7 @@ export function Offsets({ group }: { readonly group: GroupDescription }): JSX.El
   const clients = new Map(group.members.map(({ memberId, clientId, clientHost }) => [memberId, `${clientId} ${clientHost}`]));
   const reader: Column<GroupOffset> = {
     title: 'Member',
-    width: 'minmax(140px, 2fr)',
+    grows: 2,
     isExtra: true,
     sortBy: ({ memberId }) => memberId && (clients.get(memberId) ?? memberId),
     cell: ({ memberId }) =>
@@ -41,7 +41,7 @@ const titled = (column: Column<GroupOffset>): Column<GroupOffset> =>
 const COLUMNS: readonly Column<GroupOffset>[] = [
   {
     title: 'Partition',
-    width: 'minmax(120px, 2fr)',
+    grows: 2,
     sortBy: ({ topic, partition }) => `${topic} ${partition}`,
     cell: ({ topic, partition }) => (
       <span class="name">
@@ -51,21 +51,21 @@ const COLUMNS: readonly Column<GroupOffset>[] = [
   },
   {
     title: 'Lag',
-    width: 'minmax(64px, 1fr)',
+    grows: 1,
     isNumber: true,
     sortBy: ({ lag }) => lag,
     cell: ({ lag }) => orDash(lag, count),
   },
   {
     title: 'Committed',
-    width: 'minmax(80px, 1fr)',
+    grows: 1,
     isNumber: true,
     sortBy: ({ committedOffset }) => (committedOffset < 0 ? null : committedOffset),
     cell: ({ committedOffset }) => (committedOffset < 0 ? <span class="dim">none</span> : count(committedOffset)),
   },
   {
     title: 'End offset',
-    width: 'minmax(80px, 1fr)',
+    grows: 1,
     isNumber: true,
     isExtra: true,
     sortBy: ({ endOffset }) => endOffset,

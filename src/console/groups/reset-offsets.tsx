@@ -99,10 +99,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
       </Dialog>
     );
   const changed = preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ?? [];
-  const skipped = changed.reduce(
-    (sum, { committedOffset: from, newOffset }) => sum + (from < 0 ? 0 : Math.max(0, newOffset - from)),
-    0,
-  );
+  const skipped = changed.reduce((sum, move) => sum + skippedBy(move, group), 0);
   return (
     <Dialog title={`Reset offsets of ${line(group.groupId)}`} class="wide" onClose={onClose}>
       {group.members.length > 0 && (
@@ -127,13 +124,22 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
           <SelectField label="Partitions" value={place} options={scopesOf(group)} onChange={setPlace} />
         </div>
         {error !== undefined && <Problem error={error} />}
-        {preview !== undefined && error === undefined && <Moves preview={preview} />}
+        {preview !== undefined && error === undefined && <Moves preview={preview} group={group} />}
       </LosingChange>
     </Dialog>
   );
 }
 
-function Moves({ preview }: { readonly preview: ResetAnswer }): JSX.Element {
+type Move = ResetAnswer['offsets'][number];
+
+/** Without a committed offset, the group may still have to read the whole partition. */
+function skippedBy({ topic, partition, committedOffset, newOffset }: Move, { offsets }: GroupDescription): number {
+  if (committedOffset >= 0) return Math.max(0, newOffset - committedOffset);
+  const startOffset = offsets.find((one) => one.topic === topic && one.partition === partition)?.startOffset ?? 0;
+  return Math.max(0, newOffset - startOffset);
+}
+
+function Moves({ preview, group }: { readonly preview: ResetAnswer; readonly group: GroupDescription }): JSX.Element {
   return (
     <div class="moves" tabIndex={0} role="region" aria-label="Preview">
       <table>
@@ -153,7 +159,7 @@ function Moves({ preview }: { readonly preview: ResetAnswer }): JSX.Element {
               </td>
               <td class="number">{committedOffset < 0 ? 'none' : count(committedOffset)}</td>
               <td class="number">{count(newOffset)}</td>
-              <td class="number">{differenceOf(committedOffset, newOffset)}</td>
+              <td class="number">{differenceOf({ topic, partition, committedOffset, newOffset }, group)}</td>
             </tr>
           ))}
         </tbody>
@@ -162,8 +168,10 @@ function Moves({ preview }: { readonly preview: ResetAnswer }): JSX.Element {
   );
 }
 
-function differenceOf(from: number, to: number): string {
-  if (from < 0) return '';
+function differenceOf(move: Move, group: GroupDescription): string {
+  const { committedOffset: from, newOffset: to } = move;
+  const skipped = skippedBy(move, group);
+  if (from < 0) return skipped === 0 ? '' : `up to ${counted(skipped, 'record')} skipped`;
   if (from === to) return 'unchanged';
-  return to < from ? `${counted(from - to, 'record')} again` : `${counted(to - from, 'record')} skipped`;
+  return to < from ? `${counted(from - to, 'record')} again` : `${counted(skipped, 'record')} skipped`;
 }

@@ -10,6 +10,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
 import { Problem } from '../parts/states.tsx';
 import { line } from '../plain.ts';
+import { mostRecordsIn, upTo } from '../topics/record-count.tsx';
 import { useWatched } from '../watching.ts';
 
 export interface Snapshot {
@@ -68,7 +69,7 @@ export function ReplaceAll({ replacement, onClose }: ReplaceAllProps): JSX.Eleme
       {error !== undefined && <Problem error={error} />}
       <LosingChange
         label={step.label}
-        records={isKnown ? topics.reduce((sum, { records }) => sum + records, 0) : undefined}
+        records={isKnown ? mostRecordsIn(topics) : undefined}
         name={step.name}
         change={change}
         onClose={onClose}
@@ -91,15 +92,14 @@ interface LossesProps {
 
 function Losses({ topics, groups }: LossesProps): JSX.Element {
   if (topics.length + groups.length === 0) return <p>There are no topics and no groups, so nothing will be lost.</p>;
-  const records = topics.reduce((sum, one) => sum + one.records, 0);
   return (
     <>
       <p>
+        This deletes{' '}
         <strong>
-          {counted(records, 'record')} in {counted(topics.length, 'topic')}
+          {upTo(mostRecordsIn(topics))} in {counted(topics.length, 'topic')}
         </strong>{' '}
-        and the offsets of <strong>{counted(groups.length, 'group')}</strong> will be lost, including data from earlier runs of
-        the broker.
+        and the offsets of <strong>{counted(groups.length, 'group')}</strong>, including data from earlier runs of the broker.
       </p>
       <div class="moves" tabIndex={0} role="region" aria-label="What will be lost">
         <table>
@@ -107,7 +107,7 @@ function Losses({ topics, groups }: LossesProps): JSX.Element {
             {topics.map((topic) => (
               <tr key={`topic ${topic.name}`}>
                 <td>{topic.name}</td>
-                <td class="number">{counted(topic.records, 'record')}</td>
+                <td class="number">{topic.uncounted === undefined ? counted(topic.records, 'record') : 'unknown'}</td>
               </tr>
             ))}
             {groups.map(({ groupId, topics: read }) => (

@@ -6,7 +6,7 @@ import { addressOf } from '../address.ts';
 import { count, counted } from '../formatting.ts';
 import { go, here } from '../here.ts';
 import { type Column, Grid, type Holding } from '../parts/grid.tsx';
-import { Moment, MOMENT_WIDTH } from '../parts/moment.tsx';
+import { Moment } from '../parts/moment.tsx';
 import { Empty, Problem } from '../parts/states.tsx';
 import { Waiting } from '../parts/waiting.tsx';
 import { MessageFilters } from './filters.tsx';
@@ -145,20 +145,18 @@ const partOf = (decoded: unknown, part: 'key' | 'value'): unknown =>
 const columnsOf = (topic: string): readonly Column<Message>[] => [
   {
     title: 'Time',
-    width: MOMENT_WIDTH,
     cell: ({ timestamp }) => <Moment ms={timestamp} />,
   },
-  { title: 'Partition', width: '56px', isNumber: true, isExtra: true, cell: ({ partition }) => partition },
+  { title: 'Partition', isNumber: true, isExtra: true, cell: ({ partition }) => partition },
   {
     title: 'Offset',
-    width: 'minmax(64px, 88px)',
     isNumber: true,
     isExtra: true,
     cell: ({ offset }) => <span class="mono">{offset}</span>,
   },
   {
     title: 'Key',
-    width: 'minmax(64px, 1fr)',
+    grows: 1,
     cell: ({ key, headers, decoded }) => (
       <Preview
         base64={key}
@@ -170,7 +168,7 @@ const columnsOf = (topic: string): readonly Column<Message>[] => [
   },
   {
     title: 'Value',
-    width: 'minmax(120px, 4fr)',
+    grows: 4,
     cell: ({ value, headers, decoded, transaction }) => (
       <>
         {transaction !== undefined && <span class="tag before">{transaction}</span>}

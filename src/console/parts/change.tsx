@@ -1,13 +1,10 @@
 /** A form that sends a change, reports success or the error, and requests the token when the change requires one. */
-import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ControlError, signIn } from '../control-client.ts';
 import { isReadOnly } from '../served-as.ts';
+import { note } from './note.ts';
 import { TokenField } from './token-field.tsx';
-
-/** The notification at the edge of the page. */
-export const note = signal<string | undefined>(undefined);
 
 const NOTE_MS = 5000;
 let timer: ReturnType<typeof setTimeout> | undefined;

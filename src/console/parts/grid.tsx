@@ -5,15 +5,12 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { choose, go, here } from '../here.ts';
+import type { ColumnSize } from './column-tracks.ts';
+import { useColumnWidths } from './column-widths.ts';
 import { directionOf, inPlaces, nextSort, type Sortable, sorted } from './sorting.ts';
 import { isNarrow } from './width.ts';
 
-export interface Column<T> extends Sortable<T> {
-  /** A track size of CSS's grid-template-columns. */
-  readonly width: string;
-  readonly isNumber?: boolean;
-  /** Hidden on narrow pages. */
-  readonly isExtra?: boolean;
+export interface Column<T> extends Sortable<T>, ColumnSize {
   cell(row: T): ComponentChildren;
 }
 
@@ -69,6 +66,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const id = useId();
   const height = isNarrow.value ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide;
   const columns = isNarrow.value ? props.columns.filter(({ isExtra }) => isExtra !== true) : props.columns;
+  useColumnWidths(scroller, columns, `${columns.map(({ title }) => title).join()} ${viewOf()}`);
 
   useEffect(() => {
     const element = scroller.current;
@@ -145,7 +143,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
       onKeyDown={onKeyDown}
       onPointerMove={() => setPointed(true)}
       onPointerLeave={() => setPointed(false)}
-      style={{ '--columns': columns.map(({ width }) => width).join(' '), '--row': `${height}px` }}
+      style={{ '--row': `${height}px` }}
     >
       <div class="grid-head" role="row" aria-rowindex={1}>
         {columns.map((column, place) => (
@@ -202,14 +200,16 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   );
 }
 
+/** Changes with the filters and the order, but not with the open row. */
+const viewOf = (): string => JSON.stringify({ ...here.value.query, open: undefined });
+
 /** Returns the rows in the selected order. Rows of a refreshed list keep their places while the user points at the list. */
 function useSorted<T>({ rows, columns, keyOf }: GridProps<T>, isPointed: boolean): List<T> {
-  const { open: _, ...query } = here.value.query;
-  const view = JSON.stringify(query);
+  const view = viewOf();
   const shown = useRef<{ readonly view: string; readonly places: ReadonlyMap<string, number> }>({ view, places: new Map() });
   return useMemo(() => {
     if (!Array.isArray(rows)) return rows;
-    const all = sorted(rows as readonly T[], columns, query['sort']);
+    const all = sorted(rows as readonly T[], columns, here.value.query['sort']);
     const list = isPointed && shown.current.view === view ? inPlaces(all, shown.current.places, keyOf) : all;
     shown.current = { view, places: new Map(list.map((row, index) => [keyOf(row), index])) };
     return list;

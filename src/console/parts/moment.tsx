@@ -2,9 +2,6 @@
 import type { JSX } from 'preact';
 import { clockTime, day } from '../formatting.ts';
 
-/** The stylesheet sets this width, because narrow pages need less. */
-export const MOMENT_WIDTH = 'var(--moment)';
-
 export function Moment({ ms }: { readonly ms: number }): JSX.Element {
   return (
     <time class="moment mono">

@@ -5,7 +5,7 @@ import { addressOf } from '../address.ts';
 import { bytes, count, counted, span } from '../formatting.ts';
 import { here } from '../here.ts';
 import { type Column, Grid, type Holding } from '../parts/grid.tsx';
-import { Moment, MOMENT_WIDTH } from '../parts/moment.tsx';
+import { Moment } from '../parts/moment.tsx';
 import { orDash } from '../parts/or-dash.tsx';
 import { Page } from '../parts/page.tsx';
 import { Empty, Problem } from '../parts/states.tsx';
@@ -100,58 +100,56 @@ function Sums({ connections, log }: { readonly connections: number; readonly log
 const CONNECTIONS: readonly Column<Connection>[] = [
   {
     title: 'Client',
-    width: 'minmax(120px, 2fr)',
+    grows: 2,
     sortBy: ({ rows }) => rows.first?.clientId ?? '',
     cell: ({ rows }) => <bdi class="name">{line(rows.first?.clientId ?? '')}</bdi>,
   },
   {
     title: 'Address',
-    width: 'minmax(110px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: ({ rows }) => rows.first?.clientAddress ?? null,
     cell: ({ rows }) => rows.first?.clientAddress,
   },
   {
     title: 'Library',
-    width: 'minmax(110px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: ({ rows }) => rows.first?.clientSoftware ?? null,
     cell: ({ rows }) => <bdi>{line(rows.first?.clientSoftware || '–')}</bdi>,
   },
   {
     title: 'Requests',
-    width: '76px',
     isNumber: true,
     sortBy: ({ requests }) => requests,
     cell: ({ requests }) => count(requests),
   },
   {
     title: 'Errors',
-    width: '64px',
     isNumber: true,
     sortBy: ({ errors }) => errors,
     cell: ({ errors }) => (errors === 0 ? <span class="dim">0</span> : <span class="bad">{count(errors)}</span>),
   },
-  { title: 'APIs', width: 'minmax(140px, 3fr)', isExtra: true, cell: ({ apis }) => [...apis].sort().join(', ') },
+  { title: 'APIs', grows: 3, isExtra: true, cell: ({ apis }) => [...apis].sort().join(', ') },
 ];
 
 const REQUESTS: readonly Column<SeenRequest>[] = [
-  { title: 'Time', width: MOMENT_WIDTH, cell: ({ timeMs }) => <Moment ms={timeMs} /> },
+  { title: 'Time', cell: ({ timeMs }) => <Moment ms={timeMs} /> },
   {
     title: 'API',
-    width: 'minmax(120px, 2fr)',
+    grows: 2,
     cell: ({ api, apiVersion }) => (
       <>
         {api} <span class="dim">v{apiVersion}</span>
       </>
     ),
   },
-  { title: 'Request', width: '72px', isNumber: true, isExtra: true, cell: ({ requestBytes }) => bytes(requestBytes) },
-  { title: 'Response', width: '72px', isNumber: true, isExtra: true, cell: ({ responseBytes }) => bytes(responseBytes) },
-  { title: 'Duration', width: '72px', isNumber: true, cell: ({ durationMs = null }) => orDash(durationMs, span) },
+  { title: 'Request', isNumber: true, isExtra: true, cell: ({ requestBytes }) => bytes(requestBytes) },
+  { title: 'Response', isNumber: true, isExtra: true, cell: ({ responseBytes }) => bytes(responseBytes) },
+  { title: 'Duration', isNumber: true, cell: ({ durationMs = null }) => orDash(durationMs, span) },
   {
     title: 'Error',
-    width: 'minmax(90px, 2fr)',
+    grows: 2,
     isExtra: true,
     cell: (request) => (hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>),
   },

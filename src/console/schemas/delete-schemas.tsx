@@ -11,7 +11,9 @@ import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckField } from '../parts/fields.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
+import { Problem } from '../parts/states.tsx';
 import { line } from '../plain.ts';
+import { mostRecordsIn, upTo } from '../topics/record-count.tsx';
 import { useWatched } from '../watching.ts';
 
 interface DeleteSchemasProps {
@@ -34,7 +36,7 @@ export function DeleteSchemas({
   const affected = versions.filter((one) => version === undefined || one.version === version);
   const isDeleted = affected.every((one) => one.isDeleted);
   const [isPermanent, setPermanent] = useState(isDeleted);
-  const { value: topics } = useWatched<TopicList>('topics');
+  const { value: topics, error } = useWatched<TopicList>('topics');
   const topic = topics?.topics.find(({ name }) => subject === `${name}-key` || subject === `${name}-value`);
   const name = version === undefined ? line(subject) : `version ${version} of ${line(subject)}`;
   const referrers = new Map<string, number>();
@@ -46,9 +48,11 @@ export function DeleteSchemas({
     choose({ version: undefined, since: undefined });
     onDeleted();
   };
-  const records = topics === undefined ? undefined : (topic?.records ?? 0);
+  const inTopic = mostRecordsIn(topic === undefined ? [] : [topic]);
+  const records = topics === undefined ? undefined : inTopic;
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
+      {error !== undefined && isPermanent && <Problem error={error} />}
       <LosingChange label="Delete" records={isPermanent ? records : 0} name={subject} change={remove} onClose={onClose}>
         <p>
           <strong>{counted(affected.length, 'version')}</strong>{' '}
@@ -56,9 +60,9 @@ export function DeleteSchemas({
             ? 'will be lost permanently. Consumers fail at records with these schemas.'
             : 'will be hidden. Consumers can still read records with these schemas, but producers have to register them again.'}
         </p>
-        {topic !== undefined && topic.records > 0 && (
+        {topic !== undefined && inTopic > 0 && (
           <p>
-            The topic {topic.name} has <strong>{counted(topic.records, 'record')}</strong>
+            The topic {topic.name} has <strong>{upTo(inTopic)}</strong>
             {isPermanent ? ', which may need these schemas.' : '.'}
           </p>
         )}

@@ -35,7 +35,7 @@ export function References({ version }: { readonly version: VersionDescription }
 const COLUMNS: readonly Column<Reference>[] = [
   {
     title: 'Subject',
-    width: 'minmax(140px, 3fr)',
+    grows: 3,
     sortBy: ({ subject }) => subject,
     cell: ({ subject }) => (
       <bdi class="name" title={subject}>
@@ -43,10 +43,10 @@ const COLUMNS: readonly Column<Reference>[] = [
       </bdi>
     ),
   },
-  { title: 'Version', width: '72px', isNumber: true, sortBy: ({ version }) => version, cell: ({ version }) => version },
+  { title: 'Version', isNumber: true, sortBy: ({ version }) => version, cell: ({ version }) => version },
   {
     title: 'Direction',
-    width: 'minmax(120px, 2fr)',
+    grows: 2,
     sortBy: ({ name }) => (name === undefined ? 1 : 0),
     cell: ({ name }) =>
       name === undefined ? (

@@ -70,7 +70,7 @@ async function search(subject: string, signal: AbortSignal, show: (change: (befo
 const COLUMNS: readonly Column<TopicUse>[] = [
   {
     title: 'Topic',
-    width: 'minmax(140px, 2fr)',
+    grows: 2,
     sortBy: ({ topic }) => topic,
     cell: ({ topic }) => (
       <span class="name" title={topic}>
@@ -78,10 +78,10 @@ const COLUMNS: readonly Column<TopicUse>[] = [
       </span>
     ),
   },
-  { title: 'Part', width: '72px', sortBy: ({ part }) => part, cell: ({ part }) => part },
+  { title: 'Part', sortBy: ({ part }) => part, cell: ({ part }) => part },
   {
     title: 'Versions in the newest records',
-    width: 'minmax(160px, 3fr)',
+    grows: 3,
     cell: ({ versions }) =>
       versions.length === 0 ? (
         <span class="dim">none</span>

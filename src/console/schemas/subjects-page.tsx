@@ -91,7 +91,7 @@ export function SubjectsPage(): JSX.Element {
 const COLUMNS: readonly Column<Subject>[] = [
   {
     title: 'Subject',
-    width: 'minmax(140px, 3fr)',
+    grows: 3,
     sortBy: ({ subject }) => subject,
     cell: ({ subject, isDeleted }) => (
       <>
@@ -104,17 +104,16 @@ const COLUMNS: readonly Column<Subject>[] = [
   },
   {
     title: 'Type',
-    width: 'minmax(84px, 1fr)',
+    grows: 1,
     isExtra: true,
     cell: ({ subject }) => <Described subject={subject} what="type" />,
   },
   {
     title: 'Latest version',
-    width: '96px',
     isNumber: true,
     cell: ({ subject }) => <Described subject={subject} what="version" />,
   },
-  { title: 'Compatibility', width: 'minmax(120px, 1.5fr)', cell: ({ subject }) => <Described subject={subject} what="level" /> },
+  { title: 'Compatibility', grows: 1.5, cell: ({ subject }) => <Described subject={subject} what="level" /> },
 ];
 
 interface DescribedProps {

@@ -3,12 +3,14 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ask, at } from '../control-client.ts';
 import { choose } from '../here.ts';
+import { useIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { useExpiring } from '../parts/expiring.tsx';
 import { TextField } from '../parts/fields.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
 import { plain } from '../plain.ts';
+import { isReadOnly as isConsoleReadOnly } from '../served-as.ts';
 import type { Setting } from './setting.ts';
 import { inWords } from './in-words.ts';
 import { originOf } from './origin.ts';
@@ -33,6 +35,7 @@ export function SettingDetail({ kind, of, setting, onChanged }: SettingDetailPro
   const deletes = DELETING.test(name) ? at`expiring?kind=${kind}&name=${of}&setting=${name}` : undefined;
   const changed = useExpiring(deletes && !['', setting.value].includes(value) ? deletes + at`&value=${value}` : undefined);
   const removed = useExpiring(isRemovable ? deletes : undefined);
+  const replacesAll = useIdentity().value?.unsupported.includes('incremental-configs') === true;
   const close = (): void => choose({ open: undefined });
   const put = async (body: object, notification: string): Promise<void> => {
     await ask(at`settings?kind=${kind}&name=${of}`, { method: 'PUT', body });
@@ -64,6 +67,12 @@ export function SettingDetail({ kind, of, setting, onChanged }: SettingDetailPro
               hint={[inWords(name, value), type.toLowerCase(), validValues].filter(Boolean).join(', ')}
             />
             {changed.note}
+            {replacesAll && !isConsoleReadOnly && (
+              <p class="warn">
+                Kafka before 2.3 replaces all settings at once. Changing or removing a value can overwrite another client's change
+                at the same moment.
+              </p>
+            )}
           </LosingChange>
         )}
         {synonyms.length > 0 && (

@@ -61,13 +61,13 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
 const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Setting',
-    width: 'minmax(180px, 3fr)',
+    grows: 3,
     sortBy: ({ name }) => name,
     cell: ({ name }) => <span class="mono name">{name}</span>,
   },
   {
     title: 'Value',
-    width: 'minmax(100px, 2fr)',
+    grows: 2,
     cell: ({ name, value, isSensitive }) =>
       isSensitive ? (
         <span class="dim">secret</span>
@@ -81,7 +81,7 @@ const COLUMNS: readonly Column<Setting>[] = [
   },
   {
     title: 'Source',
-    width: 'minmax(76px, 1fr)',
+    grows: 1,
     isExtra: true,
     sortBy: (setting) => originOf(setting).text,
     cell: (setting) => {
@@ -91,7 +91,7 @@ const COLUMNS: readonly Column<Setting>[] = [
   },
   {
     title: 'Description',
-    width: 'minmax(160px, 4fr)',
+    grows: 4,
     isExtra: true,
     cell: ({ documentation }) => <span class="dim">{documentation}</span>,
   },

@@ -1,4 +1,4 @@
-/** Keyboard shortcuts of every page, and the list that `?` shows. */
+/** Keyboard shortcuts of every page. */
 import { signal } from '@preact/signals';
 import { here, go } from '../here.ts';
 import { addressOf } from '../address.ts';
@@ -7,15 +7,6 @@ import { addressOf } from '../address.ts';
 export const shown = signal<'search' | 'keys' | undefined>(undefined);
 
 export const SEARCH = 'Find a topic, a group, a subject or a command';
-
-export const KEYS: readonly (readonly [string, string])[] = [
-  ['Ctrl K', SEARCH],
-  ['/', 'Filter the list'],
-  ['j  k', 'Next and previous row'],
-  ['Enter', 'Open the row'],
-  ['Esc', 'Back'],
-  ['?', 'Keyboard shortcuts'],
-];
 
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {

@@ -6,17 +6,20 @@ import { unreachableSinceMs, ControlError } from '../control-client.ts';
 import { zone } from '../formatting.ts';
 import { here } from '../here.ts';
 import { type Identity, useIdentity } from '../identity.ts';
-import { note } from '../parts/change.tsx';
-import { Dialog } from '../parts/dialog.tsx';
+import { note } from '../parts/note.ts';
+import { onDemand } from '../parts/on-demand.tsx';
 import { Empty } from '../parts/states.tsx';
 import { line } from '../plain.ts';
+import { isReadOnly } from '../served-as.ts';
 import { ClusterChoice, clusterName } from './cluster-choice.tsx';
-import { KEYS, shown } from './keys.ts';
+import { shown } from './keys.ts';
 import { ConnectionWarning } from './connection-warning.tsx';
 import { Search } from './search.tsx';
 import { sections } from './sections.tsx';
-import { SignIn } from './sign-in.tsx';
 import { switchTheme } from './theme.ts';
+
+const SignIn = onDemand(async () => (await import('./sign-in.tsx')).SignIn);
+const Shortcuts = onDemand(async () => (await import('./shortcuts.tsx')).Shortcuts);
 
 export function Shell(): JSX.Element {
   const { path } = here.value;
@@ -71,20 +74,7 @@ export function Shell(): JSX.Element {
         {note.value}
       </p>
       {shown.value === 'search' && <Search onClose={close} />}
-      {shown.value === 'keys' && (
-        <Dialog title="Keyboard shortcuts" onClose={close}>
-          <dl class="keys">
-            {KEYS.map(([key, does]) => (
-              <div key={key}>
-                <dt>
-                  <kbd>{key}</kbd>
-                </dt>
-                <dd>{does}</dd>
-              </div>
-            ))}
-          </dl>
-        </Dialog>
-      )}
+      {shown.value === 'keys' && <Shortcuts onClose={close} />}
     </div>
   );
 }
@@ -102,6 +92,11 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
       </a>
       {clusterName !== '' && <ClusterChoice />}
       <span class={`state ${isLost ? 'bad' : 'good'}`}>{isLost ? 'unreachable' : 'ready'}</span>
+      {isReadOnly && (
+        <span class="tag dim" title="This console changes nothing. Start it with --allow-changes to allow changes.">
+          read-only
+        </span>
+      )}
       {identity !== undefined && (
         <span class="identity">
           {identity.bootstrapServers.split(',')[0]}

@@ -11,12 +11,13 @@ import { Dialog } from '../parts/dialog.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
 import { line } from '../plain.ts';
 import { useWatched } from '../watching.ts';
+import { mostRecordsIn } from './record-count.tsx';
 
 export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescription; readonly onClose: () => void }): JSX.Element {
-  const { name, records, partitions } = topic;
-  const { value } = useWatched<GroupList>('groups');
+  const { name, records, partitions, uncounted = 0 } = topic;
+  const { value, error } = useWatched<GroupList>('groups');
   const groups = (value?.groups ?? []).filter(({ topics }) => topics.includes(name));
-  const uncounted = partitions.filter(({ endOffset }) => endOffset === null).length;
+  const unseen = error?.message ?? value?.omitted?.join('. ');
   const remove = async (): Promise<void> => {
     await ask(at`topics/${name}`, { method: 'DELETE' });
     notify(`Deleted ${name}`);
@@ -24,28 +25,19 @@ export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescripti
   };
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
-      <LosingChange
-        label="Delete the topic"
-        records={uncounted > 0 ? Number.POSITIVE_INFINITY : records}
-        name={name}
-        change={remove}
-        onClose={onClose}
-      >
-        <p>
-          {records === 0 && uncounted === 0 ? (
-            'The topic is empty.'
-          ) : (
-            <>
-              <strong>{counted(records, 'record')}</strong>
-              {topic.bytes !== null && ` (${bytes(topic.bytes)})`} in {counted(partitions.length - uncounted, 'partition')} will
-              be lost permanently.
-            </>
-          )}
-        </p>
+      <LosingChange label="Delete the topic" records={mostRecordsIn([topic])} name={name} change={remove} onClose={onClose}>
+        {records === 0 && uncounted === 0 && <p>The topic is empty.</p>}
+        {records > 0 && (
+          <p>
+            Up to <strong>{counted(records, 'record')}</strong>
+            {topic.bytes !== null && ` (${bytes(topic.bytes)})`} in {counted(partitions.length - uncounted, 'partition')} will be
+            lost permanently.
+          </p>
+        )}
         {uncounted > 0 && (
           <p>
-            The records in <strong>{counted(uncounted, 'other partition')}</strong> will be lost, too. No leader reports their
-            number.
+            The records in <strong>{counted(uncounted, records > 0 ? 'other partition' : 'partition')}</strong> will be lost. No
+            leader reports their number.
           </p>
         )}
         {groups.length > 0 && (
@@ -54,6 +46,7 @@ export function DeleteTopic({ topic, onClose }: { readonly topic: TopicDescripti
             {groups.map(({ groupId }) => line(groupId)).join(', ')}.
           </p>
         )}
+        {unseen !== undefined && <p>Other groups may lose their offsets. The console cannot see all groups: {unseen}.</p>}
       </LosingChange>
     </Dialog>
   );

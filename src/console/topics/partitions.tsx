@@ -20,17 +20,17 @@ const recordsIn = ({ startOffset, endOffset }: PartitionState): number | null =>
   startOffset === null || endOffset === null ? null : endOffset - startOffset;
 
 const COLUMNS: readonly Column<PartitionState>[] = [
-  { title: 'Partition', width: '76px', isNumber: true, sortBy: ({ partition }) => partition, cell: ({ partition }) => partition },
+  { title: 'Partition', isNumber: true, sortBy: ({ partition }) => partition, cell: ({ partition }) => partition },
   {
     title: 'Records',
-    width: 'minmax(80px, 1fr)',
+    grows: 1,
     isNumber: true,
     sortBy: recordsIn,
     cell: (partition) => orDash(recordsIn(partition), count),
   },
   {
     title: 'Start offset',
-    width: 'minmax(90px, 1fr)',
+    grows: 1,
     isNumber: true,
     isExtra: true,
     sortBy: ({ startOffset }) => startOffset,
@@ -38,14 +38,14 @@ const COLUMNS: readonly Column<PartitionState>[] = [
   },
   {
     title: 'End offset',
-    width: 'minmax(90px, 1fr)',
+    grows: 1,
     isNumber: true,
     sortBy: ({ endOffset }) => endOffset,
     cell: ({ endOffset }) => orDash(endOffset, count),
   },
   {
     title: 'Size',
-    width: 'minmax(72px, 1fr)',
+    grows: 1,
     isNumber: true,
     isExtra: true,
     sortBy: (partition) => partition.bytes,
@@ -53,14 +53,13 @@ const COLUMNS: readonly Column<PartitionState>[] = [
   },
   {
     title: 'Leader',
-    width: '72px',
     isNumber: true,
     sortBy: ({ leader }) => leader,
     cell: ({ leader }) => (leader < 0 ? <span class="tag bad">none</span> : leader),
   },
   {
     title: 'Replicas',
-    width: 'minmax(120px, 1.5fr)',
+    grows: 1.5,
     isExtra: true,
     cell: ({ replicas, isr }) => {
       const behind = replicas.filter((id) => !isr.includes(id));

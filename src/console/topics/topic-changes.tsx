@@ -1,6 +1,7 @@
 /** Deletes records of a topic, or adds partitions to it. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { plural } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { ask, at } from '../control-client.ts';
 import { counted } from '../formatting.ts';
@@ -9,6 +10,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
 import { partitionOptions } from '../parts/partition-options.ts';
+import { upTo } from './record-count.tsx';
 
 interface ChangeProps {
   readonly topic: TopicDescription;
@@ -20,17 +22,17 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   const [chosen, setChosen] = useState('');
   const [before, setBefore] = useState('');
   const affected = partitions.filter(({ partition }) => chosen === '' || String(partition) === chosen);
-  const lost = affected.reduce((sum, { startOffset, endOffset }) => {
-    const end = before === '' ? (endOffset ?? 0) : Math.min(Number(before), endOffset ?? 0);
-    return sum + Math.max(0, end - (startOffset ?? 0));
-  }, 0);
+  // Records that the dialog cannot count are not deleted.
+  const ranges = affected.flatMap(({ partition, startOffset, endOffset }) => {
+    if (startOffset === null || endOffset === null) return [];
+    return [{ partition, startOffset, endOffset: before === '' ? endOffset : Math.min(Number(before), endOffset) }];
+  });
+  const silent = affected.filter(({ startOffset, endOffset }) => startOffset === null || endOffset === null);
+  const lost = ranges.reduce((sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset), 0);
   const change = async (): Promise<void> => {
-    const offsets = affected.map(({ partition, endOffset }) => ({
-      partition,
-      offset: before === '' ? -1 : Math.min(Number(before), endOffset ?? 0),
-    }));
+    const offsets = ranges.map(({ partition, endOffset }) => ({ partition, offset: before === '' ? -1 : endOffset }));
     await ask(at`topics/${name}/delete-records`, { method: 'POST', body: { offsets } });
-    notify(`Deleted ${counted(lost, 'record')} of ${name}`);
+    notify(`Deleted ${upTo(lost)} of ${name}`);
   };
   return (
     <Dialog title={`Delete records of ${name}`} onClose={onClose}>
@@ -51,9 +53,17 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
           />
           <TextField label="Before offset" type="number" min="0" placeholder="all" value={before} onChange={setBefore} />
         </div>
-        <p>
-          <strong>{counted(lost, 'record')}</strong> will be lost permanently. The topic remains.
-        </p>
+        {ranges.length > 0 && (
+          <p>
+            The topic remains, and permanently loses <strong>{upTo(lost)}</strong>.
+          </p>
+        )}
+        {silent.length > 0 && (
+          <p class="warn">
+            No leader responds for {plural(silent.length, 'partition')} {silent.map(({ partition }) => partition).join(', ')}. The
+            records there cannot be counted, and will not be deleted.
+          </p>
+        )}
       </LosingChange>
     </Dialog>
   );

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { addressOf } from '../address.ts';
 import { at } from '../control-client.ts';
-import { bytes, counted } from '../formatting.ts';
+import { bytes, counted, span } from '../formatting.ts';
 import { MessagesView } from '../messages/messages-view.tsx';
 import { SendAllBack } from '../messages/send-all-back.tsx';
 import { Menu } from '../parts/menu.tsx';
@@ -15,6 +15,7 @@ import { useWatched } from '../watching.ts';
 import { DeleteTopic } from './delete-topic.tsx';
 import { AddPartitions, DeleteRecords } from './topic-changes.tsx';
 import { TopicGroups } from './topic-groups.tsx';
+import { RecordCount } from './record-count.tsx';
 import { Partitions } from './partitions.tsx';
 
 interface TopicPageProps {
@@ -44,9 +45,12 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
       facts={
         value !== undefined && (
           <>
-            <span>{counted(value.records, 'record')}</span>
-            {value.bytes !== null && <span>{bytes(value.bytes)}</span>}
-            {value.cleanupPolicy !== '' && <span>{value.cleanupPolicy}</span>}
+            <RecordCount topics={[value]} />
+            {value.bytes !== null && value.uncounted === undefined && <span>{bytes(value.bytes)}</span>}
+            {value.cleanupPolicy.includes('compact') && <span>compacted</span>}
+            {value.cleanupPolicy.includes('delete') && value.retentionMs !== null && (
+              <span>{value.retentionMs < 0 ? 'no time limit' : `retention ${span(value.retentionMs)}`}</span>
+            )}
           </>
         )
       }

@@ -8,6 +8,7 @@ import { bytes, count, counted, rate, span } from '../formatting.ts';
 import { here } from '../here.ts';
 import { CheckChoice, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
+import { onDemand } from '../parts/on-demand.tsx';
 import { orDash } from '../parts/or-dash.tsx';
 import { Page } from '../parts/page.tsx';
 import { Spark } from '../parts/spark.tsx';
@@ -15,9 +16,11 @@ import { Empty, Problem } from '../parts/states.tsx';
 import { isNarrow } from '../parts/width.ts';
 import { isAnyKafka } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
-import { CreateTopic } from './create-topic.tsx';
-import { FirstRecord } from './first-record.tsx';
 import { Rates } from './rates.ts';
+import { RecordCount, WHY_UP_TO } from './record-count.tsx';
+
+const CreateTopic = onDemand(async () => (await import('./create-topic.tsx')).CreateTopic);
+const FirstRecord = onDemand(async () => (await import('./first-record.tsx')).FirstRecord);
 
 const rates = new Rates();
 
@@ -83,17 +86,12 @@ export function TopicsPage(): JSX.Element {
 }
 
 function Sums({ topics }: { readonly topics: readonly Row[] }): JSX.Element {
-  const sum = (of: (topic: Row) => number): number => topics.reduce((total, topic) => total + of(topic), 0);
+  const size = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
   return (
     <>
       <span>{counted(topics.length, 'topic')}</span>
-      <span>
-        {counted(
-          sum(({ records = 0 }) => records),
-          'record',
-        )}
-      </span>
-      {topics.every((topic) => topic.bytes !== null) && <span>{bytes(sum((topic) => topic.bytes ?? 0))}</span>}
+      <RecordCount topics={topics} />
+      {topics.every((topic) => topic.bytes !== null && topic.uncounted === undefined) && <span>{bytes(size)}</span>}
     </>
   );
 }
@@ -101,7 +99,7 @@ function Sums({ topics }: { readonly topics: readonly Row[] }): JSX.Element {
 const COLUMNS: readonly Column<Row>[] = [
   {
     title: 'Name',
-    width: 'minmax(140px, 3fr)',
+    grows: 3,
     sortBy: ({ name }) => name,
     cell: ({ name, leaderless = 0, underReplicated = 0 }) => (
       <>
@@ -119,7 +117,6 @@ const COLUMNS: readonly Column<Row>[] = [
   },
   {
     title: 'Partitions',
-    width: '80px',
     isNumber: true,
     isExtra: true,
     sortBy: ({ partitions = null }) => partitions,
@@ -127,27 +124,27 @@ const COLUMNS: readonly Column<Row>[] = [
   },
   {
     title: 'Records',
-    width: 'minmax(80px, 1fr)',
+    grows: 1,
     isNumber: true,
     sortBy: ({ records = null }) => records,
-    cell: ({ records = null }) => orDash(records, count),
+    cell: ({ records = null, uncounted }) =>
+      uncounted === undefined ? <span title={WHY_UP_TO}>{orDash(records, count)}</span> : <span class="warn">unknown</span>,
   },
   {
     title: 'Size',
-    width: 'minmax(72px, 0.8fr)',
+    grows: 0.8,
     isNumber: true,
     sortBy: (topic) => topic.bytes ?? null,
-    cell: (topic) => orDash(topic.bytes ?? null, bytes),
+    cell: (topic) => orDash(topic.uncounted === undefined ? (topic.bytes ?? null) : null, bytes),
   },
   {
     title: 'Rate',
-    width: '156px',
     isNumber: true,
     isExtra: true,
     sortBy: ({ name }) => rates.of(name).at(-1) ?? 0,
     cell: ({ name }) => <Rate name={name} />,
   },
-  { title: 'Cleanup', width: 'minmax(120px, 1fr)', isExtra: true, sortBy: cleanupOf, cell: cleanupOf },
+  { title: 'Cleanup', grows: 1, isExtra: true, sortBy: cleanupOf, cell: cleanupOf },
 ];
 
 function Rate({ name }: { readonly name: string }): JSX.Element {

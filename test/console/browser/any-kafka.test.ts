@@ -45,6 +45,7 @@ describe('the console of any Kafka cluster', function () {
     await page.getByRole('row', { name: 'user-17' }).click();
     await page.getByRole('complementary', { name: 'Record' }).getByText('first').waitFor();
     expect(await sections.allInnerTexts()).to.deep.equal(['Topics', 'Groups', 'Schemas', 'Brokers']);
+    expect(await page.getByRole('banner').innerText()).to.include('read-only');
     const buttons = await page.getByRole('button').allInnerTexts();
     expect(buttons.join())
       .to.include('Refresh')
@@ -128,11 +129,42 @@ describe('the console of any Kafka cluster', function () {
         .to.include('No leader reports their number')
         .and.not.include('empty');
       expect(await dialog.getByRole('button', { name: 'Delete the topic' }).isDisabled()).to.equal(true);
+      await dialog.getByText('Other groups may lose their offsets').waitFor();
+      await dialog.getByRole('button', { name: 'Cancel' }).click();
+      await page.getByLabel('Change the topic').selectOption('records');
+      expect(await dialog.innerText())
+        .to.include('No leader responds for partition 0')
+        .and.not.include('0 records');
+      expect(await page.locator('.facts').innerText()).not.to.include('0 records');
+      await page.goto(`${url}/topics`);
+      await page.getByRole('row', { name: 'orders' }).getByText('unknown').waitFor();
     } finally {
       await stop();
       // A controlled shutdown would wait for the end of the dead broker's session.
       for (const broker of cluster.brokers) await broker.kill();
       await cluster.stop();
+    }
+  });
+
+  it('warns that a release before 2.3 can overwrite the change of another client', async () => {
+    for (const [like, warnings] of [
+      ['kafka:2.1', 1],
+      ['kafka:2.8', 0],
+    ] as const) {
+      await using old = await Broker.start({ port: 0, like, topics: { orders: 1 } });
+      const { url, address, stop } = await startConsole(old.bootstrapServers, '--allow-changes');
+      try {
+        const { page } = await visit(browser, address);
+        await page.goto(`${url}/topics/orders/settings?open=segment.ms`);
+        await page.getByRole('banner').getByText(old.bootstrapServers).waitFor();
+        await page.getByRole('button', { name: 'Change', exact: true }).waitFor();
+        const warning = page.getByText("can overwrite another client's change");
+        if (warnings > 0) await warning.waitFor();
+        expect(await warning.count()).to.equal(warnings);
+        await page.context().close();
+      } finally {
+        await stop();
+      }
     }
   });
 

@@ -1,0 +1,123 @@
+/** Measures the pages of the console in a real browser, on a desktop and on a phone. */
+import { expect } from 'chai';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { Broker } from '../../../src/broker/broker.ts';
+import { startBrowser, visit } from '../../support/browser.ts';
+import { controlOf } from '../../support/control.ts';
+import { client, eventually } from '../../support/kafkajs.ts';
+
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 844 };
+const KEY = 'customer-0000000198';
+
+const isCut = (element: Locator): Promise<boolean> =>
+  element.evaluate(({ scrollWidth, clientWidth }: { scrollWidth: number; clientWidth: number }) => scrollWidth > clientWidth);
+
+describe('the layout of the console', function () {
+  this.timeout(60_000);
+  let browser: Browser;
+  let broker: Broker;
+  const { ask } = controlOf(() => broker);
+  const open = async (path: string, viewport = DESKTOP): Promise<Page> =>
+    (await visit(browser, `${broker.controlUrl}${path}`, { viewport })).page;
+
+  before(async function () {
+    browser = await startBrowser(this);
+    broker = await Broker.start({ port: 0, control: true, topics: { orders: 2, payments: 1 } });
+    await ask('POST', 'topics/orders/messages', { partition: 0, key: KEY, value: 'long '.repeat(70) });
+    await ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'orders' });
+  });
+  afterEach(async () => {
+    for (const context of browser.contexts()) await context.close();
+  });
+  after(async () => {
+    await browser?.close();
+    await broker?.stop();
+  });
+
+  it('shows whole keys beside an open record', async () => {
+    const page = await open('/topics/orders');
+    await page.getByRole('row', { name: KEY }).click();
+    await page.getByRole('complementary', { name: 'Record' }).waitFor();
+    expect(await isCut(page.getByRole('gridcell', { name: KEY }))).to.equal(false);
+    expect(await isCut(page.getByRole('grid'))).to.equal(false);
+  });
+
+  it('widens a column for a row that arrives later', async () => {
+    const page = await open('/topics/orders?live=yes');
+    await page.getByRole('row', { name: KEY }).waitFor();
+    const key = `${KEY}-and-a-much-longer-end`;
+    await ask('POST', 'topics/orders/messages', { partition: 1, key, value: 'short' });
+    const cell = page.getByRole('gridcell', { name: key });
+    expect(
+      await eventually(
+        () => isCut(cell),
+        (is) => !is,
+      ),
+    ).to.equal(false);
+  });
+
+  it('shows the names of settings beside an open setting', async () => {
+    const page = await open('/topics/orders/settings?open=retention.ms');
+    expect(await isCut(page.getByRole('grid').getByText('message.timestamp.before.max.ms', { exact: true }))).to.equal(false);
+  });
+
+  for (const path of ['/topics/orders', '/topics/orders/settings', '/topics/orders/partitions', '/groups/billing', '/brokers/1'])
+    it(`keeps the filters, facts and columns of ${path} on a phone's screen`, async () => {
+      const page = await open(path, PHONE);
+      await page.getByRole('gridcell').first().waitFor();
+      const parts = await page.locator('.top, .facts, .filters, .grid').all();
+      expect(await Promise.all(parts.map(isCut))).to.deep.equal(parts.map(() => false));
+    });
+
+  it('does not present the offsets of a topic as its exact number of records', async () => {
+    const producer = client(broker.bootstrapServers).producer({
+      transactionalId: 'till',
+      maxInFlightRequests: 1,
+      idempotent: true,
+    });
+    await producer.connect();
+    for (const end of ['abort', 'commit'] as const) {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: 'payments', messages: [{ value: end }] });
+      await transaction[end]();
+    }
+    await producer.disconnect();
+    await eventually(
+      () => ask<{ records: number }>('GET', 'topics/payments'),
+      ({ records }) => records === 4,
+    );
+    const page = await open('/topics/payments');
+    await page.getByRole('row', { name: 'commit' }).waitFor();
+    const facts = await page.locator('.facts > *').allTextContents();
+    expect(facts).to.include.members(['up to 4 records', 'retention 7 d']).and.not.include('delete');
+    expect(await page.getByText('read-only').count()).to.equal(0);
+  });
+
+  for (const viewport of [DESKTOP, PHONE])
+    it(`keeps the offsets of a group in place when its causes and chart arrive, at ${viewport.width} pixels`, async () => {
+      const { page } = await visit(browser, 'about:blank', { viewport });
+      let release = (): void => undefined;
+      const released = new Promise<void>((resolve) => (release = resolve));
+      await page.route('**/api/explain*', (route) => released.then(() => route.continue()));
+      await page.goto(`${broker.controlUrl}/groups/billing`);
+      const row = page.getByRole('row', { name: 'orders 0' });
+      const place = await row.boundingBox();
+      release();
+      const remedy = page.locator('.remedy').first();
+      await remedy.waitFor();
+      await page.locator('.chart canvas').waitFor();
+      expect(await row.boundingBox()).to.deep.equal(place);
+      const colourOf = (selector: string): Promise<string> =>
+        page.evaluate(`getComputedStyle(document.querySelector('${selector}')).color`);
+      expect(await colourOf('.remedy')).to.equal(await colourOf('main'));
+    });
+
+  it('says why the causes of a group are missing', async () => {
+    const { page } = await visit(browser, 'about:blank');
+    const json = { error: { code: 'conflict', message: 'the request timed out' } };
+    await page.route('**/api/explain*', (route) => route.fulfill({ status: 409, json }));
+    await page.goto(`${broker.controlUrl}/groups/billing`);
+    expect(await page.getByRole('alert').innerText()).to.include('the request timed out');
+  });
+});
