@@ -10,7 +10,7 @@ import type { OpenTransactions } from '../../src/control/operations/transactions
 import { operationRouter } from '../../src/control/routing.ts';
 import { OPERATIONS } from '../../src/control/table.ts';
 import { controlOf } from '../support/control.ts';
-import { client } from '../support/kafkajs.ts';
+import { client, eventually } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
 
 describe('operations on a cluster', () => {
@@ -90,8 +90,11 @@ describe('operations on a cluster', () => {
   it('change the configs of a broker at that broker', async () => {
     const of = { kind: 'brokers', name: '3' };
     await ask('PUT', 'settings', of, { set: { 'log.cleaner.threads': '2' } });
-    const { settings } = await ask<SettingsList>('GET', 'settings', of);
-    const threads = settings.find(({ name }) => name === 'log.cleaner.threads');
+    // The controller responds before broker 3 has applied the change.
+    const threads = await eventually(
+      async () => (await ask<SettingsList>('GET', 'settings', of)).settings.find(({ name }) => name === 'log.cleaner.threads'),
+      (setting) => setting?.source !== 'DEFAULT_CONFIG',
+    );
     expect([threads?.value, threads?.source]).to.deep.equal(['2', 'DYNAMIC_BROKER_CONFIG']);
   });
 
