@@ -45,7 +45,7 @@ const PAGES: Readonly<Record<string, readonly [path: string, show: Show]>> = {
   reset: ['/groups/billing', async (page) => [await row(page, 'orders 0'), await click(page, 'Reset offsets')]],
   schemas: ['/schemas', (page) => row(page, 'payments-value.*BACKWARD')],
   schema: ['/schemas/payments-value', (page) => page.getByText('"currency"').waitFor()],
-  differences: ['/schemas/payments-value?since=7', (page) => page.getByText('2 lines added').waitFor()],
+  differences: ['/schemas/payments-value?since=7', (page) => page.getByText('3 lines added').waitFor()],
   references: ['/schemas/shop.Money/references', (page) => row(page, 'invoices-value')],
   'schema-topics': ['/schemas/payments-value/topics', (page) => row(page, 'payments value')],
   register: ['/schemas/payments-value', async (page) => [await click(page, 'Register a version'), await spoilSchema(page)]],
