@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { originalHeaders, originOf } from '../../src/console/messages/dead-letter.ts';
+import { headerText, originalHeaders, originOf } from '../../src/console/messages/dead-letter.ts';
 
 const base64 = (bytes: string | readonly number[]): string => Buffer.from(bytes as string).toString('base64');
 const letter = (headers: Readonly<Record<string, string | readonly number[]>>) => ({
@@ -21,6 +21,29 @@ describe('a dead letter', () => {
       const written = { [`${prefix}topic`]: 'orders', [`${prefix}partition`]: partition, [`${prefix}offset`]: offset };
       expect(originOf(letter(written)), prefix).to.deep.equal(place);
     }
+  });
+
+  it('has numbers in the headers of Spring, unless an application has written text there', () => {
+    const time = [0, 0, 1, 0x9b, 0x76, 0xda, 0xa8, 0];
+    const { headers } = letter({
+      'kafka_dlt-original-timestamp': time,
+      'kafka_original-timestamp': [255, 255, 255, 255, 255, 255, 255, 255],
+      'retry_topic-backoff-timestamp': time.slice(2),
+      'retry_topic-attempts': [10],
+      'kafka_dlt-original-timestamp-type': 'CreateTime',
+      'x-original-offset': '1234',
+      other: [0, 0, 0, 0x41],
+    });
+    expect(headers.map(headerText)).to.deep.equal([
+      '1767225600000',
+      '-1',
+      '1767225600000',
+      '10',
+      'CreateTime',
+      '1234',
+      '\0\0\0A',
+    ]);
+    expect(originOf(letter({ 'x-original-topic': 'orders', 'x-original-partition': '2' }))?.partition).to.equal(2);
   });
 
   it('keeps its own headers, and other records have no origin', () => {

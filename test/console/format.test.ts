@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { base64Of, detectFormat, hexDump } from '../../src/console/messages/format.ts';
+import { base64Of } from '../../src/basics/browser-base64.ts';
+import { detectFormat, hexDump } from '../../src/console/messages/format.ts';
 
 const formatOf = (bytes: string | readonly number[]): string =>
   detectFormat(Buffer.from(bytes as string).toString('base64')).format;

@@ -123,6 +123,34 @@ describe('the control interface for messages and time', () => {
     expect(await found('value=x&undecided=include&exactKey=three')).to.deep.equal([]);
   });
 
+  it('returns all keys or values for the client to compare, if only the client knows their format', async () => {
+    await ask('POST', 'topics', { name: 'formatted' });
+    await ask('POST', 'topics/formatted/messages', { key: 'one', value: 'first' });
+    await ask('POST', 'topics/formatted/messages', { key: 'two', value: 'second' });
+    await ask('POST', 'topics/formatted/messages', { key: null, value: 'second' });
+    const page = (query: string) => ask<MessageList>('GET', `topics/formatted/messages?undecided=include&${query}`);
+    const found = async (query: string) => (await page(query)).messages.map(({ key, isUndecided }) => [key, isUndecided]);
+    expect(await found('encoded=key&exactKey=198')).to.deep.equal([
+      ['one', true],
+      ['two', true],
+    ]);
+    expect(await found('encoded=key&exactKey=198&value=second')).to.deep.equal([['two', true]]);
+    expect(await found('encoded=value&exactKey=two')).to.deep.equal([['two', undefined]]);
+    expect(await found('encoded=key,value&where=offset==0')).to.deep.equal([['one', undefined]]);
+    const values = async (query: string) => (await page(`maxValueBytes=2&${query}`)).messages.map(({ value }) => value);
+    expect(await values('encoded=key&key=1')).to.deep.equal(['fi', 'se']);
+    expect(await values('encoded=key&key=1&value=rst')).to.deep.equal(['first']);
+  });
+
+  it('compares the binary headers of a dead letter as numbers', async () => {
+    await ask('POST', 'topics', { name: 'failed' });
+    const headers = [{ key: 'kafka_dlt-original-offset', value: { base64: 'AAAAAAAAAQI=' } }];
+    await ask('POST', 'topics/failed/messages', { key: 'letter', value: '', headers });
+    await ask('POST', 'topics/failed/messages', { key: 'other', value: '' });
+    for (const query of ['header=258', `where=${encodeURIComponent('headers["kafka_dlt-original-offset"] > 257')}`])
+      expect(keys(await ask('GET', `topics/failed/messages?${query}`)), query).to.deep.equal(['letter']);
+  });
+
   it('searches a long topic to its end in pages, and quickly with a small limit', async () => {
     await ask('POST', 'topics', { name: 'long', partitions: 2 });
     const produce = (index: number, wanted?: string) => {
@@ -193,7 +221,7 @@ describe('the control interface for messages and time', () => {
 
   it('reports a missing topic and an invalid cursor', async () => {
     expect(await refused('GET', 'topics/none/messages')).to.equal(
-      '404 there is no topic none; there are busy, encoded, long, orders, payments',
+      '404 there is no topic none; there are busy, encoded, failed, formatted, long, orders, payments',
     );
     expect(await refused('GET', 'topics/orders/messages?next=x')).to.include(
       '400 next takes the value of "next" in the previous page',

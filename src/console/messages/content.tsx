@@ -1,27 +1,28 @@
-/** Shows a key, value or header in its detected format, or in a format that the user selects. */
+/** Shows a key, value or header as a tree, as text or in hex. */
 import type { JSX } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
+import { formatText } from '../../registry/records/plain/data-format.ts';
+import { isTimeHeader, numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import { addressOf } from '../address.ts';
-import { bytes as size } from '../formatting.ts';
+import { bytes as size, moment, zone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
-import { plain } from '../plain.ts';
+import { line, plain } from '../plain.ts';
 import { useDecoded } from '../schemas/decoded.ts';
-import { detectFormat, hexDump } from './format.ts';
+import { detectFormat, hexDump, isJson } from './format.ts';
+import type { Encoded } from './message.ts';
 import { JsonTree, parsed } from '../parts/json-tree.tsx';
-import { save } from './saving.ts';
+import { save } from './download.ts';
 
 type View = 'tree' | 'text' | 'hex';
 
 interface ContentProps {
   readonly title: string;
-  readonly base64: string | null;
-  readonly schemaHeader?: string | null | undefined;
-  /** Selects the context of the schema's id. */
-  readonly subject?: string | undefined;
+  readonly encoded: Encoded;
+  /** The name of the header, for the value of a header. */
+  readonly header?: string;
   /** File name for saving, without its extension. */
   readonly name: string;
-  readonly isSmall?: boolean;
 }
 
 const ENDINGS: Readonly<Record<string, string>> = { json: 'json', text: 'txt' };
@@ -30,31 +31,37 @@ const HEX_WIDTH = 570;
 const SHOWN_LETTERS = 200_000;
 const TEXT = new TextDecoder();
 
-export function Content({ title, base64, schemaHeader, subject, name, isSmall }: ContentProps): JSX.Element {
+export function Content({ title, encoded, header, name }: ContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
   const isWide = useIsWide(section, HEX_WIDTH);
+  const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const { json, problem } = useDecoded(content, base64, schemaHeader, subject);
-  const [chosen, setChosen] = useState<View | undefined>();
   const { bytes, schema } = content;
-  const hasSchema = content.format === 'schema' || json !== undefined;
-  const format = json === undefined ? content.format : 'json';
-  const fitting: View = format === 'json' ? 'tree' : format === 'text' ? 'text' : 'hex';
-  const view = chosen ?? fitting;
-  const isNothing = format === 'null' || format === 'empty';
-  const views: readonly View[] = format === 'json' ? ['tree', 'text', 'hex'] : ['text', 'hex'];
+  const number = header === undefined ? undefined : numberInHeader(header, bytes);
+  const decoded = useDecoded(number === undefined ? encoded : { base64: null }, content);
+  const readable = number ?? decoded.text ?? (content.text || undefined);
+  const isTree = useMemo(() => readable !== undefined && isJson(readable), [readable]);
+  const [chosen, setChosen] = useState<View | undefined>();
+  // Many binary numbers begin like the id of a schema.
+  const mayHaveSchema = header === undefined || header.endsWith('_schema_id');
+  const hasSchema = format === undefined && (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
+  const views: readonly View[] = isTree ? ['tree', 'text', 'hex'] : ['text', 'hex'];
+  const view = views.find((one) => one === chosen) ?? (readable === undefined ? 'hex' : views[0]);
+  const isNothing = bytes.length === 0 && !readable;
   const text = useMemo(
-    () => (view === 'hex' ? hexDump(bytes, isWide ? 16 : 8) : (json ?? TEXT.decode(bytes))),
-    [view, bytes, json, isWide],
+    () => (view === 'hex' ? hexDump(bytes, isWide ? 16 : 8) : (readable ?? TEXT.decode(bytes))),
+    [view, bytes, readable, isWide],
   );
+  const isTime = header !== undefined && isTimeHeader(header) && /^\d{1,15}$/.test(text);
   return (
-    <section ref={section} class={`content${isSmall === true ? ' is-small' : ''}`}>
+    <section ref={section} class={`content${header === undefined ? '' : ' is-small'}`}>
       <header>
         <h3>
           <bdi>{title}</bdi>
         </h3>
-        {isNothing ? <span class="dim">{format}</span> : <span class="dim">{size(bytes.length)}</span>}
+        {isNothing ? <span class="dim">{content.format}</span> : <span class="dim">{size(bytes.length)}</span>}
         {hasSchema && <SchemaTag id={schema?.id} />}
+        {format !== undefined && decoded.json !== undefined && <bdi class="dim">{line(formatText(format))}</bdi>}
         {!isNothing && (
           <>
             <span class="room" />
@@ -75,11 +82,16 @@ export function Content({ title, base64, schemaHeader, subject, name, isSmall }:
           </>
         )}
       </header>
-      {problem !== undefined && hasSchema && <p class="dim">{plain(problem)}</p>}
-      {!isNothing && view === 'tree' && <JsonTree value={parsed(json ?? content.text)} />}
+      {decoded.problem !== undefined && (hasSchema || format !== undefined) && (
+        <p class="dim">
+          {plain(format === undefined ? decoded.problem : `Does not fit ${formatText(format)}: ${decoded.problem}`)}
+        </p>
+      )}
+      {!isNothing && view === 'tree' && <JsonTree value={parsed(text)} />}
       {!isNothing && view !== 'tree' && (
         <pre tabIndex={0} dir="auto" class={view === 'hex' ? 'hex' : undefined}>
           {plain(text.slice(0, SHOWN_LETTERS))}
+          {isTime && <span class="dim">{` (${moment(Number(text))} ${zone()})`}</span>}
           {text.length > SHOWN_LETTERS && '\n… Save the file to see the rest'}
         </pre>
       )}

@@ -1,5 +1,6 @@
 /** Identifies the original record of a dead letter from its headers, and restores this record. */
-import { bytesOf } from './format.ts';
+import { bytesOf } from '../../basics/browser-base64.ts';
+import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import type { Message } from './message.ts';
 
 export interface Origin {
@@ -15,8 +16,6 @@ interface Framework {
   readonly topic: string;
   readonly partition: string;
   readonly offset: string;
-  /** Numbers are big-endian integers instead of text. */
-  readonly isBinary?: boolean;
 }
 
 const named = (prefix: string, added: RegExp): Framework => ({
@@ -33,8 +32,8 @@ const FRAMEWORKS: readonly Framework[] = [
   named('__connect.errors.', /^__connect\.errors\./),
   named('dead-letter-', /^dead-letter-/),
   // Spring Kafka, and Spring Cloud Stream.
-  { ...named('kafka_dlt-original-', /^(?:kafka_(?:dlt|original|exception|backoff)-|retry_topic-)/), isBinary: true },
-  { ...named('x-original-', /^x-(?:original|exception)-/), isBinary: true },
+  named('kafka_dlt-original-', /^(?:kafka_(?:dlt|original|exception|backoff)-|retry_topic-)/),
+  named('x-original-', /^x-(?:original|exception)-/),
 ];
 
 const TEXT = new TextDecoder();
@@ -43,24 +42,24 @@ const TEXT = new TextDecoder();
 export function originOf({ headers }: Pick<Message, 'headers'>): Origin | undefined {
   for (const framework of FRAMEWORKS) {
     // If the record has also failed in retry topics, the first header names the topic to which it was produced.
-    const valueOf = (name: string): Uint8Array | undefined => {
-      const value = headers.find(({ key }) => key === name)?.value ?? undefined;
-      return value === undefined ? undefined : bytesOf(value);
+    const textOf = (name: string): string => {
+      const header = headers.find(({ key }) => key === name);
+      return (header && headerText(header)) ?? '';
     };
-    const topic = TEXT.decode(valueOf(framework.topic));
+    const topic = textOf(framework.topic);
     if (topic === '') continue;
-    const numberOf = (name: string): number | undefined => {
-      const bytes = valueOf(name);
-      if (bytes === undefined || bytes.length === 0) return undefined;
-      const number = framework.isBinary === true ? bigEndian(bytes) : Number(TEXT.decode(bytes));
-      return Number.isSafeInteger(number) && number >= 0 ? number : undefined;
-    };
+    const numberOf = (name: string): number | undefined => (/^\d{1,15}$/.test(textOf(name)) ? Number(textOf(name)) : undefined);
     return { topic, partition: numberOf(framework.partition), offset: numberOf(framework.offset) };
   }
   return undefined;
 }
 
-const bigEndian = (bytes: Uint8Array): number => bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+/** The text that filters compare. */
+export function headerText({ key, value }: Message['headers'][number]): string | null {
+  if (value === null) return null;
+  const bytes = bytesOf(value);
+  return numberInHeader(key, bytes) ?? TEXT.decode(bytes);
+}
 
 /** The headers without those that describe the failure. */
 export const originalHeaders = ({ headers }: Pick<Message, 'headers'>): Message['headers'] =>

@@ -1,5 +1,5 @@
 /** The filters of a topic's messages. The page's address contains all of these filters. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { fromField, toField } from '../formatting.ts';
@@ -18,9 +18,12 @@ interface MessageFiltersProps {
   onReadAgain(): void;
   readonly isPaused: boolean;
   onPause(isPaused: boolean): void;
+  /** The controls that choose formats. */
+  readonly children: ComponentChildren;
 }
 
-export function MessageFilters({ topic, choice, onProduce, onReadAgain, isPaused, onPause }: MessageFiltersProps): JSX.Element {
+export function MessageFilters(props: MessageFiltersProps): JSX.Element {
+  const { topic, choice, onProduce, onReadAgain, isPaused, onPause, children } = props;
   const { from = 'newest', live } = here.value.query;
   const isLive = live !== undefined;
   return (
@@ -28,6 +31,7 @@ export function MessageFilters({ topic, choice, onProduce, onReadAgain, isPaused
       <div class="filters">
         <From from={from} isLive={isLive} />
         {topic.partitions.length > 1 && <PartitionChoice partitions={topic.partitions} />}
+        {children}
         <span class="room" />
         <button aria-pressed={isLive} onClick={() => choose({ live: isLive ? undefined : 'yes', from: undefined })}>
           <span class={`dot${isLive && !isPaused ? ' beats' : ''}`} aria-hidden="true" /> Live
@@ -38,7 +42,7 @@ export function MessageFilters({ topic, choice, onProduce, onReadAgain, isPaused
           </button>
         )}
         {!isLive && <button onClick={onReadAgain}>Refresh</button>}
-        {topic.records > 0 && <SaveButton key={JSON.stringify(choice)} choice={choice} />}
+        {topic.records > 0 && <SaveButton choice={choice} />}
         {!isReadOnly && (
           <button class="main" onClick={onProduce}>
             Produce

@@ -1,4 +1,5 @@
 /** Detects the format of bytes from their content: JSON, text, data with a schema, or other binary data. */
+import { bytesOf } from '../../basics/browser-base64.ts';
 import { structureOf } from '../../basics/json.ts';
 import { schemaInHeader, schemaOf, type SchemaOfBytes as Found } from '../../registry/records/schema-id.ts';
 
@@ -13,7 +14,7 @@ export interface FormattedBytes {
   readonly schema?: SchemaOfBytes;
 }
 
-export type SchemaOfBytes = Found<Uint8Array<ArrayBuffer>>;
+type SchemaOfBytes = Found<Uint8Array<ArrayBuffer>>;
 
 const NOTHING = new Uint8Array(0);
 /** All control characters except tabs and line breaks. Data that contains one of these characters is not text. */
@@ -32,16 +33,6 @@ export function detectFormat(base64: string | null | undefined, schemaHeader?: s
   return { format: isJson(text) ? 'json' : 'text', text, bytes };
 }
 
-export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
-}
-
-export function base64Of(bytes: Uint8Array): string {
-  let letters = '';
-  for (let from = 0; from < bytes.length; from += 0x8000) letters += String.fromCharCode(...bytes.subarray(from, from + 0x8000));
-  return btoa(letters);
-}
-
 /** Decodes UTF-8 text, even if it was truncated within a character. */
 function textOf(bytes: Uint8Array): string | undefined {
   try {
@@ -52,7 +43,7 @@ function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /** Only objects and arrays count as JSON: single numbers and words are text. */
-const isJson = (text: string): boolean => structureOf(text) !== undefined;
+export const isJson = (text: string): boolean => structureOf(text) !== undefined;
 
 const LARGE_ID = 10_000_000;
 

@@ -6,24 +6,26 @@ import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import { plain } from '../plain.ts';
 import { Content } from './content.tsx';
-import { type Message, placeOf, schemaHeaderOf } from './message.ts';
-import { Produce } from './produce.tsx';
+import { encodedPart, type Formats, type Message, placeOf } from './message.ts';
+import { Produce } from './produce-dialog.ts';
 import { SendBack } from './send-back.tsx';
 import { wholeMessage } from './source.ts';
 
 interface MessageDetailProps {
   readonly topic: string;
+  readonly formats: Formats;
   readonly partitions: readonly { readonly partition: number }[];
   readonly id: string;
   /** The record from the list, whose value may be truncated. */
   readonly known: Message | undefined;
 }
 
-export function MessageDetail({ topic, partitions, id, known }: MessageDetailProps): JSX.Element {
+export function MessageDetail({ topic, formats, partitions, id, known }: MessageDetailProps): JSX.Element {
   const [message, setMessage] = useState(known);
   const [error, setError] = useState<Error | undefined>();
   const [isProducing, setProducing] = useState(false);
   const place = placeOf(id);
+  const isWhole = message !== undefined && message.valueSize === undefined;
   useEffect(() => {
     if (place === undefined || (known !== undefined && known.valueSize === undefined)) return;
     wholeMessage(topic, place.partition, place.offset).then(
@@ -46,8 +48,8 @@ export function MessageDetail({ topic, partitions, id, known }: MessageDetailPro
       }
       actions={
         <>
-          {message !== undefined && <SendBack letter={message} />}
-          <button disabled={message === undefined} onClick={() => setProducing(true)}>
+          {isWhole && <SendBack letter={message} formats={formats} />}
+          <button disabled={!isWhole} onClick={() => setProducing(true)}>
             Produce again
           </button>
         </>
@@ -62,29 +64,17 @@ export function MessageDetail({ topic, partitions, id, known }: MessageDetailPro
               <JsonTree value={message.decoded} />
             </section>
           )}
-          <Content
-            title="Key"
-            base64={message.key}
-            schemaHeader={schemaHeaderOf(message, 'key')}
-            subject={`${topic}-key`}
-            name={`${topic}-${id}-key`}
-          />
-          <Content
-            title="Value"
-            base64={message.value}
-            schemaHeader={schemaHeaderOf(message, 'value')}
-            subject={`${topic}-value`}
-            name={`${topic}-${id}`}
-          />
+          <Content title="Key" encoded={encodedPart(message, 'key', { topic, formats })} name={`${topic}-${id}-key`} />
+          <Content title="Value" encoded={encodedPart(message, 'value', { topic, formats })} name={`${topic}-${id}`} />
           <section>
             <h3>{message.headers.length === 0 ? 'No headers' : counted(message.headers.length, 'header')}</h3>
             {message.headers.map((header, index) => (
               <Content
                 key={index}
                 title={plain(header.key)}
-                base64={header.value}
+                header={header.key}
+                encoded={{ base64: header.value }}
                 name={`${topic}-${id}-header-${index}`}
-                isSmall
               />
             ))}
           </section>
@@ -96,6 +86,7 @@ export function MessageDetail({ topic, partitions, id, known }: MessageDetailPro
           topic={{ name: topic, partitions }}
           title={`Produce this record to ${topic} again`}
           again={message}
+          formats={formats}
           onClose={() => setProducing(false)}
         />
       )}

@@ -3,6 +3,7 @@ import { unreachableSinceMs } from '../control-client.ts';
 import { Rows } from '../rows.ts';
 import { idOf, type Message } from './message.ts';
 import { type Choice, followMessages, pageOf } from './source.ts';
+import type { Undecodable } from './undecided.ts';
 
 /** A live view drops its oldest messages above this number, so that it can stay open for a day. */
 const MOST_TAILED = 10_000;
@@ -22,9 +23,14 @@ export class MessageReader {
   /** Number of messages that the broker compared with the filters. */
   searched = 0;
   skipped = 0;
+  /** Number of messages that the filters could not decide on. */
+  undecodable = 0;
+  firstUndecodable: Undecodable | undefined;
   /** True once the first page is loaded. */
   hasBegun = false;
   isAtEnd = false;
+  /** Whether the list ends although the topic has further records. */
+  isFull = false;
   isBusy = false;
   /** True after the user has stopped a search. */
   isStopped = false;
@@ -33,6 +39,8 @@ export class MessageReader {
   readonly #isLive: boolean;
   readonly #changed: () => void;
   readonly #ended = new AbortController();
+  /** A page may contain messages that the live stream has already delivered. */
+  readonly #counted = new Set<string>();
   #stopped = new AbortController();
   #limit = FIRST;
   #next: string | undefined;
@@ -75,7 +83,8 @@ export class MessageReader {
 
   async #readPage(): Promise<void> {
     const signal = AbortSignal.any([this.#ended.signal, this.#stopped.signal]);
-    const { messages, next, searched } = await pageOf(this.#choice, { limit: this.#limit, next: this.#next, signal });
+    const page = await pageOf(this.#choice, { limit: this.#limit, next: this.#next, signal });
+    const { messages, next, searched, undecodable } = page;
     this.#limit = Math.min(MOST_AT_ONCE, this.#limit * 2);
     // The live stream may have delivered the newest messages already.
     const known = this.hasBegun ? NONE : this.#newest(this.rows.length);
@@ -84,18 +93,29 @@ export class MessageReader {
     for (const { value } of messages) this.#letters += value?.length ?? 0;
     this.searched += searched;
     this.#next = next;
-    this.isAtEnd = next === undefined || this.rows.isFull || this.#letters >= MOST_LETTERS;
+    this.#count(undecodable);
+    this.isFull = next !== undefined && (this.rows.isFull || this.#letters >= MOST_LETTERS);
+    this.isAtEnd = next === undefined || this.isFull;
+  }
+
+  #count(undecodable: readonly Undecodable[]): void {
+    for (const one of undecodable) {
+      if (this.#counted.has(idOf(one))) continue;
+      if (this.#counted.size < MOST_TAILED) this.#counted.add(idOf(one));
+      this.undecodable++;
+      this.firstUndecodable ??= one;
+    }
   }
 
   /** Called once for each view. Reads pages only after the live stream is open, so that no message is missed between them. */
   async watch(): Promise<void> {
     let caughtUp = Promise.resolve();
     await this.#settle(() =>
-      followMessages(this.#choice, this.#ended.signal, ({ messages, skipped }) => {
-        // Each stream begins with an empty batch of messages, including a stream that is reopened after a broker restart.
-        if (messages.length === 0 && skipped === 0) caughtUp = caughtUp.then(() => this.#catchUp());
+      followMessages(this.#choice, this.#ended.signal, ({ messages, undecodable, skipped, isFirst }) => {
+        if (isFirst) caughtUp = caughtUp.then(() => this.#catchUp());
         else this.#comeIn(messages, messages.length);
         this.skipped += skipped;
+        this.#count(undecodable);
         this.#changed();
       }),
     );
@@ -104,8 +124,9 @@ export class MessageReader {
   async #catchUp(): Promise<void> {
     if (!this.hasBegun) return this.more();
     await this.#settle(async () => {
-      const { messages } = await pageOf(this.#choice, { limit: FIRST, next: undefined, signal: this.#ended.signal });
-      this.#comeIn(messages.toReversed(), this.rows.length);
+      const page = await pageOf(this.#choice, { limit: FIRST, next: undefined, signal: this.#ended.signal });
+      this.#comeIn(page.messages.toReversed(), this.rows.length);
+      this.#count(page.undecodable);
       this.#changed();
     });
   }

@@ -1,5 +1,7 @@
 /** A record as the control interface returns it for the console. */
 import type { Message as AnyMessage } from '../../control/operations/messages.ts';
+import type { DataFormat } from '../../registry/records/plain/data-format.ts';
+import type { RecordPart } from '../../registry/records/schema-id.ts';
 
 /** With `bytes=base64`, keys, values and header values are base64 or `null`. */
 export interface Message extends Omit<AnyMessage, 'key' | 'value' | 'headers'> {
@@ -14,8 +16,37 @@ export interface Copy extends Pick<Message, 'key' | 'value' | 'headers'> {
 }
 
 /** The header with the schema of the key or value, as `detectFormat` expects it. */
-export const schemaHeaderOf = ({ headers }: Pick<Message, 'headers'>, part: 'key' | 'value'): string | null | undefined =>
+export const schemaHeaderOf = ({ headers }: Pick<Message, 'headers'>, part: RecordPart): string | null | undefined =>
   headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
+
+export const PARTS = ['key', 'value'] as const;
+
+/** The formats that the user has chosen. A part without one is detected from its bytes. */
+export type Formats = { readonly [Part in RecordPart]?: DataFormat | undefined };
+
+/** The bytes of a key, value or header, with everything that decides how they are decoded. */
+export interface Encoded {
+  readonly base64: string | null;
+  readonly format?: DataFormat | undefined;
+  readonly schemaHeader?: string | null | undefined;
+  /** Selects the context of the schema's id. */
+  readonly subject?: string | undefined;
+  /** Only if the bytes are truncated. */
+  readonly wholeSize?: number | undefined;
+}
+
+export interface FormattedTopic {
+  readonly topic: string;
+  readonly formats?: Formats | undefined;
+}
+
+export const encodedPart = (message: Message, part: RecordPart, { topic, formats }: FormattedTopic): Encoded => ({
+  base64: message[part],
+  format: formats?.[part],
+  schemaHeader: schemaHeaderOf(message, part),
+  subject: `${topic}-${part}`,
+  wholeSize: part === 'value' ? message.valueSize : undefined,
+});
 
 export const idOf = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string => `${partition}-${offset}`;
 

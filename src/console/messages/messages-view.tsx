@@ -9,18 +9,25 @@ import { type Column, Grid, type Holding } from '../parts/grid.tsx';
 import { Moment } from '../parts/moment.tsx';
 import { Empty, Problem } from '../parts/states.tsx';
 import { Waiting } from '../parts/waiting.tsx';
+import { useChosenFormat } from './chosen-formats.ts';
 import { MessageFilters } from './filters.tsx';
-import { idOf, type Message, schemaHeaderOf } from './message.ts';
+import { FormatChoice, FormatNotices } from './format-choice.tsx';
+import { encodedPart, type Formats, type FormattedTopic, idOf, type Message, PARTS } from './message.ts';
 import { MessageDetail } from './message-detail.tsx';
 import { Preview } from './preview.tsx';
-import { Produce } from './produce.tsx';
+import { Produce } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
 import { Uncommitted } from './open-transactions.tsx';
-import { SearchProgress } from './search-progress.tsx';
+import { NotCompared, SearchProgress } from './search-progress.tsx';
 import type { Choice } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
-  const columns = useMemo(() => columnsOf(topic.name), [topic.name]);
+  const chosen = { key: useChosenFormat(topic.name, 'key'), value: useChosenFormat(topic.name, 'value') };
+  const formats = useMemo<Formats>(
+    () => (topic.isInternal ? {} : { key: chosen.key.format, value: chosen.value.format }),
+    [chosen.key.format, chosen.value.format],
+  );
+  const columns = useMemo(() => columnsOf({ topic: topic.name, formats }), [topic.name, formats]);
   const { partition, from = 'newest', key, exactKey, value, header, where, uncommitted, live, open } = here.value.query;
   const [, changed] = useReducer((version: number) => version + 1, 0);
   const [isProducing, setProducing] = useState(false);
@@ -32,6 +39,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
   const choice = useMemo<Choice>(
     () => ({
       topic: topic.name,
+      formats,
       partition,
       from: isLive ? 'newest' : from,
       key,
@@ -41,7 +49,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       where,
       isUncommitted,
     }),
-    [topic.name, partition, from, key, exactKey, value, header, where, isUncommitted, isLive],
+    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive],
   );
   const reading = useMemo(() => new MessageReader(choice, isLive, () => changed(undefined)), [choice, times]);
   useEffect(() => setPaused(false), [isLive]);
@@ -65,9 +73,14 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
         isPaused={isPaused}
         onPause={setPaused}
         choice={choice}
-      />
+      >
+        {!topic.isInternal &&
+          PARTS.map((part) => <FormatChoice key={part} topic={topic.name} part={part} chosen={chosen[part]} />)}
+      </MessageFilters>
+      {!topic.isInternal && <FormatNotices choice={choice} chosen={chosen} reading={reading} />}
       <Uncommitted topic={topic} isShown={isUncommitted} />
       <SearchProgress reading={reading} total={recordsIn(topic, partition)} />
+      <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
       {reading.error !== undefined && <Problem error={reading.error} />}
       <div class={`split${open === undefined ? '' : ' is-open'}`}>
         <Grid
@@ -83,7 +96,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           empty={<Nothing reading={reading} topic={topic} isLive={isLive} />}
         />
         {open !== undefined && (
-          <MessageDetail key={open} topic={topic.name} partitions={topic.partitions} id={open} known={opened} />
+          <MessageDetail key={open} topic={topic.name} formats={formats} partitions={topic.partitions} id={open} known={opened} />
         )}
       </div>
       <footer class="foot">
@@ -91,6 +104,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           {counted(rows.length, 'message')}
           {reading.searched > rows.length && ` of ${count(reading.searched)} searched`}
           {reading.skipped > 0 && `, ${count(reading.skipped)} more not shown`}
+          {reading.isFull && '. The list is full: narrow the filters, or save the messages'}
         </span>
         <Waiting rows={rows} what="message" holding={held} />
         {reading.isBusy && <span class="dim">reading …</span>}
@@ -98,6 +112,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       {isProducing && (
         <Produce
           topic={topic}
+          formats={formats}
           onClose={() => setProducing(false)}
           onProduced={() => {
             if (!isLive) readAgain(undefined);
@@ -134,15 +149,20 @@ function Nothing({ reading, topic, isLive }: NothingProps): JSX.Element | null {
           : 'No records here'
       }
     >
-      <button onClick={() => go(addressOf(here.value.path), { replace: true })}>Show all messages</button>
+      <button onClick={showAll}>Show all messages</button>
     </Empty>
   );
+}
+
+function showAll(): void {
+  const { keyFormat, valueFormat } = here.value.query;
+  go(addressOf(here.value.path, { keyFormat, valueFormat }), { replace: true });
 }
 
 const partOf = (decoded: unknown, part: 'key' | 'value'): unknown =>
   (decoded as Readonly<Record<string, unknown>> | undefined)?.[part];
 
-const columnsOf = (topic: string): readonly Column<Message>[] => [
+const columnsOf = (topic: FormattedTopic): readonly Column<Message>[] => [
   {
     title: 'Time',
     cell: ({ timestamp }) => <Moment ms={timestamp} />,
@@ -157,27 +177,15 @@ const columnsOf = (topic: string): readonly Column<Message>[] => [
   {
     title: 'Key',
     grows: 1,
-    cell: ({ key, headers, decoded }) => (
-      <Preview
-        base64={key}
-        schemaHeader={schemaHeaderOf({ headers }, 'key')}
-        subject={`${topic}-key`}
-        decoded={partOf(decoded, 'key')}
-      />
-    ),
+    cell: (message) => <Preview encoded={encodedPart(message, 'key', topic)} decoded={partOf(message.decoded, 'key')} />,
   },
   {
     title: 'Value',
     grows: 4,
-    cell: ({ value, headers, decoded, transaction }) => (
+    cell: (message) => (
       <>
-        {transaction !== undefined && <span class="tag before">{transaction}</span>}
-        <Preview
-          base64={value}
-          schemaHeader={schemaHeaderOf({ headers }, 'value')}
-          subject={`${topic}-value`}
-          decoded={partOf(decoded, 'value')}
-        />
+        {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}
+        <Preview encoded={encodedPart(message, 'value', topic)} decoded={partOf(message.decoded, 'value')} />
       </>
     ),
   },

@@ -1,7 +1,9 @@
 /** Produces a new record, or a copy of an existing one. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { base64Of } from '../../basics/browser-base64.ts';
 import type { SubjectList } from '../../control/operations/schemas.ts';
+import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LongTextField, Select, TextField } from '../parts/fields.tsx';
@@ -9,12 +11,14 @@ import { onDemand } from '../parts/on-demand.tsx';
 import { partitionOptions } from '../parts/partition-options.ts';
 import { line } from '../plain.ts';
 import { useWatched } from '../watching.ts';
-import { base64Of, detectFormat } from './format.ts';
-import type { Copy } from './message.ts';
+import { detectFormat } from './format.ts';
+import { titleOf } from './format-titles.ts';
+import type { Copy, Formats } from './message.ts';
 import { write } from './source.ts';
 
-interface ProduceProps {
+export interface ProduceProps {
   readonly topic: { readonly name: string; readonly partitions?: readonly { readonly partition: number }[] };
+  readonly formats: Formats;
   /** The record to copy. By default, the copy goes to the same partition. */
   readonly again?: Copy;
   readonly title?: string;
@@ -24,8 +28,9 @@ interface ProduceProps {
 
 const UTF8 = new TextEncoder();
 
-export function Produce({ topic, again, title = `Produce to ${topic.name}`, onClose, onProduced }: ProduceProps): JSX.Element {
-  // Undefined while the JSON does not match its schema.
+export function Produce(props: ProduceProps): JSX.Element {
+  const { topic, formats, again, title = `Produce to ${topic.name}`, onClose, onProduced } = props;
+  // Undefined while the JSON does not match its schema or format.
   const [key, setKey] = useState<string | null | undefined>(again?.key ?? null);
   const [value, setValue] = useState<string | null | undefined>(again === undefined ? '' : again.value);
   const [headers, setHeaders] = useState(again?.headers ?? []);
@@ -42,10 +47,19 @@ export function Produce({ topic, again, title = `Produce to ${topic.name}`, onCl
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
       <ChangeForm label="Produce" change={produce} onClose={onClose} isDisabled={key === undefined || value === undefined}>
-        <PartField label="Key" subject={`${topic.name}-key`} base64={key} again={again?.key} rows={1} onChange={setKey} />
+        <PartField
+          label="Key"
+          subject={`${topic.name}-key`}
+          format={formats.key}
+          base64={key}
+          again={again?.key}
+          rows={1}
+          onChange={setKey}
+        />
         <PartField
           label="Value"
           subject={`${topic.name}-value`}
+          format={formats.value}
           base64={value}
           again={again?.value}
           rows={8}
@@ -92,51 +106,67 @@ const MOST_SUBJECTS = 500;
 interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
   /** The subject that serializers use for this part of the topic's records. */
   readonly subject: string;
+  readonly format: DataFormat | undefined;
   readonly base64: string | null | undefined;
   /** The key or value of the record to copy. Undefined for a new record. */
   readonly again: string | null | undefined;
   onChange(base64: string | null | undefined): void;
 }
 
-/** A key or value: text, or JSON that is written with a schema. */
-function PartField({ subject, base64, again, onChange, ...field }: PartFieldProps): JSX.Element {
+/** A key or value: text, or JSON that is written with a schema or in the chosen format. */
+function PartField({ subject, format, base64, again, onChange, ...field }: PartFieldProps): JSX.Element {
   const subjects = useSubjects();
   const own = useMemo(() => detectFormat(again), [again]);
-  const isWritten = own.format === 'schema' && typeof own.schema?.id === 'number';
+  const isWritten = format === undefined && own.format === 'schema' && typeof own.schema?.id === 'number';
   const [chosen, setChosen] = useState<string | undefined>();
-  const usual = isWritten ? OWN : again === undefined && subjects.includes(subject) ? subject : '';
-  const schema = chosen ?? usual;
+  const hasFormat = format !== undefined && canEncode(format);
+  const usual = (): string => {
+    if (format !== undefined) return hasFormat && again !== null ? FORMAT : '';
+    if (isWritten) return OWN;
+    return again === undefined && subjects.includes(subject) ? subject : '';
+  };
+  const schema = chosen ?? usual();
   const isFirst = (name: string): number => Number(name === subject);
   const names = subjects.toSorted((a, b) => isFirst(b) - isFirst(a)).slice(0, MOST_SUBJECTS);
   const choose = (to: string): void => {
     setChosen(to);
     if (to === '') onChange(again === undefined || isWritten ? '' : again);
   };
-  const select = (names.length > 0 || isWritten) && (
+  const select = (names.length > 0 || isWritten || hasFormat) && (
     <Select
       aria-label={`Schema of the ${field.label.toLowerCase()}`}
       value={schema}
       options={[
-        ['', 'Without a schema'],
+        ['', hasFormat ? 'As plain text' : 'Without a schema'],
+        ...(hasFormat ? [[FORMAT, `As ${titleOf(format)}`] as const] : []),
         ...(isWritten ? [[OWN, `Schema ${own.schema?.id}`] as const] : []),
         ...names.map((name) => [name, line(name)] as const),
       ]}
       onChange={choose}
     />
   );
-  if (schema !== '')
-    return (
-      <RecordEditor {...field} subject={schema} base64={schema === OWN ? (again ?? null) : null} onChange={onChange}>
-        {select}
-      </RecordEditor>
-    );
   const write = (changed: string | null): void => {
     setChosen('');
     onChange(changed);
   };
+  if (schema !== '')
+    return (
+      <RecordEditor
+        {...field}
+        key={schema}
+        source={schema === FORMAT && format !== undefined ? format : schema}
+        base64={schema === OWN || schema === FORMAT ? (again ?? null) : null}
+        onChange={onChange}
+        onNull={() => write(null)}
+      >
+        {select}
+      </RecordEditor>
+    );
+  const hint =
+    format === undefined || hasFormat ? undefined : 'Writes plain text. To write Protobuf, choose its .proto file as the format';
   return (
     <>
-      <BytesField {...field} base64={base64 ?? null} onChange={write} />
+      <BytesField {...field} hint={hint} base64={base64 ?? null} onChange={write} />
       {select && <div class="fields">{select}</div>}
     </>
   );
@@ -144,6 +174,8 @@ function PartField({ subject, base64, again, onChange, ...field }: PartFieldProp
 
 /** Stands for the schema of the copied record. No subject has an empty context. */
 const OWN = ':.:';
+/** Stands for the chosen format. */
+const FORMAT = '::';
 
 function useSubjects(): readonly string[] {
   const { value } = useWatched<SubjectList>('subjects', 60_000);
@@ -152,21 +184,23 @@ function useSubjects(): readonly string[] {
 
 interface BytesFieldProps {
   readonly label: string;
+  readonly hint?: string | undefined;
   readonly base64: string | null;
   readonly rows: number;
   onChange(base64: string | null): void;
 }
 
 /** Keeps binary data unchanged until the user types a text. */
-function BytesField({ label, base64, rows, onChange }: BytesFieldProps): JSX.Element {
+function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): JSX.Element {
   const { format, text, bytes } = detectFormat(base64);
   const isText = format === 'json' || format === 'text' || format === 'empty';
-  const hint = format === 'null' ? 'null' : `${bytes.length} bytes of binary data`;
+  const placeholder = format === 'null' ? 'null' : `${bytes.length} bytes of binary data`;
   return (
     <LongTextField
       label={label}
       rows={rows}
-      placeholder={isText ? '' : hint}
+      hint={hint}
+      placeholder={isText ? '' : placeholder}
       value={isText ? text : ''}
       onChange={(changed) => onChange(base64Of(UTF8.encode(changed)))}
     >

@@ -1,27 +1,61 @@
-/** Saves all matching messages of a topic as CSV. Shows the progress, and can be stopped. */
+/** Saves all matching messages of a topic in a file. Shows the progress, and can be stopped. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { messageOf } from '../../basics/thrown.ts';
-import { count } from '../formatting.ts';
+import { count, counted } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
-import { saveTable } from './saving.ts';
+import { Dialog } from '../parts/dialog.tsx';
+import { Select } from '../parts/fields.tsx';
+import type { FileType, Saved } from './saving.ts';
 import type { Choice } from './source.ts';
+
+const TYPES = { '': 'Save …', csv: 'As CSV', jsonl: 'As JSON lines' };
 
 export function SaveButton({ choice }: { readonly choice: Choice }): JSX.Element {
   const [saved, setSaved] = useState<number | undefined>();
+  const [incomplete, setIncomplete] = useState<Saved | undefined>();
   const stop = useRef<AbortController | undefined>(undefined);
-  useEffect(() => () => stop.current?.abort(), []);
-  const start = async (): Promise<void> => {
+  useEffect(() => () => stop.current?.abort(), [choice]);
+  const start = async (type: FileType): Promise<void> => {
     const stopping = new AbortController();
     stop.current = stopping;
     setSaved(0);
     try {
-      await saveTable(choice, stopping.signal, setSaved);
+      const result = await (await import('./saving.ts')).saveMessages(choice, type, stopping.signal, setSaved);
+      if (result.leftOut + result.undecoded > 0) setIncomplete(result);
     } catch (error) {
       if (!stopping.signal.aborted) notify(messageOf(error));
     }
     setSaved(undefined);
   };
-  if (saved === undefined) return <button onClick={() => void start()}>Save as CSV</button>;
-  return <button onClick={() => stop.current?.abort()}>Stop saving ({count(saved)})</button>;
+  if (saved !== undefined) return <button onClick={() => stop.current?.abort()}>Stop saving ({count(saved)})</button>;
+  return (
+    <>
+      <Select<keyof typeof TYPES>
+        aria-label="Save the messages"
+        value=""
+        options={TYPES}
+        onChange={(type) => type && void start(type)}
+      />
+      {incomplete !== undefined && <Incomplete saved={incomplete} onClose={() => setIncomplete(undefined)} />}
+    </>
+  );
+}
+
+/** A long search ends while the user looks elsewhere, so this report stays until it is closed. */
+function Incomplete({ saved, onClose }: { readonly saved: Saved; onClose(): void }): JSX.Element {
+  const { messages, leftOut, undecoded } = saved;
+  return (
+    <Dialog title={`Saved ${counted(messages, 'message')}`} onClose={onClose}>
+      <div class="form">
+        {leftOut > 0 && <p>The file leaves out {counted(leftOut, 'record')} that the filters could not decode.</p>}
+        {undecoded > 0 && (
+          <p>For {counted(undecoded, 'record')}, the file has only the bytes of a key or value that cannot be decoded.</p>
+        )}
+        <div class="buttons">
+          <button onClick={onClose}>Close</button>
+        </div>
+      </div>
+    </Dialog>
+  );
 }

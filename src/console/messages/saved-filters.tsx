@@ -25,7 +25,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const [name, setName] = useState('');
   const { path, query } = here.value;
   // These parts of the address are not filters. They stay as they are when saved filters are applied.
-  const { from, live, open: _, ...filters } = query;
+  const { from, live, keyFormat, valueFormat, open: _, ...filters } = query;
   const current = [...saved.keys()].find((one) => isSame(saved.get(one) ?? {}, filters));
   const isFiltered = Object.keys(filters).length > 0;
   if (saved.size === 0 && !isFiltered) return null;
@@ -37,7 +37,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const choose = (option: string): void => {
     if (option === SAVE) setNaming(true);
     else if (option === DELETE) store(new Map([...saved].filter(([one]) => one !== current)));
-    else go(addressOf(path, { from, live, ...saved.get(option.slice(NAME.length)) }));
+    else go(addressOf(path, { from, live, keyFormat, valueFormat, ...saved.get(option.slice(NAME.length)) }));
   };
   return (
     <>

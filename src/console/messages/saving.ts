@@ -1,57 +1,129 @@
-/** Saves messages and their contents as files. */
+/** Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json` prints. */
+import { bytesOf } from '../../basics/browser-base64.ts';
+import { parsedJson } from '../../basics/json.ts';
+import { formatText } from '../../registry/records/plain/data-format.ts';
+import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
+import { utf8Of } from '../../registry/records/utf8.ts';
 import { decodedContent } from '../schemas/decoded.ts';
+import { save } from './download.ts';
 import { detectFormat, hex } from './format.ts';
-import { type Message, schemaHeaderOf } from './message.ts';
+import { type Encoded, encodedPart, type FormattedTopic, type Message, PARTS } from './message.ts';
 import { type Choice, pageOf } from './source.ts';
 import { table } from './spreadsheet.ts';
 
 const AT_ONCE = 5000;
 
+export type FileType = 'csv' | 'jsonl';
+
+export interface Saved {
+  readonly messages: number;
+  /** Number of records that the filters could not decide on, which are not in the file. */
+  readonly leftOut: number;
+  /** Number of records in the file whose key or value cannot be decoded. */
+  readonly undecoded: number;
+}
+
+interface Line {
+  readonly text: string;
+  readonly isUndecoded: boolean;
+}
+
 /**
- * Saves all messages that match the filters as a table, with whole values. Keeps the finished parts of the file in blobs, which
- * the browser can move to the disk. `progress` gets the number of messages so far.
+ * Saves all messages that match the filters, with whole values. Keeps the finished parts of the file in blobs, which the browser
+ * can move to the disk. `progress` gets the number of messages so far.
  */
-export async function saveTable(choice: Choice, signal: AbortSignal, progress: (messages: number) => void): Promise<void> {
-  const parts = [new Blob([table([['time', 'partition', 'offset', 'key', 'value', 'headers']])])];
-  let saved = 0;
+export async function saveMessages(
+  chosen: Choice,
+  type: FileType,
+  signal: AbortSignal,
+  progress: (messages: number) => void,
+): Promise<Saved> {
+  const isTable = type === 'csv';
+  // Records are produced in the order of the lines, so the oldest one comes first.
+  const choice = !isTable && chosen.from === 'newest' ? { ...chosen, from: 'earliest' } : chosen;
+  const lineOf = isTable ? rowOf : jsonLineOf;
+  const parts = isTable ? [new Blob([table([['time', 'partition', 'offset', 'key', 'value', 'headers']])])] : [];
+  const saved = { messages: 0, leftOut: 0, undecoded: 0 };
   let next: string | undefined;
   do {
     const page = await pageOf(choice, { limit: AT_ONCE, next, signal, isWhole: true });
-    parts.push(new Blob([table(await Promise.all(page.messages.map((message) => cellsOf(choice.topic, message))))]));
-    progress((saved += page.messages.length));
+    const lines = await Promise.all(page.messages.map((message) => lineOf(message, choice)));
+    parts.push(new Blob([lines.map(({ text }) => text).join('')]));
+    saved.messages += lines.length;
+    saved.leftOut += page.undecodable.length;
+    saved.undecoded += lines.filter(({ isUndecoded }) => isUndecoded).length;
+    progress(saved.messages);
     ({ next } = page);
   } while (next !== undefined);
-  save(`${choice.topic}.csv`, 'text/csv', ...parts);
+  signal.throwIfAborted();
+  save(`${choice.topic}.${type}`, isTable ? 'text/csv' : 'application/jsonl', ...parts);
+  return saved;
 }
 
-async function cellsOf(
-  topic: string,
-  { timestamp, partition, offset, key, value, headers }: Message,
-): Promise<readonly string[]> {
+async function rowOf(message: Message, topic: FormattedTopic): Promise<Line> {
+  const { timestamp, partition, offset, headers } = message;
   const time = new Date(timestamp);
-  return [
+  const parts = await Promise.all(PARTS.map((part) => partOf(encodedPart(message, part, topic), true)));
+  const pairs = headers.map(async ({ key, value }) => {
+    const number = numberInHeader(key, bytesOf(value ?? ''));
+    return `${key}=${number ?? (await partOf({ base64: value }, true)).text()}`;
+  });
+  const cells = [
     Number.isNaN(time.getTime()) ? String(timestamp) : time.toISOString(),
     String(partition),
     String(offset),
-    await cellOf(key, schemaHeaderOf({ headers }, 'key'), `${topic}-key`),
-    await cellOf(value, schemaHeaderOf({ headers }, 'value'), `${topic}-value`),
-    (await Promise.all(headers.map(async (header) => `${header.key}=${await cellOf(header.value)}`))).join('; '),
+    ...parts.map(({ text }) => text()),
+    (await Promise.all(pairs)).join('; '),
   ];
+  return { text: table([cells]), isUndecoded: parts.some(({ isUndecoded }) => isUndecoded) };
 }
 
-async function cellOf(base64: string | null, schemaHeader?: string | null, subject?: string): Promise<string> {
-  const { format, text, bytes: all, schema } = detectFormat(base64, schemaHeader);
-  if (format === 'json' || format === 'text') return text;
-  const decoded = schema === undefined ? undefined : await decodedContent(schema, subject);
-  return decoded?.json ?? hex(all, all.length);
+async function jsonLineOf(message: Message, formatted: FormattedTopic): Promise<Line> {
+  const { partition, offset, timestamp, key, value, headers } = message;
+  const parts = await Promise.all(PARTS.map((part) => partOf(encodedPart(message, part, formatted), false)));
+  // With its format's name, `prove` does not take the beginning of a Long for the id of a schema.
+  const formats = PARTS.flatMap((part, index) => {
+    const format = formatted.formats?.[part];
+    return format === undefined || parts[index]?.json === undefined ? [] : [[part, formatText(format)] as const];
+  });
+  const line = JSON.stringify({
+    topic: formatted.topic,
+    partition,
+    offset,
+    timestamp,
+    key: jsonBytes(key),
+    value: jsonBytes(value),
+    headers: headers.length === 0 ? undefined : headers.map((header) => [header.key, jsonBytes(header.value)]),
+    formats: formats.length === 0 ? undefined : Object.fromEntries(formats),
+  });
+  // The decoded JSON stays text, because its integers may have more digits than JavaScript's numbers. Data with a JSON Schema
+  // is whatever its producer wrote, with line breaks or errors.
+  const members = parts.flatMap(({ json }, index) =>
+    json === undefined || parsedJson(json) === undefined ? [] : [`"${PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
+  );
+  return {
+    text: members.length === 0 ? `${line}\n` : `${line.slice(0, -1)},"decoded":{${members.join()}}}\n`,
+    isUndecoded: parts.some(({ isUndecoded }) => isUndecoded),
+  };
 }
 
-/** `type` must not be one that browsers render as a page. */
-export function save(name: string, type: string, ...content: (string | Uint8Array<ArrayBuffer> | Blob)[]): void {
-  const address = URL.createObjectURL(new Blob(content, { type }));
-  const link = document.createElement('a');
-  link.href = address;
-  link.download = name;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(address), 10_000);
+const jsonBytes = (base64: string | null): string | null | { readonly base64: string } =>
+  base64 === null ? null : (utf8Of(bytesOf(base64)) ?? { base64 });
+
+interface Part {
+  readonly json: string | undefined;
+  readonly isUndecoded: boolean;
+  text(): string;
+}
+
+async function partOf(encoded: Encoded, isReadable: boolean): Promise<Part> {
+  const content = detectFormat(encoded.base64, encoded.schemaHeader);
+  const { json, text, problem } = await decodedContent(encoded, { content, isReadable });
+  const isUndecoded = problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
+  const { bytes } = content;
+  return {
+    json,
+    isUndecoded,
+    text: () => text ?? (isUndecoded || content.text === '' ? hex(bytes, bytes.length) : content.text),
+  };
 }

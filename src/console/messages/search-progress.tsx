@@ -1,7 +1,14 @@
-/** Shows the progress of a search, and stops or continues the search. */
+/** Shows the progress of a search, stops or continues it, and reports the records that it could not compare. */
 import type { JSX } from 'preact';
-import { count } from '../formatting.ts';
+import { addressOf } from '../address.ts';
+import { count, counted } from '../formatting.ts';
+import { here } from '../here.ts';
+import { line } from '../plain.ts';
+import { idOf } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
+import type { Undecodable } from './undecided.ts';
+
+const SHOWN_LETTERS = 300;
 
 interface SearchProgressProps {
   readonly reading: MessageReader;
@@ -25,6 +32,27 @@ export function SearchProgress({ reading, total }: SearchProgressProps): JSX.Ele
       ) : (
         <button onClick={() => reading.stop()}>Stop</button>
       )}
+    </div>
+  );
+}
+
+/** Not the reader itself: a component that reads a signal renders again only if its props have changed. */
+interface NotComparedProps {
+  readonly undecodable: number;
+  readonly first: Undecodable | undefined;
+}
+
+export function NotCompared({ undecodable, first }: NotComparedProps): JSX.Element | null {
+  if (first === undefined) return null;
+  return (
+    <div class="notice warn" role="status">
+      <span>
+        The search leaves out {counted(undecodable, 'record')} that cannot be decoded.{' '}
+        <a href={addressOf(here.value.path, { ...here.value.query, open: idOf(first) })} data-page>
+          The {first.part} in partition {first.partition} at offset {first.offset}
+        </a>
+        : <bdi>{line(first.problem).slice(0, SHOWN_LETTERS)}</bdi>
+      </span>
     </div>
   );
 }

@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { messageOf } from '../../basics/thrown.ts';
 import { originalHeaders, originOf, type Origin } from './dead-letter.ts';
-import type { Copy, Message } from './message.ts';
+import type { Copy, Formats, Message } from './message.ts';
 import { wholeMessage } from './source.ts';
-import { Produce } from './produce.tsx';
+import { Produce } from './produce-dialog.ts';
 import { notify } from '../parts/change.tsx';
 
 /** Renders nothing if the record is not a dead letter. */
-export function SendBack({ letter }: { readonly letter: Message }): JSX.Element | null {
+export function SendBack({ letter, formats }: { readonly letter: Message; readonly formats: Formats }): JSX.Element | null {
   const [record, setRecord] = useState<Copy | undefined>();
   const origin = originOf(letter);
   if (origin === undefined) return null;
@@ -28,6 +28,7 @@ export function SendBack({ letter }: { readonly letter: Message }): JSX.Element 
           topic={{ name: origin.topic }}
           title={`Send this record back to ${origin.topic}`}
           again={record}
+          formats={formats}
           onClose={() => setRecord(undefined)}
         />
       )}

@@ -3,13 +3,13 @@ import type { MessageList } from '../../control/operations/messages.ts';
 import type { Filters } from '../../inspect/filter/message-filter.ts';
 import { ask, at } from '../control-client.ts';
 import { follow } from '../live-streams.ts';
+import { hasRegistry } from '../schemas/registry.ts';
 import { detectFormat } from './format.ts';
-import { type Copy, type Message, schemaHeaderOf } from './message.ts';
-import { matching, needsDecoding } from './undecided.ts';
+import { type Copy, type FormattedTopic, type Message, PARTS, schemaHeaderOf } from './message.ts';
+import type { Compared } from './undecided.ts';
 
 /** The selected topic and filters. */
-export interface Choice extends Filters {
-  readonly topic: string;
+export interface Choice extends Filters, FormattedTopic {
   readonly partition?: string | undefined;
   /** `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the browser's time zone. */
   readonly from: string;
@@ -29,10 +29,14 @@ interface Bunch {
 const SHORT_BYTES = 384;
 /** Limit for topics with schemas, because truncated values cannot be decoded. */
 const WHOLE_BYTES = 8192;
+/** Limit for the pages of a chosen format, whose values may be compressed documents. */
+const FORMATTED_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
 
 const queryOf = async (choice: Choice) => {
   const { partition, key, exactKey, value, header, where, isUncommitted } = choice;
+  const encoded = PARTS.filter((part) => choice.formats?.[part] !== undefined);
+  const needsDecoding = (key ?? exactKey ?? value ?? where) !== undefined && (encoded.length > 0 || (await hasRegistry()));
   return {
     partition,
     key,
@@ -41,12 +45,19 @@ const queryOf = async (choice: Choice) => {
     header,
     where,
     isolation: isUncommitted === true ? 'read_uncommitted' : undefined,
-    undecided: (await needsDecoding(choice)) ? 'include' : undefined,
+    undecided: needsDecoding ? 'include' : undefined,
+    encoded: needsDecoding && encoded.length > 0 ? encoded.join() : undefined,
     bytes: 'base64',
   };
 };
 
-const lengthIn = (topic: string): number => (topicsWithSchemas.has(topic) ? WHOLE_BYTES : SHORT_BYTES);
+const lengthIn = ({ topic, formats }: Choice): number =>
+  formats?.value !== undefined || topicsWithSchemas.has(topic) ? WHOLE_BYTES : SHORT_BYTES;
+
+async function matching(messages: readonly Message[], choice: Choice): Promise<Compared> {
+  if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
+  return (await import('./undecided.ts')).compared(messages, choice);
+}
 
 interface PageOptions {
   readonly limit: number;
@@ -59,17 +70,19 @@ interface PageOptions {
 /** Size of a page with whole values. */
 const PAGE_BYTES = 4_000_000;
 
-export async function pageOf(choice: Choice, options: PageOptions): Promise<MessagePage> {
+export async function pageOf(choice: Choice, options: PageOptions): Promise<MessagePage & Compared> {
   const { topic, from } = choice;
   const { limit, next, signal, isWhole = false } = options;
   const place = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
   const query = await queryOf(choice);
+  const isFormatted = choice.formats?.value !== undefined;
+  const maxValueBytes = isFormatted ? FORMATTED_BYTES : lengthIn(choice);
   const page = await ask<MessagePage>(at`topics/${topic}/messages`, {
     query: {
       ...query,
-      maxValueBytes: isWhole ? undefined : lengthIn(topic),
-      // Messages that only the console can compare with the filters are never truncated.
-      maxBytes: isWhole || query.undecided !== undefined ? PAGE_BYTES : undefined,
+      maxValueBytes: isWhole ? undefined : maxValueBytes,
+      // Values that only the console can compare with the filters are never truncated.
+      maxBytes: isWhole || isFormatted || query.undecided !== undefined ? PAGE_BYTES : undefined,
       ...place,
       limit,
       next,
@@ -78,8 +91,8 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
   });
   const isCut = (message: Message): boolean =>
     message.valueSize !== undefined && detectFormat(message.value, schemaHeaderOf(message, 'value')).schema !== undefined;
-  if (topicsWithSchemas.has(topic) || !page.messages.some(isCut))
-    return { ...page, messages: await matching(page.messages, choice) };
+  if (isFormatted || topicsWithSchemas.has(topic) || !page.messages.some(isCut))
+    return { ...page, ...(await matching(page.messages, choice)) };
   topicsWithSchemas.add(topic);
   return pageOf(choice, options);
 }
@@ -102,15 +115,22 @@ export function write(
   return ask(at`topics/${topic}/messages`, { method: 'POST', body });
 }
 
-export async function followMessages(choice: Choice, signal: AbortSignal, take: (bunch: Bunch) => void): Promise<void> {
-  const query = { ...(await queryOf(choice)), maxValueBytes: lengthIn(choice.topic) };
+interface LiveBunch extends Bunch, Compared {
+  /** Each stream begins with an empty bunch, including a stream that is reopened after a broker restart. */
+  readonly isFirst: boolean;
+}
+
+export async function followMessages(choice: Choice, signal: AbortSignal, take: (bunch: LiveBunch) => void): Promise<void> {
+  const query = { ...(await queryOf(choice)), maxValueBytes: lengthIn(choice) };
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
   let earlier = Promise.resolve();
   await follow<Bunch>(at`topics/${choice.topic}/messages/live`, { query, signal: either }, (bunch) => {
-    earlier = earlier.then(async () => take({ ...bunch, messages: await matching(bunch.messages, choice) }));
+    const { messages, skipped } = bunch;
+    const isFirst = messages.length === 0 && skipped === 0;
+    earlier = earlier.then(async () => take({ ...(await matching(messages, choice)), skipped, isFirst }));
     earlier.catch(() => failed.abort());
   });
-  // Rejects if messages could not be decoded, so that the page shows why the live view has ended.
+  // Rejects if messages could not be compared, so that the page shows why the live view has ended.
   await earlier;
 }

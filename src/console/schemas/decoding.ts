@@ -1,58 +1,69 @@
 /** Sends records to the worker that converts them, which the first record starts. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { WholeSchema } from '../../registry/records/codec.ts';
-import type { Converted, Draft, Task, Work } from './decoder.ts';
+import type { Converted, Decoded, Draft, Encoding, Outline, Question, Task, Work } from './decoder.ts';
 
-/** A record takes less than a millisecond. Only the first one takes longer, because the worker loads its library. */
+/** The longest time without a response. Only the first record takes more than a moment, because the worker loads its library. */
 const TIMEOUT_MS = 5000;
 
-interface Waiting {
-  readonly timer: ReturnType<typeof setTimeout>;
-  take(converted: Omit<Converted, 'id'>): void;
-}
-
 let worker: Worker | undefined;
+let timer: ReturnType<typeof setTimeout> | undefined;
 let lastId = 0;
-const numbers = new WeakMap<WholeSchema, number>();
-const waiting = new Map<number, Waiting>();
+/** A search decodes thousands of records at once, which share one message to the worker. */
+let unsent: Task[] = [];
+const numbers = new WeakMap<Encoding, number>();
+const waiting = new Map<number, (converted: Omit<Converted, 'id'>) => void>();
 
-/** Resolves with JSON, or rejects if the bytes do not match the schema. The buffer of `bytes` is empty afterwards. */
-export const decode = (schema: WholeSchema, bytes: Uint8Array<ArrayBuffer>): Promise<string> =>
-  convert(schema, { decode: bytes }, [bytes.buffer]) as Promise<string>;
+/** Rejects if the bytes do not match the schema or format. */
+export const decode = (encoding: Encoding, bytes: Uint8Array<ArrayBuffer>, isReadable: boolean): Promise<Decoded> =>
+  convert(encoding, { decode: bytes, isReadable }) as Promise<Decoded>;
 
 /** Rejects with an error that names the wrong field. */
-export const encode = (schema: WholeSchema, json: string, message: string | undefined): Promise<Uint8Array<ArrayBuffer>> =>
-  convert(schema, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
+export const encode = (encoding: Encoding, json: string, message?: string): Promise<Uint8Array<ArrayBuffer>> =>
+  convert(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
-export const draftOf = (schema: WholeSchema, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<Draft> =>
-  convert(schema, { draft: data, message }) as Promise<Draft>;
+export const draftOf = (encoding: Encoding, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<Draft> =>
+  convert(encoding, { draft: data, message }) as Promise<Draft>;
 
-async function convert(schema: WholeSchema, work: Work, moved: Transferable[] = []): Promise<Converted['content']> {
+export const outlineOf = (proto: string): Promise<Outline> => answerTo({ outline: proto }) as Promise<Outline>;
+
+/** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
+export const numberOf = (encoding: Encoding): number => getOrAdd(numbers, encoding, () => ++lastId);
+
+const convert = (encoding: Encoding, work: Work): Promise<Converted['content']> =>
+  answerTo({ codecId: numberOf(encoding), encoding, work });
+
+async function answerTo(question: Question): Promise<Converted['content']> {
   const { content, problem } = await new Promise<Omit<Converted, 'id'>>((resolve) => {
     const id = ++lastId;
-    const timer = setTimeout(() => end('The decoder timed out'), TIMEOUT_MS);
-    waiting.set(id, { timer, take: resolve });
-    worker ??= started();
-    worker.postMessage({ id, schemaId: numberOf(schema), schema, work } satisfies Task, moved);
+    waiting.set(id, resolve);
+    if (unsent.push({ ...question, id }) === 1) queueMicrotask(send);
   });
   if (content === undefined) throw new Error(problem);
   return content;
 }
 
-/** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
-function numberOf(schema: WholeSchema): number {
-  return getOrAdd(numbers, schema, () => lastId);
+function send(): void {
+  worker ??= started();
+  worker.postMessage(unsent, []);
+  unsent = [];
+  if (timer === undefined) awaitResponse();
+}
+
+function awaitResponse(): void {
+  clearTimeout(timer);
+  timer = waiting.size === 0 ? undefined : setTimeout(() => end('The decoder timed out'), TIMEOUT_MS);
 }
 
 function started(): Worker {
   const address = document.querySelector<HTMLMetaElement>('meta[name=decoder]')?.content ?? '';
   const one = new Worker(address, { type: 'module' });
-  one.addEventListener('message', ({ data }: MessageEvent<Converted>) => {
-    const found = waiting.get(data.id);
-    waiting.delete(data.id);
-    clearTimeout(found?.timer);
-    found?.take(data);
+  one.addEventListener('message', ({ data }: MessageEvent<readonly Converted[]>) => {
+    for (const converted of data) {
+      waiting.get(converted.id)?.(converted);
+      waiting.delete(converted.id);
+    }
+    awaitResponse();
   });
   one.addEventListener('error', () => end('The decoder failed'));
   return one;
@@ -62,9 +73,7 @@ function started(): Worker {
 function end(problem: string): void {
   worker?.terminate();
   worker = undefined;
-  for (const { timer, take } of waiting.values()) {
-    clearTimeout(timer);
-    take({ problem });
-  }
+  for (const take of waiting.values()) take({ problem });
   waiting.clear();
+  awaitResponse();
 }

@@ -1,52 +1,57 @@
-/** A field for JSON that is written with a schema. It is validated while the user types. */
+/** A field for a key or value that is written with a schema or in a format. It is validated while the user types. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { base64Of } from '../../basics/browser-base64.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { SubjectDescription, VersionDescription } from '../../control/operations/schemas.ts';
-import type { WholeSchema } from '../../registry/records/codec.ts';
+import { type DataFormat, jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
 import { readable } from '../../registry/schema-text.ts';
 import { ask, at } from '../control-client.ts';
-import { base64Of, detectFormat } from '../messages/format.ts';
+import { detectFormat, isJson } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
 import { plain } from '../plain.ts';
-import type { Draft } from './decoder.ts';
+import type { Draft, Encoding } from './decoder.ts';
 import { draftOf, encode } from './decoding.ts';
 import { schemaOf } from './registry.ts';
 
 interface RecordEditorProps {
   readonly label: string;
   readonly rows: number;
-  /** The subject whose latest version is used, unless the record already has a schema. */
-  readonly subject: string;
+  /** A format, or the subject whose latest version is used unless the record already has a schema. */
+  readonly source: DataFormat | string;
   /** An existing record. */
   readonly base64: string | null;
   /** Called with undefined while the JSON does not match the schema. */
   onChange(base64: string | undefined): void;
+  onNull(): void;
   /** The control that selects the schema. */
   readonly children: ComponentChildren;
 }
 
 interface Opened extends Draft {
-  readonly id: number;
-  readonly schema: WholeSchema;
+  /** Undefined for a format. */
+  readonly id: number | undefined;
+  readonly encoding: Encoding;
 }
 
-export function RecordEditor({ label, rows, subject, base64, onChange, children }: RecordEditorProps): JSX.Element {
+export function RecordEditor({ label, rows, source, base64, onChange, onNull, children }: RecordEditorProps): JSX.Element {
   const [opened, setOpened] = useState<Opened | undefined>();
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | undefined>();
-  const latest = useRef('');
+  /** Undefined once the editor is closed, because a late result would replace what the user has chosen since. */
+  const latest = useRef<string | undefined>('');
+  const format = typeof source === 'string' ? undefined : source;
 
-  const write = ({ id, schema }: Opened, json: string, message: string | undefined): void => {
-    setText(json);
-    latest.current = json;
+  const write = ({ id, encoding }: Opened, typed: string, message: string | undefined): void => {
+    setText(typed);
+    latest.current = typed;
     onChange(undefined);
-    const isLatest = (): boolean => latest.current === json;
-    encode(schema, json, message).then(
+    const isLatest = (): boolean => latest.current === typed;
+    encode(encoding, format === undefined ? typed : jsonOfText(format, typed), message).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
-        onChange(base64Of(withId(id, data)));
+        onChange(base64Of(id === undefined ? data : withId(id, data)));
       },
       (error: unknown) => {
         if (isLatest()) setProblem(messageOf(error));
@@ -54,24 +59,32 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
     );
   };
   const begin = async (message?: string): Promise<void> => {
-    const { schema: written } = detectFormat(base64);
-    const id = typeof written?.id === 'number' ? written.id : await latestId(subject);
-    const schema = await schemaOf(id, subject);
-    const data = message === undefined && written !== undefined ? written.data.slice() : undefined;
-    const draft = { ...(await draftOf(schema, data, message)), id, schema };
-    const json = readable('JSON', draft.json);
+    const { id, encoding, written } = await encodingOf(source, base64);
+    const data = message === undefined ? written : undefined;
+    const draft = { ...(await draftOf(encoding, data, message)), id, encoding };
+    if (latest.current === undefined) return;
+    const typed = editableText(draft.json, format);
     setOpened(draft);
-    if (data === undefined) return write(draft, json, draft.message);
+    if (data === undefined) return write(draft, typed, draft.message);
     // Until the user changes something, an existing record stays as it is, with fields that the schema does not know.
-    setText(json);
+    setText(typed);
     onChange(base64 ?? undefined);
   };
   useEffect(() => {
     onChange(undefined);
-    begin().catch((error: unknown) => setProblem(messageOf(error)));
-  }, [subject]);
+    begin().catch((error: unknown) => {
+      if (latest.current === undefined) return;
+      const isKept = format !== undefined && base64 !== null;
+      setProblem(isKept ? `The bytes stay as they are, because they do not fit: ${messageOf(error)}` : messageOf(error));
+      if (isKept) onChange(base64);
+    });
+    return () => {
+      latest.current = undefined;
+    };
+  }, []);
 
-  const { messages = [], message } = opened ?? {};
+  const { messages = [], message, id } = opened ?? {};
+  const valid = id === undefined ? 'Valid' : `Valid for schema ${id}`;
   return (
     <>
       <LongTextField
@@ -80,7 +93,11 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
         isDisabled={opened === undefined}
         value={text}
         onChange={(changed) => opened !== undefined && write(opened, changed, message)}
-      />
+      >
+        <button type="button" class="quiet null" onClick={onNull}>
+          Set to null
+        </button>
+      </LongTextField>
       <div class="fields">
         {children}
         {messages.length > 1 && (
@@ -92,11 +109,28 @@ export function RecordEditor({ label, rows, subject, base64, onChange, children 
           />
         )}
         <p class={problem === undefined ? 'verdict' : 'verdict error'} role="status">
-          {problem === undefined ? opened && `Valid for schema ${opened.id}` : plain(problem)}
+          {problem === undefined ? opened && valid : plain(problem)}
         </p>
       </div>
     </>
   );
+}
+
+async function encodingOf(
+  source: DataFormat | string,
+  base64: string | null,
+): Promise<Pick<Opened, 'id' | 'encoding'> & { readonly written: Uint8Array<ArrayBuffer> | undefined }> {
+  const { schema, bytes } = detectFormat(base64);
+  if (typeof source !== 'string') return { id: undefined, encoding: source, written: base64 === null ? undefined : bytes };
+  const id = typeof schema?.id === 'number' ? schema.id : await latestId(source);
+  return { id, encoding: await schemaOf(id, source), written: schema?.data };
+}
+
+/** The formats text and JSON write the spaces that the field contains, so they get no new ones. */
+function editableText(json: string, format: DataFormat | undefined): string {
+  if (format === undefined) return readable('JSON', json);
+  const isLaidOut = isJson(json) && format.name !== 'json';
+  return isLaidOut ? readable('JSON', json) : textOfJson(format, json);
 }
 
 async function latestId(subject: string): Promise<number> {

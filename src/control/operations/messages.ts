@@ -15,6 +15,7 @@ import { shown } from '../../inspect/shown.ts';
 import type { DecodedRecord, RecordDecoder } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
 import { type Choice, chosenBy, undecidedIn } from '../../inspect/filter/found-filter.ts';
+import { readsPart } from '../../inspect/filter/message-filter.ts';
 import { operation, stream } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -101,6 +102,13 @@ const FILTERS = {
     Type.Literal('include', {
       description:
         'Also returns the messages that only a client with their schema can compare with the filters. They have `isUndecided`',
+    }),
+  ),
+  encoded: Type.Optional(
+    Type.String({
+      pattern: '^(key|value|key,value)$',
+      description:
+        'With `undecided=include`: the parts that only the client can decode in all messages, because it knows their format',
     }),
   ),
 };
@@ -293,7 +301,7 @@ function sent(
   const decoded = internal === undefined ? withSchema : shown('fetch', internal);
   const { offset, timestamp, key, value, headers } = record;
   const isUndecided = undecidedIn(record, parameters);
-  const isCut = value !== null && value.length > maxValueBytes && !isUndecided;
+  const isCut = value !== null && value.length > maxValueBytes && !(isUndecided && readsPart(parameters, 'value'));
   const textOf = (given: Buffer | null): Message['key'] => {
     if (given === null) return null;
     if (bytes === 'base64') return given.toString('base64');

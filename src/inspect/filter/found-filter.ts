@@ -1,15 +1,18 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
 import type { Found } from '../messages/records.ts';
+import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import { shown } from '../shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { InvalidExpression } from './expression.ts';
-import { type Filtered, filterOf, type Filters, hasFilter } from './message-filter.ts';
+import { type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
 
 export interface Choice extends Filters {
   readonly topic: string;
   readonly undecided?: 'include' | undefined;
+  /** The parts whose format only the client knows, separated by a comma. */
+  readonly encoded?: string | undefined;
 }
 
 /** Returns undefined if there is no filter. */
@@ -24,8 +27,8 @@ export function chosenBy(choice: Choice): ((found: Found) => boolean) | undefine
   return (found) => {
     const text = new DecodedText(topic, found);
     if (!undecidedIn(found.record, choice)) return matches(text);
-    if (!hasSchema(found.record, 'key')) return ofKey(text);
-    return hasSchema(found.record, 'value') ? ofHeaders(text) : ofValue(text);
+    if (!isEncoded(found.record, 'key', choice)) return ofKey(text);
+    return isEncoded(found.record, 'value', choice) ? ofHeaders(text) : ofValue(text);
   };
 }
 
@@ -38,22 +41,19 @@ function checkedFilterOf(filters: Filters): (message: Filtered) => boolean {
   }
 }
 
-/** Whether the filters need a key or value that only a client with its schema can decode. */
-export function undecidedIn(record: Encoded, { undecided, ...filters }: Choice): boolean {
-  if (undecided === undefined) return false;
-  const { key, exactKey, value, where } = filters;
-  return (
-    (hasSchema(record, 'key') && (key ?? exactKey ?? where) !== undefined) ||
-    (hasSchema(record, 'value') && (value ?? where) !== undefined)
-  );
-}
+/** Whether the filters need a key or value that only a client with its schema or format can decode. */
+export const undecidedIn = (record: Encoded, choice: Choice): boolean =>
+  choice.undecided !== undefined && PARTS.some((part) => readsPart(choice, part) && isEncoded(record, part, choice));
+
+const PARTS = ['key', 'value'] as const;
 
 type Encoded = Pick<KafkaRecord, 'key' | 'value' | 'headers'>;
 
 /** Serializers with a schema registry write a zero byte and the schema's id before the data, or name the schema in a header. */
-function hasSchema({ headers, ...record }: Encoded, part: 'key' | 'value'): boolean {
-  const bytes = record[part];
+function isEncoded(record: Encoded, part: 'key' | 'value', { encoded }: Choice): boolean {
+  const { [part]: bytes, headers } = record;
   if (bytes === null) return false;
+  if (encoded?.includes(part) === true) return true;
   const hasId = bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0;
   return hasId || headers.some(({ key }) => key === `__${part}_schema_id`);
 }
@@ -93,7 +93,10 @@ class DecodedText implements Filtered {
   }
 
   get headers(): Filtered['headers'] {
-    return this.#found.record.headers.map(({ key, value }: RecordHeader) => ({ key, value: textOf(value) }));
+    return this.#found.record.headers.map(({ key, value }: RecordHeader) => ({
+      key,
+      value: value && (numberInHeader(key, value) ?? value.toString()),
+    }));
   }
 
   /** The records of internal topics are shown decoded. */

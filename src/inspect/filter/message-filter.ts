@@ -30,6 +30,12 @@ export interface Filtered {
 export const hasFilter = ({ key, exactKey, value, header, where }: Filters): boolean =>
   (key ?? exactKey ?? value ?? header ?? where) !== undefined;
 
+/** False if no filter reads this part. An expression can read only a part that it names. */
+export function readsPart({ key, exactKey, value, where }: Filters, part: 'key' | 'value'): boolean {
+  const compared = part === 'key' ? (key ?? exactKey) : value;
+  return compared !== undefined || where?.includes(part) === true;
+}
+
 /** Throws an `InvalidExpression` if `where` is not valid. */
 export function filterOf({ key, exactKey, value, header, where }: Filters): (message: Filtered) => boolean {
   const tests: ((message: Filtered) => boolean)[] = [];

@@ -66,10 +66,13 @@ describe('records with schemas in a browser', function () {
       await page.getByRole('row', { name: /"id":1,"note":"k".*"cents":17/ }).waitFor();
       await page.getByRole('row', { name: /"state":"paid"/ }).waitFor();
       await page.getByRole('row', { name: /"id":2,"note":"xxx/ }).waitFor();
-      await page.getByRole('row', { name: /unknown/ }).click();
+      await page.getByRole('row', { name: /unknown.*has no schema 9/ }).click();
       const record = page.getByRole('complementary', { name: 'Record' });
       await record.getByText(/has no schema 9/).waitFor();
       await record.getByText('00 00 00 00 09 01 02 03').waitFor();
+      await page.getByRole('searchbox', { name: 'Value contains' }).fill('paid');
+      await page.keyboard.press('Enter');
+      await page.getByText(/leaves out 1 record that cannot be decoded.*has no schema 9/).waitFor();
       // The browser logs the status 404 of the missing schema.
       expect(complaints.filter((one) => !one.includes('404'))).to.deep.equal([]);
     }));

@@ -109,7 +109,7 @@ describe('a search in the console', function () {
     ]);
     const { page, complaints } = await visit(browser, at('/topics/payments?from=earliest'));
     const saving = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'Save as CSV' }).click();
+    await page.getByRole('combobox', { name: 'Save the messages' }).selectOption('csv');
     const lines = readFileSync(await (await saving).path(), 'utf8').split('\r\n');
     expect(lines).to.have.length(6003);
     expect(lines[0]).to.equal('time,partition,offset,key,value,headers');

@@ -1,0 +1,32 @@
+/** The names of formats in menus and sentences. */
+import type { DataFormat, PLAIN_NAMES, WrapperName } from '../../registry/records/plain/data-format.ts';
+import { line } from '../plain.ts';
+
+export const FORMAT_TITLES: Readonly<Record<(typeof PLAIN_NAMES)[number], string>> = {
+  text: 'text',
+  json: 'JSON',
+  long: 'Long',
+  integer: 'Integer',
+  short: 'Short',
+  double: 'Double',
+  float: 'Float',
+  uuid: 'UUID',
+  msgpack: 'MessagePack',
+  'raw-protobuf': 'raw Protobuf',
+};
+
+export const WRAPPER_TITLES: Readonly<Record<WrapperName, string>> = {
+  'time-window': 'time window',
+  'session-window': 'session window',
+  'window-store': 'window store',
+  gzip: 'gzip',
+};
+
+/** A longer name would widen its menu beyond a phone's screen. */
+const MOST_LETTERS = 24;
+
+export function titleOf({ wrappers, name, file = '', message }: DataFormat): string {
+  const inner = name === 'avro' || name === 'protobuf' ? line(message?.split('.').at(-1) ?? file) : FORMAT_TITLES[name];
+  const short = inner.length > MOST_LETTERS ? `${inner.slice(0, MOST_LETTERS)}…` : inner;
+  return [short, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(' in ');
+}
