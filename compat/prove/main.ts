@@ -30,6 +30,7 @@ interface Outcome {
 
 interface Proof {
   readonly failed: readonly string[];
+  /** The events without a verdict. */
   readonly missed: readonly string[];
   /** The report about the failed events. */
   readonly said: string;
@@ -63,7 +64,7 @@ async function prove(command: readonly string[], mistake = ''): Promise<Proof> {
   const othersMs = others.reduce((sum, { durationMs }) => sum + durationMs, 0);
   return {
     failed: those('failed'),
-    missed: those('missed'),
+    missed: [...those('missed'), ...those('not-judged')],
     said: lines.filter((_unused, index) => outcomes[index]?.verdict === 'failed').join('\n'),
     seconds: (performance.now() - startedMs - othersMs) / MS_PER_SECOND,
   };
@@ -88,7 +89,7 @@ async function checkMistakes([name = '', ...command]: readonly string[]): Promis
     if (process.env['UPDATE'] !== undefined) expected[name] = known.filter((event) => failed.includes(event));
     const fault = [
       ...(unnoticed.length > 0 ? [`survived ${unnoticed.join(', ')}`] : []),
-      ...(missed.length > 0 ? [`never struck: ${missed.join(', ')}`] : []),
+      ...(missed.length > 0 ? [`no verdict: ${missed.join(', ')}`] : []),
       ...(failed.length === 0 ? ['survived everything'] : []),
     ];
     checks.check(`${name} ${mistake}: ${failed.join(', ')}`, fault.length === 0 ? undefined : fault.join('\n'));
@@ -102,7 +103,7 @@ async function checkRight([name = '', ...command]: readonly string[], run: numbe
   const most = MOST_SECONDS[name] ?? DEFAULT_SECONDS;
   const fault = [
     ...(failed.length > 0 ? [said] : []),
-    ...(missed.length > 0 ? [`never struck: ${missed.join(', ')}`] : []),
+    ...(missed.length > 0 ? [`no verdict: ${missed.join(', ')}`] : []),
     ...(seconds > most && mode !== 'long' ? [`took more than ${most} s`] : []),
   ];
   checks.check(`${name}, run ${run}: ${seconds.toFixed(0)} s`, fault.length === 0 ? undefined : fault.join('\n'));

@@ -43,7 +43,9 @@ export function aboutOf({ about }: Event, { isCommit, isStored }: Aim): string {
 }
 
 /** Sets the faults of an event, each for another request. `share`: when they strike, as a share of all requests. */
-export function arm({ broker, traffic }: Trial, { strikes }: Event, aim: Aim, quiet: Quiet, share: number): Fault[] {
+export function arm(trial: Trial, { strikes }: Event, aim: Aim, quiet: Quiet, share: number): Fault[] {
+  const { broker, traffic } = trial;
+  trial.faultCount = strikes.length;
   const { counts, writes, isAckedByAll } = quiet;
   return strikes.flatMap((strike, index) => {
     const api = apiOf(aim.isCommit === true ? { apis: COMMITS } : strike, counts);

@@ -36,7 +36,7 @@ export async function baselineOf(setup: Setup, isExactlyOnce: boolean | undefine
     const { lost, wrong } = differenceOf(expected, { outputs, rows }).difference;
     return expected.outputs.length > 0 && lost.length + wrong.length === 0;
   });
-  const notes = [...(setup.schemas?.notes ?? []), ...notesOn(expected, first, setup), ...risksIn(first)];
+  const notes = [...(setup.schemas?.notes ?? []), ...notesOn(expected, first, setup), ...risksIn(first, expected.nameOf)];
   return { expected, quiet, notes, notJudged: reasonNotToJudge([first, second], expected) };
 }
 

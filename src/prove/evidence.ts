@@ -1,5 +1,6 @@
 /** Describes the recorded requests around an event: the write that was hit, and the writes and commits near it. */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
+import type { Aim } from './aims.ts';
 import { COMMITS, commitIn } from './requests.ts';
 import type { Run } from './run.ts';
 
@@ -7,7 +8,7 @@ const SHOWN = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', '
 const [BEFORE, AFTER] = [2, 6];
 const isCommit = ({ api }: RecordedRequest): boolean => COMMITS.includes(api);
 
-export function evidenceOf({ requests, hit }: Run): string[] {
+export function evidenceOf({ requests, hit }: Run, { isStored }: Aim = {}): string[] {
   const shown = requests.filter(({ api }) => SHOWN.has(api));
   const at = shown.indexOf(hitIn(shown, hit) as RecordedRequest);
   if (at < 0) return [];
@@ -15,7 +16,8 @@ export function evidenceOf({ requests, hit }: Run): string[] {
   // An offset that was committed long before its write explains a lost record.
   const lastCommit = shown.slice(from, at).some(isCommit) ? undefined : shown.slice(0, from).findLast(isCommit);
   return [...(lastCommit === undefined ? [] : [lastCommit]), ...shown.slice(from, at + AFTER)].map(
-    (one) => `${timeOf(one.timeMs)}  ${described(one)}${one === shown[at] ? '   <- here' : ''}`,
+    (one) =>
+      `${timeOf(one.timeMs)}  ${described(one, one === shown[at] && isStored === true)}${one === shown[at] ? '   <- here' : ''}`,
   );
 }
 
@@ -33,8 +35,13 @@ export function hitIn(requests: readonly RecordedRequest[], hit: Run['hit']): Re
 
 const timeOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(11, 23);
 
-function described(one: RecordedRequest): string {
-  const answer = one.durationMs === undefined ? 'never answered' : one.error === 'NONE' ? '' : (one.error ?? '');
+function answerOf({ durationMs, error }: RecordedRequest, isStored: boolean): string {
+  if (durationMs === undefined) return isStored ? 'stored, but never answered' : 'never answered';
+  return error === 'NONE' ? '' : (error ?? '');
+}
+
+function described(one: RecordedRequest, isStored: boolean): string {
+  const answer = answerOf(one, isStored);
   const what = isCommit(one) ? committed(one) : one.topics.join(', ');
   return [`${one.api} ${what}`.trimEnd(), ...(answer === '' ? [] : [answer])].join(': ');
 }

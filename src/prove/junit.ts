@@ -30,7 +30,7 @@ const secondsOf = (durationMs: number): string => (durationMs / MS_PER_SECOND).t
 
 function resultOf(one: Outcome, isKnown: boolean): string {
   const { verdict, note, compared } = one;
-  if (verdict === 'missed') return '<skipped message="never struck"/>';
+  if (verdict === 'missed') return '<skipped message="no effect"/>';
   if (verdict === 'not-judged') return `<error message="${escaped(`not judged: ${note}`)}"/>`;
   if (verdict !== 'failed')
     return noted([...(compared === undefined ? [] : [`compared: ${compared}`]), ...(note === undefined ? [] : [note])]);

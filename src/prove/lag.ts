@@ -44,7 +44,7 @@ export async function lagOf(topics: readonly string[], kafka: Kafka): Promise<La
       behind.set(place, Math.max(lag, behind.get(place) ?? 0));
     }
   }
-  const isRebalancing = groups.some(({ state }) => /rebalanc/i.test(state));
+  const isRebalancing = groups.some(({ state }) => /rebalanc|assigning|reconciling/i.test(state));
   return { behind, isRebalancing, groups: groups.map(({ groupId }) => groupId), readers };
 }
 

@@ -52,17 +52,29 @@ export async function strike(setup: Setup, event: Event, baseline: Baseline): Pr
     return { ...withoutRun, note: 'left out, because Kafka Streams needs a reset of its internal topics after it' };
   const startedMs = setup.clock.monotonic();
   const outcomes: Outcome[] = [];
-  const missed: string[] = [];
-  for (const aim of aimsOf(event, quiet, setup)) {
+  const aims = aimsOf(event, quiet, setup);
+  const missed = new Set(aims);
+  for (const aim of aims) {
     const outcome = await strikeApart(setup, event, aim, baseline);
     outcomes.push(outcome);
     if (outcome.verdict === 'failed') break;
-    if (outcome.verdict === 'missed') missed.push(aim.topic === undefined ? 'one of its places' : `a write to ${aim.topic}`);
+    if (outcome.verdict !== 'missed') missed.delete(aim);
   }
   const [worst = withoutRun] = outcomes.toSorted((a, b) => WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict));
-  const isPartial = missed.length > 0 && (worst.verdict === 'survived' || worst.verdict === 'twice');
-  const notes = [...(worst.note === undefined ? [] : [worst.note]), `it never struck ${missed.join(', or ')}`];
-  return { ...worst, note: isPartial ? notes.join('; ') : worst.note, durationMs: setup.clock.monotonic() - startedMs };
+  return { ...worst, ...withMissed(worst, [...missed]), durationMs: setup.clock.monotonic() - startedMs };
+}
+
+/** A topic may be written only at the start. Any other aim that is missed leaves open what the event would have cost. */
+function withMissed({ verdict, note }: Judged, missed: readonly Aim[]): Pick<Judged, 'verdict' | 'note'> {
+  if (missed.length === 0 || verdict === 'failed' || verdict === 'not-judged') return { verdict, note };
+  const topics = missed.flatMap(({ topic }) => topic ?? []);
+  if (verdict === 'missed' || topics.length < missed.length)
+    return {
+      verdict: 'not-judged',
+      note: 'the request at which the event strikes did not come. Try an earlier one with --at 0.1, or pass --without',
+    };
+  const notes = [...(note === undefined ? [] : [note]), `it never struck a write to ${topics.join(', ')}`];
+  return { verdict, note: notes.join('; ') };
 }
 
 /** If the faults of an event cost something together, looks for one that costs the same alone. */
@@ -89,8 +101,8 @@ async function strikeOnce(setup: Setup, event: Event, aim: Aim, baseline: Baseli
       struck: run.hit,
       stuck: run.stuckAt,
       exits: run.exits,
-      evidence: hasCost(judged) ? evidenceOf(run) : [],
-      remedy: hasCost(judged) ? remedyOf(event, judged, run) : undefined,
+      evidence: hasCost(judged) ? evidenceOf(run, aim) : [],
+      remedy: hasCost(judged) ? remedyOf(event, judged, run, aim) : undefined,
       printed: run.exits.length === 0 ? [] : explanationIn(run.endings.at(-1)?.printed ?? run.printed),
       durationMs: 0,
     };

@@ -1,4 +1,5 @@
 /** Advice. It follows from what was found; the event and the requests only choose among the causes of this finding. */
+import type { Aim } from './aims.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Event } from './events.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
@@ -6,18 +7,19 @@ import { hitIn } from './evidence.ts';
 import { ALL_REPLICAS, COMMITS, OF_MEMBERS, writeIn } from './requests.ts';
 import { ROWS } from './rows.ts';
 import type { Run } from './run.ts';
+import { isNamed } from './topic-names.ts';
 import type { Judged } from './verdict.ts';
 
-export function remedyOf(event: Event, judged: Judged, run: Run): string {
+export function remedyOf(event: Event, judged: Judged, run: Run, aim: Aim = {}): string {
   const { halt, lost, doubled, wrong } = judged;
-  const isResent =
-    event.name === 'lost-answer' && doubled.some(({ topic }) => hitIn(run.requests, run.hit)?.topics.includes(topic));
+  const struck = hitIn(run.requests, run.hit)?.topics ?? [];
+  const isResent = event.name === 'lost-answer' && doubled.some(({ topic }) => struck.some((one) => isNamed(one, topic)));
   // Tests that end early write fewer records, which proves nothing about them.
   if (run.isTest && run.exits.at(-1) !== 0)
     return isResent ? IDEMPOTENCE : 'Probably a client gives up after one error: let it try again.';
   if (halt !== undefined) return forHalt(event, run);
   if (lost.length > 0) return forLoss(event, judged, run);
-  if (wrong.length > 0) return forWrong(event);
+  if (wrong.length > 0) return forWrong(event, aim);
   if (doubled.length === 0 || judged.order.length > 0)
     return (
       'Write the records of a key one after the other, and let only one request be in flight or use an idempotent producer. ' +
@@ -68,7 +70,9 @@ function forLoss({ name, isUnreadable }: Event, { lost }: Judged, run: Run): str
   return 'Handle the errors of each write: probably one was ignored, and the application went on.';
 }
 
-function forWrong({ name }: Event): string {
+function forWrong({ name }: Event, { isCommit, isStored }: Aim): string {
+  if (isCommit === true && isStored === true)
+    return 'Probably offsets were committed before their results were stored. Store the results first, and commit afterwards.';
   if (name === 'record-twice') return 'Remember the ids of processed records, and skip those that come again.';
   return (
     'Probably a record was counted twice, or a result in memory was lost. ' +

@@ -47,13 +47,13 @@ export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof)
       : []),
     ...row('survived', namesOf(those('survived'))),
     ...those('twice').flatMap((one) => row('twice', `${summaryOf(one)}   fine for at-least-once`)),
-    ...row('no effect', namesOf(those('missed')), 'the application did nothing that they could hit'),
+    ...row('no effect', namesOf(those('missed')), 'they cannot happen to this application'),
     ...[...groupedBy(those('not-judged'), ({ note }) => note)].flatMap(([note, some]) =>
       row('not judged', `${some.length === outcomes.length ? 'all events' : namesOf(some)}: ${note}`),
     ),
     ...those('failed').flatMap((one) => row(isKnown(one) ? 'known' : 'FAILED', summaryOf(one))),
     ...notes.flatMap((note) => row('note', note)),
-    ...[...those('survived'), ...those('twice')].flatMap(({ event, note }) =>
+    ...[...those('survived'), ...those('twice'), ...those('missed')].flatMap(({ event, note }) =>
       note === undefined ? [] : row('note', `${event}: ${note}`),
     ),
     ...failed.flatMap((one) => ['', ...detailsOf(one), `  Again: ${again(one.event)}`]),

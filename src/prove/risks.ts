@@ -1,7 +1,12 @@
 /** Finds risks in the requests of a run without an event. They are no faults, because an application may allow for them. */
 import { ALL_REPLICAS, commitIn, type Seen, writeIn } from './requests.ts';
+import type { NameOf } from './topic-names.ts';
 
-export function risksIn({ requests, isTest }: { readonly requests: readonly Seen[]; readonly isTest: boolean }): string[] {
+export function risksIn(
+  { requests, isTest }: { readonly requests: readonly Seen[]; readonly isTest: boolean },
+  nameOf: NameOf = (topic) => topic,
+): string[] {
+  const topicsOf = (some: readonly Seen[]): string[] => [...new Set(some.flatMap(({ topics }) => topics.map(nameOf)))].sort();
   const writes = requests.filter(({ api }) => api === 'Produce');
   const ids = new Set(requests.filter(({ api }) => api === 'InitProducerId').map(({ clientId }) => clientId));
   const hasty = writes.filter((one) => writeIn(one).acks !== ALL_REPLICAS);
@@ -20,8 +25,6 @@ export function risksIn({ requests, isTest }: { readonly requests: readonly Seen
 }
 
 const risk = (names: readonly string[], text: string): string[] => (names.length === 0 ? [] : [`${names.join(', ')}: ${text}`]);
-
-const topicsOf = (writes: readonly Seen[]): string[] => [...new Set(writes.flatMap(({ topics }) => topics))].sort();
 
 /** Returns the writes after which no group has committed a higher offset. Transactions commit their offsets in any order. */
 function uncovered(requests: readonly Seen[]): readonly Seen[] {

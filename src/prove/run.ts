@@ -26,6 +26,8 @@ export interface Quiet {
   readonly hasMembers: boolean;
   /** Whether the application has internal topics of Kafka Streams. */
   readonly hasState: boolean;
+  /** Whether `--check` prints rows before the application has worked. */
+  readonly hasRowsBefore: boolean;
   /** The number of records and rows at the end. */
   readonly resultCount: number;
   /** The longest time between a commit and the last write before it. */
@@ -106,6 +108,7 @@ export function quietOf(runs: readonly Run[], isComplete: Quiet['isComplete']): 
     hasMembers: all.some(({ api }) => OF_MEMBERS.includes(api)),
     hasState: all.some(({ topics }) => topics.some(isOfStreams)),
     readers: runs[0]?.readers ?? [],
+    hasRowsBefore: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
     resultCount: most(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
     commitDelayMs: most(commitDelayIn),
     longestPauseMs: most(({ longestPauseMs }) => longestPauseMs),

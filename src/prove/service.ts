@@ -29,7 +29,7 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, aime
     if (quiet !== undefined) await trial.commitStart(quiet.readers.filter(({ topic }) => trial.isInput(topic)));
     trial.start();
     await reads(trial, setup);
-    await trial.noteStart();
+    await trial.noteStart(quiet?.hasRowsBefore);
     const startedMs = clock.monotonic();
     const cut = Math.ceil(input.length * BEFORE_EVENT);
     let faults: readonly Fault[] = [];
@@ -84,7 +84,8 @@ async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Ai
   trial.isAfterEvent = hasStruck();
   if (hasStruck()) await event.happen?.(moment);
   release();
-  await catchUp(trial, setup, quiet);
+  // Records that move to a new partition would overtake those that a slow service has not processed yet.
+  await catchUp(trial, setup, quiet, event.pass === undefined ? undefined : () => false);
   await trial.feed((await event.pass?.(moment)) ?? moment.after);
   return faults;
 }

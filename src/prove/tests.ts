@@ -6,15 +6,15 @@ import { OF_MEMBERS } from './requests.ts';
 import { Results } from './results.ts';
 import { type Quiet, type Run, runOf } from './run.ts';
 import type { Setup } from './setup.ts';
-import { isReported } from './test-output.ts';
+import { hasPassed, isReported } from './test-output.ts';
 import { Trial } from './trial.ts';
 import { secondsOf, stuckMsOf } from './waiting.ts';
 
 const TICK_MS = 50;
 /** A command that takes this many times longer than without an event is late. */
 const LATE_TIMES = 2;
-/** After the results of the tests were printed, only a client that is still open keeps the process alive. */
-const REPORTED_IDLE_MS = 3000;
+/** A test that has failed decides the run. After tests that have passed, others may still be waiting. */
+const FAILED_IDLE_MS = 3000;
 /**
  * In multiples of `stuckMs`: the time without writes after which a producer is done, the time after which a run ends, and
  * the time for a command that has not read anything, because it may compile something first.
@@ -31,7 +31,7 @@ export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?
   const trial = await Trial.open(setup, name);
   try {
     trial.endsByItself = quiet?.kind !== 'relay';
-    await trial.noteStart();
+    await trial.noteStart(quiet?.hasRowsBefore);
     const faults = aimed === undefined || quiet === undefined ? [] : arm(trial, aimed.event, aimed.aim, quiet, at);
     const results = new Results(trial, setup, quiet);
     let startedMs = clock.monotonic();
@@ -50,10 +50,16 @@ export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?
         await happen(trial, aimed, quiet, faults);
         startedMs = clock.monotonic();
       }
+      // Whatever runs a job starts it again after an error. Only then does it show whether records are lost.
+      if (quiet?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.status !== 0 && !trial.hasGivenUp) {
+        await trial.startAgain();
+        startedMs = clock.monotonic();
+      }
       end = await endOf();
     }
     if (end === 'done') trial.endsByItself = false;
-    const isProducer = quiet?.kind === 'relay' || end === 'done' || (end === 'exited' && isJob(trial, setup));
+    const isProducer =
+      quiet?.kind === 'relay' || end === 'done' || ((end === 'exited' || quiet?.kind === 'job') && isJob(trial, setup));
     const run = await runOf(trial, clock.monotonic() - startedMs, faults, end === 'stuck' ? new Map() : undefined);
     return { ...run, isProducer };
   } finally {
@@ -96,7 +102,8 @@ function endOfFirst(trial: Trial, setup: Setup, elapsedMs: number): End | undefi
 function endOfTests(trial: Trial, setup: Setup, quiet: Quiet, elapsedMs: number): End | undefined {
   const idleMs = trial.traffic.idleMs();
   if (elapsedMs < LATE_TIMES * quiet.durationMs) return undefined;
-  if (idleMs > setup.stuckMs || (idleMs > REPORTED_IDLE_MS && isReported(trial.output))) return 'stuck';
+  if (idleMs > setup.stuckMs) return 'stuck';
+  if (idleMs > FAILED_IDLE_MS && isReported(trial.output) && !hasPassed(trial.output)) return 'stuck';
   if (elapsedMs < (MOST + 1) * stuckMsOf(setup, quiet)) return undefined;
   throw new Error(
     `the command still works after ${secondsOf(elapsedMs)}; without an event it takes ${secondsOf(quiet.durationMs)}`,

@@ -28,6 +28,10 @@ export function stableNames(first: ReadonlySet<string>, second: ReadonlySet<stri
   };
 }
 
+/** Whether `name` is the stable name of this topic. */
+export const isNamed = (topic: string, name: string): boolean =>
+  name.endsWith('*') ? topic.startsWith(name.slice(0, -1)) : topic === name;
+
 function commonLength(a: string, b: string): number {
   let length = 0;
   while (length < a.length && a[length] === b[length]) length++;

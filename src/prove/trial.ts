@@ -31,6 +31,7 @@ const JOIN_MS = 15_000;
 const MOST_JOIN_MS = 120_000;
 const TICK_MS = 50;
 const MOST_TRIES = 400;
+const MOST_CHECKS = 20;
 const GROUP_KEY = 0;
 /** Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open transaction. */
 const LONGEST_TRANSACTION = '16m';
@@ -55,6 +56,8 @@ export class Trial {
   /** Whether the event has happened. */
   isAfterEvent = false;
   outputsBefore = 0;
+  /** The number of faults of the event. A right application may exit at each of them. */
+  faultCount = 1;
   #rowsBefore: readonly string[] = [];
   #program: Launched | undefined;
   #ended: Promise<void> = Promise.resolve();
@@ -119,7 +122,7 @@ export class Trial {
 
   /** Whether the application has ended so often that it is not started again. */
   get hasGivenUp(): boolean {
-    return this.exits.length > MOST_RESTARTS;
+    return this.exits.length >= MOST_RESTARTS + this.faultCount;
   }
 
   /** Returns the partitions of these topics that the application has not read since it started. */
@@ -305,11 +308,17 @@ export class Trial {
     return new Map([...byTopic].map(([topic, all]) => [topic, all.length]));
   }
 
-  /** Remembers what is there before the application works. */
-  async noteStart(): Promise<void> {
+  /** Remembers what is there before the application works. Throws an Error if there are rows, but `--check` keeps failing. */
+  async noteStart(hasRows = false): Promise<void> {
     this.outputsBefore = (await this.outputs()).length;
-    // The application may create its table only with the first row.
-    this.#rowsBefore = (await this.rowsSoFar())?.after ?? [];
+    let rows = await this.rowsSoFar();
+    // The application may create its table only with the first row. But rows that a lock hides would later count as new ones.
+    for (let tries = 1; rows === undefined && hasRows; tries++) {
+      if (tries === MOST_CHECKS) throw new Error(`--check failed ${tries} times before the application got any work`);
+      await this.pause(tries * TICK_MS);
+      rows = await this.rowsSoFar();
+    }
+    this.#rowsBefore = rows?.after ?? [];
   }
 
   /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */

@@ -13,7 +13,7 @@ import { hasPassed, isReported, reasonIn } from './test-output.ts';
 import { joined } from './varying.ts';
 
 /**
- * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event never struck. `not-judged`: nothing
+ * `twice`: records are there twice, which is fine for at-least-once. `missed`: the event cannot happen. `not-judged`: nothing
  * shows whether the application survived; the note says why.
  */
 export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
@@ -56,16 +56,17 @@ export function judge(run: Run, event: Event, expected: Expected): Judged {
   const halt = haltOf(run, event);
   let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, notes);
   if (halt !== undefined) faults = withoutUnprocessed(faults, run, expected, notes);
-  else if (!run.isTest && run.exits.length > 0) notes.push(exitsOf(run, event));
+  else if (restartsIn(run).length > 0) notes.push(exitsOf(run, event));
+  if (hasStayed(run)) notes.push('the tests passed, but the process stayed: a client is probably still open');
   const basis = {
     compared: comparedIn(expected),
     ignored: fieldsIn(joined(expected.varying, incidental)),
     halt,
     ...shown(faults),
   };
-  const ended = run.isTest ? judgeEnd(run, event) : undefined;
+  const ended = run.isTest && !hasStayed(run) ? judgeEnd(run, event) : undefined;
   if (ended !== undefined) return { ...basis, ...ended };
-  const verdict = run.stuckAt === undefined ? verdictOf(faults, expected) : 'failed';
+  const verdict = halt === undefined ? verdictOf(faults, expected) : 'failed';
   const reason = verdict === 'failed' ? undefined : reasonNotToPass(expected);
   if (reason !== undefined) return { ...basis, verdict: 'not-judged', note: reason };
   return { ...basis, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
@@ -140,23 +141,27 @@ function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, { tabl
   return { ...faults, lost: [], wrong };
 }
 
-function exitsOf({ exits }: Run, { isUnreadable }: Event): string {
+/** The exit codes after which the application was started again. */
+const restartsIn = ({ isTest, exits }: Run): readonly number[] => (isTest ? exits.slice(0, -1) : exits);
+
+const hasStayed = ({ isTest, exits, printed }: Run): boolean => isTest && exits.length === 0 && hasPassed(printed);
+
+function exitsOf(run: Run, { isUnreadable }: Event): string {
   const where = isUnreadable === true ? ' at the bad record' : '';
-  return `the application exited${where} with exit code ${exits.join(', then ')}, and was started again`;
+  return `the application exited${where} with exit code ${restartsIn(run).join(', then ')}, and was started again`;
 }
 
 /** Judges tests that do not pass or do not end. If they pass, only the records count. */
-function judgeEnd({ exits, printed }: Run, event: Event): Pick<Judged, 'verdict' | 'note' | 'compared'> | undefined {
-  const status = exits.at(-1);
+function judgeEnd(run: Run, event: Event): Pick<Judged, 'verdict' | 'note' | 'compared'> | undefined {
+  const { exits, printed, stuckAt, isProducer } = run;
+  const status = stuckAt === undefined ? exits.at(-1) : undefined;
   if (status === 0) return undefined;
-  const isOpen = 'the process stayed: a client is probably still open';
-  if (status === undefined && hasPassed(printed))
-    return { verdict: 'survived', note: `the tests passed, but ${isOpen}`, compared: 'the result of the tests' };
-  const what = status === undefined && !isReported(printed) ? 'the command did not end' : reasonIn(printed);
-  // Tests that hang are noticed, too.
-  if (event.isVisible === true)
-    return { verdict: 'survived', note: `${what}, so the error was noticed`, compared: 'only how the command ended' };
-  return { verdict: 'failed', note: what };
+  const isHanging = status === undefined && !isReported(printed);
+  const what = isHanging ? 'the command did not end' : reasonIn(printed);
+  // A producer has been started again, and should have finished its work then.
+  if (event.isVisible !== true || isProducer === true) return { verdict: 'failed', note: what };
+  if (isHanging) return { verdict: 'not-judged', note: `${what}, so that nothing shows whether it noticed the error` };
+  return { verdict: 'survived', note: `${what}, so the error was noticed`, compared: 'only how the command ended' };
 }
 
 /** One more input record may have as many results in each topic as the others have on average. */

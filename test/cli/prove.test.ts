@@ -54,6 +54,10 @@ describe('blumfeld prove', () => {
     expect([...ignored].map(([topic, paths]) => [topic, ...paths])).to.deep.equal([['a.b', 'value.id', 'value.at']]);
   });
 
+  it('gives the schema registry the port of --schema-registry', () => {
+    expect(parsed('--schema-registry', '18081').broker.schemaRegistry?.port).to.equal(18081);
+  });
+
   it('names the cause of invalid arguments', () => {
     const errorOf = (...args: string[]): string => {
       try {

@@ -1,19 +1,23 @@
-/** Proves sinks and producers that run as processes, with shorter times than the command has. */
+/** Proves sinks and producers that run as processes, with shorter times than the command has. Most need `THOROUGH`. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { argumentsOf } from '../../src/cli/arguments.ts';
 import { proveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE } from '../../src/cli/prove/prove.ts';
 import { setupOf } from '../../src/cli/prove/setup.ts';
+import type { FaultPoint } from '../../src/lab/faults.ts';
 import { baselineOf } from '../../src/prove/baseline.ts';
 import { EVENTS } from '../../src/prove/events.ts';
 import { type Outcome, strike } from '../../src/prove/proof.ts';
 import type { Setup } from '../../src/prove/setup.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
+import { THOROUGH } from '../support/property.ts';
 
 const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
 let proofs = 0;
+/** For tests that wait until a time limit has passed, or that depend on a race. */
+const thorough = THOROUGH ? it : it.skip;
 
 function setupWith(...args: string[]): Setup {
   const files = new NodeFiles();
@@ -29,10 +33,10 @@ function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): Setup {
   return { ...setupWith('--topic', 'orders:2', '--check', check, '--', ...command), input: ORDERS };
 }
 
-const relay = (...variables: string[]): Setup => ({
-  ...setupWith('--topic', 'events', '--', 'env', ...variables, process.execPath, 'compat/prove/node/relay.mjs'),
-  stuckMs: 5000,
-});
+const producer = (...variables: string[]): Setup =>
+  setupWith('--topic', 'events', '--', 'env', ...variables, process.execPath, 'compat/prove/node/relay.mjs');
+const relay = (...variables: string[]): Setup => ({ ...producer(...variables), stuckMs: 20_000 });
+const job = (...variables: string[]): Setup => producer('ENDS=1', ...variables);
 
 async function outcomesOf(setup: Setup, ...names: string[]): Promise<Outcome[]> {
   const baseline = await baselineOf(setup, undefined);
@@ -53,38 +57,59 @@ const errorOf = (setup: Setup): Promise<string> =>
   );
 
 describe('Proving a process', () => {
-  it('finds the rows that a sink loses or doubles when it is killed', async () => {
+  it('finds the row that a sink doubles when it is deployed', async () => {
+    expect(costsOf(await outcomesOf(sink('inserts-twice'), 'deployed'))).to.deep.equal(['doubled']);
+  });
+
+  it('starts a job again after each error, and compares its records then', async () => {
+    const [right, wrong] = await Promise.all([
+      outcomesOf(job(), 'broker-restarts', 'rough-weather'),
+      outcomesOf(job('MISTAKE=marks-first'), 'refused-write'),
+    ]);
+    expect(costsOf([...right, ...wrong])).to.deep.equal(['survived', 'survived', 'lost']);
+    expect(right[0]?.note).to.equal('the application exited with exit code 1, and was started again');
+  });
+
+  thorough('starts a sink again that exits at each fault of an event', async () => {
+    const commit = { apis: ['OffsetCommit'], fault: (point: FaultPoint) => point.error('GROUP_AUTHORIZATION_FAILED') };
+    const event = { name: 'errors', about: 'four commits failed', strikes: [commit, commit, commit, commit] };
+    const setup = { ...sink('exits-at-errors'), at: 1 };
+    const { verdict, exits } = await strike(setup, event, await baselineOf(setup, undefined));
+    expect([verdict, exits.length]).to.deep.equal(['survived', 4]);
+  });
+
+  thorough('finds the rows that a sink loses or doubles when it is killed', async () => {
     const mistakes = ['', 'commits-first', 'commits-on-timer', 'inserts-twice'];
     const outcomes = await Promise.all(mistakes.map((mistake) => outcomesOf(sink(mistake), 'killed')));
     expect(costsOf(outcomes.flat())).to.deep.equal(['survived', 'lost', 'lost', 'doubled']);
   });
 
-  it('reports a sink that exits at a bad record, with what it printed', async () => {
+  thorough('reports a sink that exits at a bad record, with what it printed', async () => {
     const [outcome] = await outcomesOf(sink('dies-of-bad-record'), 'bad-record');
     expect(outcome).to.deep.include({ verdict: 'failed', halt: 'exits at a bad record', exits: [3, 3, 3, 3] });
     expect(outcome?.printed).to.include('cannot read the order');
   });
 
-  it('judges nothing if the check fails or prints too much', async () => {
+  thorough('judges nothing if the check fails or prints too much', async () => {
     const [failing, endless] = await Promise.all([errorOf(sink('', 'echo no table >&2; exit 4')), errorOf(sink('', 'yes'))]);
     expect(failing).to.match(/ended with exit code 4\nno table$/);
     expect(endless).to.include('prints more than 16 MiB');
   });
 
-  it('kills producers, whether they end or not, and starts one again that exits while the broker restarts', async () => {
-    const [right, wrong, job, endless] = await Promise.all([
+  thorough('kills producers, whether they end or not, and starts one again that exits while the broker restarts', async () => {
+    const [right, wrong, ending, endless] = await Promise.all([
       outcomesOf(relay(), 'killed', 'broker-restarts'),
       outcomesOf(relay('MISTAKE=marks-first'), 'killed'),
-      outcomesOf(relay('MISTAKE=marks-first', 'ENDS=1'), 'deployed'),
+      outcomesOf(job('MISTAKE=marks-first'), 'deployed'),
       errorOf(relay('MISTAKE=never-quiet')),
     ]);
-    expect(costsOf([...right, ...wrong, ...job])).to.deep.equal(['doubled', 'survived', 'lost', 'lost']);
+    expect(costsOf([...right, ...wrong, ...ending])).to.deep.equal(['doubled', 'survived', 'lost', 'lost']);
     expect(right[1]?.exits).to.deep.equal([1]);
     expect(endless).to.match(/^the application still writes after/);
   });
 
   it('leaves an event not judged if the proof itself fails', async () => {
-    const setup = relay('ENDS=1');
+    const setup = job();
     const baseline = await baselineOf(setup, undefined);
     const broken = { ...setup, prepare: () => Promise.reject(new Error('the disk is full')) };
     const outcomes = await Promise.all(EVENTS.slice(0, 1).map((event) => strike(broken, event, baseline)));

@@ -215,11 +215,37 @@ describe('Proving an application', () => {
     ]);
   });
 
+  it('does not judge an event whose request never comes', async () => {
+    const setup = setupForTests({ idempotent: true });
+    const baseline = await baselineOf(setup, false);
+    const launch = () => ({ status: Promise.resolve(0), signal: () => undefined });
+    expect((await strike({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal('not-judged');
+  });
+
+  it('names topics with random names in its notes as it compares them', async () => {
+    const { notes } = await baselineOf(setupForTests({ idempotent: false }), false);
+    expect(notes.join()).to.match(/^orders-\*: written without enable\.idempotence/);
+  });
+
+  it('does not take earlier rows for new ones if the check fails at the start of a run', async () => {
+    const setup = setupForTests({ idempotent: true });
+    const baseline = await baselineOf({ ...setup, check: rowsOf }, false);
+    let checks = 0;
+    const check: Setup['check'] = async (broker) => (checks++ === 0 ? new Error('the database is locked') : rowsOf(broker));
+    expect((await strike({ ...setup, check }, eventNamed('lost-answer'), baseline)).verdict).to.equal('survived');
+  });
+
   it('accepts that tests fail when a write is refused', async () => {
     const { verdict, note } = await outcomeOf('refused-write', setupForTests({ idempotent: true }));
     expect([verdict, note]).to.deep.equal(['survived', 'the test writes failed, so the error was noticed']);
   });
 });
+
+/** One row that is always there, and one for each topic of orders. */
+async function rowsOf(broker: Broker): Promise<string[]> {
+  const topics = [...(await broker.laboratory).services.image.topicsByName.keys()];
+  return ['earlier row', ...topics.filter((name) => name.startsWith('orders-')).map(() => 'new row')];
+}
 
 /** A test that writes four orders to a topic with a random name and counts them. It first writes `others` records elsewhere. */
 function setupForTests(options: { readonly idempotent: boolean }, others = 0): Setup {

@@ -1,5 +1,6 @@
 /** Judges made-up runs. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
+import type { Aim } from '../../src/prove/aims.ts';
 import type { OutputRecord } from '../../src/prove/comparison.ts';
 import { type Event, EVENTS } from '../../src/prove/events.ts';
 import { type Choices, expectedOf } from '../../src/prove/expected.ts';
@@ -51,11 +52,11 @@ function proofOf(first: Partial<Run>, second = first, choices: Partial<Choices> 
     quiet: quietOf([], () => false),
     notJudged: reasonNotToJudge(runs, expected),
   };
-  const after = (name: string, parts: Partial<Run>): Outcome => {
+  const after = (name: string, parts: Partial<Run>, aim?: Aim): Outcome => {
     const event = EVENTS.find((one) => one.name === name) as Event;
     const run = runOf(parts);
     const judged = judge(run, event, expected);
-    const remedy = remedyOf(event, judged, run);
+    const remedy = remedyOf(event, judged, run, aim);
     return {
       ...judged,
       event: name,
@@ -148,6 +149,12 @@ describe('The rows of --check', () => {
     expect([wrong?.expected?.value, wrong?.found.value]).to.deep.equal(['bob | 2', 'bob | 4']);
   });
 
+  it('that are wrong after a stored commit lead to the advice to commit later', () => {
+    const { after } = proofOf(printed(['ann|1', 'bob|2', 'eve|3']));
+    const { remedy } = after('killed', printed(['ann|1', 'bob|1', 'eve|3']), { isCommit: true, isStored: true });
+    expect(remedy).to.include('commit afterwards');
+  });
+
   it('count only if they are new, so that a log may grow', () => {
     const { after } = proofOf(printed(['a', 'b']), printed(['a', 'b', 'a', 'b'], ['a', 'b']));
     expect(costOf(after('killed', printed(['a', 'b', 'a', 'b', 'a'], ['a', 'b', 'a', 'b'])))).to.equal('1 lost');
@@ -191,6 +198,27 @@ describe('The order of records', () => {
   it('does not count for a key whose records come from several partitions', () => {
     const run = (orders: readonly number[]) => written(records(orders).map((one) => ({ ...one, key: 'europe' })));
     expect(proofOf(run(ORDERS)).after('killed', run(ORDERS.toReversed())).verdict).to.equal('survived');
+  });
+});
+
+describe('A command that ends by itself', () => {
+  const passed = (topic: string) => ({ ...written(records(ORDERS, topic)), isTest: true, exits: [0], printed: '3 passing' });
+  const { after } = proofOf(passed('signups-a1'), passed('signups-b2'), { input: [] });
+  const staying = { ...passed('signups-c3'), exits: [], stuckAt: new Map() };
+
+  it('is judged by its records if its tests pass, but the process stays', () => {
+    expect(after('lost-answer', staying).verdict).to.equal('survived');
+    expect(costOf(after('lost-answer', { ...staying, ...written(records(except(4), 'signups-c3')) }))).to.equal('1 lost');
+  });
+
+  it('is not judged if it hangs after a refused write', () => {
+    expect(after('refused-write', { ...staying, printed: '' }).verdict).to.equal('not-judged');
+  });
+
+  it('is advised to use idempotence if a write to a topic with a random name is there twice', () => {
+    const requests = [{ api: 'Produce', topics: ['signups-c3'] }] as unknown as Run['requests'];
+    const failed = { ...written(records([1, ...ORDERS], 'signups-c3')), isTest: true, exits: [1], requests };
+    expect(after('lost-answer', failed).remedy).to.include('enable.idempotence');
   });
 });
 

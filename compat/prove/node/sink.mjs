@@ -38,6 +38,9 @@ await consumer.run({
       console.error('cannot read the order');
       process.exit(3);
     });
-    await consumer.commitOffsets([next]);
+    await consumer.commitOffsets([next]).catch((error) => {
+      if (mistake === 'exits-at-errors') process.exit(4);
+      throw error;
+    });
   },
 });

@@ -34,6 +34,7 @@ export const PROVE_FLAGS = {
     parse: portOf,
     otherwise: 'a free port',
   }),
+  'schema-registry': single('PORT', "the same for the broker's schema registry", { parse: portOf, otherwise: 'a free port' }),
   promise: single('exactly-once|at-least-once', 'whether a record that is there twice is a fault', {
     otherwise: 'exactly-once if the application uses transactions',
   }),
@@ -96,6 +97,7 @@ export function proveOptions(
     broker: {
       ...options.broker,
       port: values.port ?? 0,
+      schemaRegistry: { ...options.broker.schemaRegistry, port: values['schema-registry'] ?? 0 },
       topics: [...options.broker.topics, ...missingTopics(input, options.broker.topics)],
     },
     input,
