@@ -3,10 +3,6 @@
  * `CLIENT_SEEDS=n` runs n seeds.
  */
 import { expect } from 'chai';
-// These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
-import '../../src/broker/clusters/controller-listener.ts';
-import '../../src/broker/clusters/member.ts';
-import '../../src/broker/security/security.ts';
 import { THOROUGH } from '../support/property.ts';
 import { type ClientOutcome, simulateClients, simulateIsolatedBroker } from './client-simulation.ts';
 

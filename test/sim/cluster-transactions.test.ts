@@ -3,9 +3,6 @@
  * prints every step. `CLUSTER_SEEDS=n` runs n seeds, beginning with `CLUSTER_FIRST`.
  */
 import { expect } from 'chai';
-// These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
-import '../../src/broker/clusters/controller-listener.ts';
-import '../../src/broker/clusters/member.ts';
 import { THOROUGH } from '../support/property.ts';
 import { type ClusterGroupOutcome, simulateClusterGroups } from './cluster-groups.ts';
 import { type ClusterTransactionOutcome, simulateClusterTransactions } from './cluster-transactions.ts';

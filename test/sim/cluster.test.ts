@@ -1,10 +1,5 @@
 /** Simulates clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds. */
 import { expect } from 'chai';
-// These modules are imported at the start, because the simulated clock does not wait while a broker loads a module.
-import '../../src/broker/clusters/controller-listener.ts';
-import '../../src/broker/clusters/member.ts';
-import '../../src/broker/clusters/older-cluster.ts';
-import '../../src/api/older/release.ts';
 import { THOROUGH } from '../support/property.ts';
 import { simulateCluster } from './cluster-simulation.ts';
 

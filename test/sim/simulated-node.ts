@@ -1,8 +1,7 @@
 /** A controller or broker in a simulated cluster. It has its own disk, clock and network, and can die at any time. */
 import { Broker } from '../../src/broker/broker.ts';
 import type { Facts } from '../../src/broker/logger.ts';
-// The simulated clock does not wait while a broker loads a module, so the first seed of a process would not be repeatable.
-import '../../src/broker/options.ts';
+import './preloaded.ts';
 import { FakeFiles } from './fake-files.ts';
 import type { FakeNetwork } from './fake-network.ts';
 import { ProcessNetwork } from './process-network.ts';

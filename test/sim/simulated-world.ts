@@ -11,6 +11,7 @@ import { checkInvariants } from '../../src/log/invariants.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { recordsOf } from '../../src/wire/record.ts';
+import './preloaded.ts';
 import { ClusterModel } from './cluster-model.ts';
 import { FakeFiles, type FakeFilesHooks } from './fake-files.ts';
 import { FakeNetwork } from './fake-network.ts';
