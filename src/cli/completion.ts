@@ -15,8 +15,9 @@ interface Completion {
 export function completion(args: readonly string[], commands: ReadonlyMap<string, Syntax>): number {
   const [shell = ''] = args;
   if (args.length !== 1 || !SHELLS.includes(shell)) {
-    process.stderr.write('Write blumfeld completion bash or blumfeld completion zsh\n');
-    return 1;
+    const isHelp = shell === '--help' || shell === '-h';
+    (isHelp ? process.stdout : process.stderr).write('Write blumfeld completion bash or blumfeld completion zsh\n');
+    return isHelp ? 0 : 1;
   }
   process.stdout.write((shell === 'bash' ? bash : zsh)(completions(commands)));
   return 0;
@@ -36,13 +37,16 @@ function completions(declared: ReadonlyMap<string, Syntax>): Completion[] {
   return [...commands, ...tools];
 }
 
-/** Branches of a shell `case` over `POSITION:COMMAND`. The command itself is at position 1. */
+/**
+ * Branches of a shell `case` over `POSITION:COMMAND:WORD`. The command itself is at position 1. Only a word that begins with a
+ * dash is a flag, so that the shell completes values as files.
+ */
 function cases(all: readonly Completion[], assign: (words: readonly string[]) => string): string {
   const lines = [
     `1:*) ${assign([...all.map(({ command }) => command), 'completion', '--help', '--licenses', '--version'])} ;;`,
-    `2:completion) ${assign(SHELLS)} ;;`,
-    ...all.flatMap(({ command, choices }) => choices.map((words, at) => `${at + 2}:${command}) ${assign(words)} ;;`)),
-    ...all.map(({ command, flags }) => `*:${command}) ${assign(flags)} ;;`),
+    `2:completion:*) ${assign(SHELLS)} ;;`,
+    ...all.flatMap(({ command, choices }) => choices.map((words, at) => `${at + 2}:${command}:*) ${assign(words)} ;;`)),
+    ...all.map(({ command, flags }) => `*:${command}:-*) ${assign(flags)} ;;`),
   ];
   return lines.map((line) => `    ${line}\n`).join('');
 }
@@ -50,7 +54,7 @@ function cases(all: readonly Completion[], assign: (words: readonly string[]) =>
 const bash = (all: readonly Completion[]): string => `# In ~/.bashrc: source <(blumfeld completion bash)
 _blumfeld() {
   local words=
-  case "$COMP_CWORD:\${COMP_WORDS[1]}" in
+  case "$COMP_CWORD:\${COMP_WORDS[1]}:\${COMP_WORDS[COMP_CWORD]}" in
 ${cases(all, (words) => `words='${words.join(' ')}'`)}  esac
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
@@ -61,7 +65,7 @@ const zsh = (all: readonly Completion[]): string => `#compdef blumfeld
 # In ~/.zshrc, after compinit: source <(blumfeld completion zsh)
 _blumfeld() {
   local -a list
-  case "$((CURRENT - 1)):\${words[2]}" in
+  case "$((CURRENT - 1)):\${words[2]}:\${words[CURRENT]}" in
 ${cases(all, (words) => `list=(${words.join(' ')})`)}  esac
   compadd -a list || _files
 }

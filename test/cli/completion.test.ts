@@ -23,6 +23,15 @@ describe('blumfeld completion', () => {
     expect(offered('prove', '--s')).to.deep.equal(['--schema']);
   });
 
+  it('leaves files and other values to the shell', () => {
+    expect(offered('dump', '')).to.deep.equal(['']);
+    expect(offered('start', '--data-dir', '')).to.deep.equal(['']);
+  });
+
+  it('answers --help', () => {
+    expect(execFileSync(process.execPath, [MAIN, 'completion', '--help'], { encoding: 'utf8' })).to.include('completion zsh');
+  });
+
   it('completes kafka-storage', () => {
     expect(offered('kafka-st')).to.deep.equal(['kafka-storage']);
     expect(offered('kafka-storage', 'f')).to.deep.equal(['format', 'feature-dependencies']);
