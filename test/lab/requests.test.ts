@@ -16,6 +16,11 @@ describe('recorded requests', () => {
     await producer.disconnect();
   };
 
+  it('cannot be selected by an API that does not exist', async () => {
+    broker = await Broker.start({ port: 0 });
+    expect(await broker.requests({ api: 'produce' }).catch(String)).to.include('did you mean Produce?');
+  });
+
   it('include all requests since startup if the option `requests` is set', async () => {
     broker = await Broker.start({ port: 0, requests: true, topics: { orders: 1, bills: 1 } });
     await send('orders');

@@ -42,6 +42,7 @@ export interface Frequency {
 export interface FaultPlan {
   /** Kafka's name of the API, such as `Produce`. */
   readonly api: string;
+  /** The name of the API's handler, such as `produce`. Functions that ask for an API take Kafka's name instead. */
   readonly name: ApiName;
   readonly scope: FaultScope;
   /** Whether the broker processes the request before the fault acts. */

@@ -3,6 +3,7 @@ import type { Services } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import type { RunningBroker } from '../broker-access.ts';
+import { checkedApi } from '../faults/checks.ts';
 import { keepErrorSource } from './error-sources.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';
@@ -50,6 +51,7 @@ export class RequestRecorder {
 
   /** Returns the recorded requests, newest last. */
   list(filter: RequestFilter = {}): readonly RecordedRequest[] {
+    if (filter.api !== undefined) checkedApi(filter.api);
     return this.#kept.all.filter((one) => fits(one, filter));
   }
 
@@ -61,6 +63,7 @@ export class RequestRecorder {
 
   /** Yields requests as they are answered, until `signal` is aborted. */
   async *follow(filter: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
+    if (filter.api !== undefined) checkedApi(filter.api);
     const follower: Follower = { filter, waiting: [], skipped: 0, wake: () => undefined };
     const stop = (): void => follower.wake();
     this.#followers.add(follower);
