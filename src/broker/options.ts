@@ -19,14 +19,13 @@ import { SettingsError } from '../config/settings-error.ts';
 
 /**
  * A partition count, or the topic's options. Both counts default to the broker's settings `num.partitions` and
- * `default.replication.factor`.
+ * `default.replication.factor`. `replicas` is another name for `replicationFactor`.
  */
 export type TopicOptions =
   | number
   | {
       readonly partitions?: number;
       readonly replicationFactor?: number;
-      /** Another name for `replicationFactor`. */
       readonly replicas?: number;
       readonly configs?: Readonly<Record<string, string>>;
     };
