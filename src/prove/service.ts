@@ -61,8 +61,14 @@ async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Ai
   const strikes = (): Promise<void> => catchUp(trial, setup, quiet, () => faults.every(isHit));
   if (aim.isStored === true) await feedBeforeCommit(trial, setup, quiet, input.slice(0, cut), () => armAt(0), hasStruck);
   else {
-    armAt(BEFORE_EVENT * setup.at);
-    await trial.feed(input.slice(0, cut));
+    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
+    const committed = event.stop !== undefined && quiet.readers.length > 0 ? Math.floor((cut * setup.at) / 2) : 0;
+    if (committed > 0) {
+      await trial.feed(input.slice(0, committed));
+      await catchUp(trial, setup, quiet, () => false);
+    }
+    armAt(BEFORE_EVENT * setup.at - committed / input.length);
+    await trial.feed(input.slice(committed, cut));
   }
   await strikes();
   let fed = cut;

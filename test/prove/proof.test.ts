@@ -92,6 +92,25 @@ describe('Proving an application', () => {
     expect(evidence.join('\n')).to.match(/Produce invoices: TOPIC_AUTHORIZATION_FAILED {3}<- here/);
   });
 
+  it('finds counts in memory, even if a single commit would cover all input before the kill', async () => {
+    const launch: Setup['launch'] = (broker, folder) => {
+      let count = 0;
+      const counting: Handle = async ({ message: { key } }, producer) => {
+        await producer.send({ topic: 'invoices', messages: [{ key, value: `invoice ${++count}` }] });
+      };
+      const program = setupFor(counting, { idempotent: false }).launch(broker, folder);
+      let end: (status: number) => void = () => undefined;
+      const status = new Promise<number>((resolve) => (end = resolve));
+      // A killed process does not wait for its write.
+      void status.then(() => program.signal('SIGKILL'));
+      return { status, signal: () => end(137) };
+    };
+    const input = INPUT.map((one) => ({ ...one, partition: 0 }));
+    const { verdict, remedy } = await outcomeOf('killed', { ...setupFor(bill, { idempotent: false }), input, launch });
+    expect(verdict).to.equal('failed');
+    expect(remedy).to.include('a result in memory was lost');
+  });
+
   it('expects one more result for a record that arrives twice', async () => {
     expect((await outcomeOf('record-twice', setupFor(bill, { idempotent: true }), true)).verdict).to.equal('survived');
   });
