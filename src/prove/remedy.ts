@@ -1,4 +1,5 @@
 /** Advice. It follows from what was found; the event and the requests only choose among the causes of this finding. */
+import { groupedBy } from '../basics/grouped-by.ts';
 import type { Aim } from './aims.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Event } from './events.ts';
@@ -18,6 +19,8 @@ export function remedyOf(event: Event, judged: Judged, run: Run, aim: Aim = {}):
   if (run.isTest && run.exits.at(-1) !== 0)
     return isResent ? IDEMPOTENCE : 'Probably a client gives up after one error: let it try again.';
   if (halt !== undefined) return forHalt(event, run);
+  if (beginsAgain(judged))
+    return 'Probably results in memory began again from nothing. Keep them in a store that the next owner of the partition reads.';
   if (lost.length > 0) return forLoss(event, judged, run);
   if (wrong.length > 0) return forWrong(event, aim);
   if (doubled.length === 0 || judged.order.length > 0)
@@ -37,6 +40,14 @@ const SUBSCRIBE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
 const isRow = ({ topic }: OutputRecord): boolean => topic === ROWS;
+
+/** Whether earlier values have replaced all missing ones, key by key, as after a counter was reset. */
+function beginsAgain({ lost, doubled }: Judged): boolean {
+  const placeOf = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
+  const copies = groupedBy(doubled, placeOf);
+  const isReplaced = [...groupedBy(lost, placeOf)].every(([place, some]) => copies.get(place)?.length === some.length);
+  return lost.length > 1 && isReplaced && lost.every(({ key }) => key !== null);
+}
 
 function forHalt({ name, isUnreadable }: Event, run: Run): string {
   if (isUnreadable === true) return 'Catch the error of the decoder, write such a record to a dead-letter topic, and go on.';

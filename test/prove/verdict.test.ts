@@ -244,6 +244,13 @@ describe('A verdict', () => {
     }
   });
 
+  it('blames results in memory if counts begin again, but not for any loss beside a copy', () => {
+    const counts = (...all: readonly number[]) => written(all.map((count) => ({ topic: 'counts', key: 'a', value: `${count}` })));
+    const proof = proofOf(counts(1, 2, 3, 4, 5));
+    expect(proof.after('second-instance', counts(1, 2, 3, 1, 2)).remedy).to.match(/^Probably results in memory/);
+    expect(proof.after('idle-week', counts(1, 1, 2, 5)).remedy).to.match(/^Handle the errors/);
+  });
+
   it('says that an application exits at a bad record', () => {
     const ended = { ...stopped, exits: [1, 1, 1, 1], hasGivenUp: true };
     expect(costOf(after('bad-record', ended))).to.equal('exits at a bad record, 9 input records not committed');
