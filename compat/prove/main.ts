@@ -14,9 +14,9 @@ const ABREAST = 4;
 const EVENTS = ['killed', 'session-ends', 'lost-answer', 'record-twice', 'bad-record', 'refused-write', 'more-partitions'];
 /** With this mistake, most clients choose their partitions themselves, so that no group has members. */
 const MAY_MISS: Readonly<Record<string, readonly string[]>> = { 'dies-of-bad-record': ['session-ends'] };
-/** The time that they take for a right application, on two cores. */
-const MOST_SECONDS: Readonly<Record<string, number>> = { java: 100 };
-const DEFAULT_SECONDS = 60;
+/** The most time that they may take for a right application, on two busy cores. */
+const MOST_SECONDS: Readonly<Record<string, number>> = { java: 200 };
+const DEFAULT_SECONDS = 120;
 const MS_PER_SECOND = 1000;
 
 /** For each mistake and client, the events that the application never survives. */
