@@ -35,7 +35,7 @@ const shortStorageFlags = (): string[] =>
 export async function commandSurface(): Promise<string[]> {
   const { stdout } = await blumfeld('completion', 'bash');
   const lines = shortStorageFlags().map((word) => `kafka-storage ${word}`);
-  for (const [, position, command = '', listed = ''] of stdout.matchAll(/^ +([\d*]):(\S+)\) words='(.*)'/gm)) {
+  for (const [, position, command = '', listed = ''] of stdout.matchAll(/^ +([\d*]):([^:)]+)\S*\) words='(.*)'/gm)) {
     // Kafka's tools parse their flags with the table from which the completion is generated.
     const words = position === '*' && !command.startsWith('kafka-') ? await parsedFlags(command) : listed.split(' ');
     lines.push(...words.map((word) => (position === '1' ? word : `${command} ${word}`)));
