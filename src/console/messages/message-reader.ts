@@ -22,7 +22,10 @@ export class MessageReader {
   readonly rows: Rows<Message>;
   /** Number of messages that the broker compared with the filters. */
   searched = 0;
+  /** Number of matching messages that a live view has left out. */
   skipped = 0;
+  /** Number of messages that a live view has left out without comparing them with the filters. */
+  unsearched = 0;
   /** Number of messages that the filters could not decide on. */
   undecodable = 0;
   firstUndecodable: Undecodable | undefined;
@@ -111,10 +114,11 @@ export class MessageReader {
   async watch(): Promise<void> {
     let caughtUp = Promise.resolve();
     await this.#settle(() =>
-      followMessages(this.#choice, this.#ended.signal, ({ messages, undecodable, skipped, isFirst }) => {
+      followMessages(this.#choice, this.#ended.signal, ({ messages, undecodable, skipped, unsearched = 0, isFirst }) => {
         if (isFirst) caughtUp = caughtUp.then(() => this.#catchUp());
         else this.#comeIn(messages, messages.length);
-        this.skipped += skipped;
+        this.skipped += skipped - unsearched;
+        this.unsearched += unsearched;
         this.#count(undecodable);
         this.#changed();
       }),

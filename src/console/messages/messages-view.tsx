@@ -18,7 +18,7 @@ import { Preview } from './preview.tsx';
 import { Produce } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
 import { Uncommitted } from './open-transactions.tsx';
-import { NotCompared, SearchProgress } from './search-progress.tsx';
+import { NotCompared, NotSearched, SearchProgress } from './search-progress.tsx';
 import type { Choice } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
@@ -81,6 +81,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       <Uncommitted topic={topic} isShown={isUncommitted} />
       <SearchProgress reading={reading} total={recordsIn(topic, partition)} />
       <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
+      <NotSearched unsearched={reading.unsearched} />
       {reading.error !== undefined && <Problem error={reading.error} />}
       <div class={`split${open === undefined ? '' : ' is-open'}`}>
         <Grid
@@ -104,6 +105,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           {counted(rows.length, 'message')}
           {reading.searched > rows.length && ` of ${count(reading.searched)} searched`}
           {reading.skipped > 0 && `, ${count(reading.skipped)} more not shown`}
+          {reading.unsearched > 0 && `, ${count(reading.unsearched)} not searched`}
           {reading.isFull && '. The list is full: narrow the filters, or save the messages'}
         </span>
         <Waiting rows={rows} what="message" holding={held} />

@@ -86,6 +86,10 @@ async function jsonLineOf(message: Message, formatted: FormattedTopic): Promise<
     const format = formatted.formats?.[part];
     return format === undefined || parts[index]?.json === undefined ? [] : [[part, formatText(format)] as const];
   });
+  const errors = PARTS.flatMap((part, index) => {
+    const problem = parts[index]?.problem;
+    return formatted.formats?.[part] === undefined || problem === undefined ? [] : [[part, problem] as const];
+  });
   const line = JSON.stringify({
     topic: formatted.topic,
     partition,
@@ -95,6 +99,7 @@ async function jsonLineOf(message: Message, formatted: FormattedTopic): Promise<
     value: jsonBytes(value),
     headers: headers.length === 0 ? undefined : headers.map((header) => [header.key, jsonBytes(header.value)]),
     formats: formats.length === 0 ? undefined : Object.fromEntries(formats),
+    errors: errors.length === 0 ? undefined : Object.fromEntries(errors),
   });
   // The decoded JSON stays text, because its integers may have more digits than JavaScript's numbers. Data with a JSON Schema
   // is whatever its producer wrote, with line breaks or errors.
@@ -112,6 +117,7 @@ const jsonBytes = (base64: string | null): string | null | { readonly base64: st
 
 interface Part {
   readonly json: string | undefined;
+  readonly problem: string | undefined;
   readonly isUndecoded: boolean;
   text(): string;
 }
@@ -123,6 +129,7 @@ async function partOf(encoded: Encoded, isReadable: boolean): Promise<Part> {
   const { bytes } = content;
   return {
     json,
+    problem,
     isUndecoded,
     text: () => text ?? (isUndecoded || content.text === '' ? hex(bytes, bytes.length) : content.text),
   };

@@ -56,3 +56,13 @@ export function NotCompared({ undecodable, first }: NotComparedProps): JSX.Eleme
     </div>
   );
 }
+
+export function NotSearched({ unsearched }: { readonly unsearched: number }): JSX.Element | null {
+  if (unsearched === 0) return null;
+  return (
+    <div class="notice warn" role="status">
+      The live search has not examined {counted(unsearched, 'record')} that arrived too fast, so matches may be missing. Turn off
+      Live to search all records.
+    </div>
+  );
+}

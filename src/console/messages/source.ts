@@ -23,6 +23,8 @@ interface Bunch {
   readonly messages: readonly Message[];
   /** Number of messages that the broker left out to keep the load of the live view small. */
   readonly skipped: number;
+  /** Number of the skipped messages that were not compared with the filters. */
+  readonly unsearched?: number;
 }
 
 /** Number of bytes that fill one line of the list. */
@@ -128,7 +130,7 @@ export async function followMessages(choice: Choice, signal: AbortSignal, take: 
   await follow<Bunch>(at`topics/${choice.topic}/messages/live`, { query, signal: either }, (bunch) => {
     const { messages, skipped } = bunch;
     const isFirst = messages.length === 0 && skipped === 0;
-    earlier = earlier.then(async () => take({ ...(await matching(messages, choice)), skipped, isFirst }));
+    earlier = earlier.then(async () => take({ ...bunch, ...(await matching(messages, choice)), isFirst }));
     earlier.catch(() => failed.abort());
   });
   // Rejects if messages could not be compared, so that the page shows why the live view has ended.

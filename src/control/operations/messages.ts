@@ -174,11 +174,12 @@ export const MESSAGE_OPERATIONS = [
     description:
       'The first line has no messages and shows that the stream has started. ' +
       `Sends at most ${LINES_PER_SECOND} lines a second with the ${MOST_OF_LINE} newest messages each, and fewer while the broker is busy. ` +
-      '`skipped` is the number of messages that were left out.',
+      '`skipped` is the number of messages that were left out. ' +
+      '`unsearched` is the number of those that may or may not match the filters, if there are any.',
     changes: false,
     parameters: FILTERS,
     example: { parameters: { topic: 'orders' } },
-    answer: Type.Object({ messages: Type.Array(Message), skipped: Count }),
+    answer: Type.Object({ messages: Type.Array(Message), skipped: Count, unsearched: Type.Optional(Count) }),
     run: (laboratory, { parameters, signal }) => liveLines(sourceHere(laboratory), parameters, signal),
     runOnKafka: (kafka, { parameters, signal }) => liveLines(sourceOf(kafka, signal), parameters, signal),
   }),
@@ -227,7 +228,7 @@ async function* liveLines(
   source: Source,
   parameters: Choice & Form & { readonly partition?: string | undefined },
   signal: AbortSignal,
-): AsyncGenerator<{ messages: Message[]; skipped: number }> {
+): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number }> {
   const followed = await source.partitions(parameters.topic, partitionsIn(parameters.partition));
   const { clock } = followed;
   const matches = chosenBy(parameters);
@@ -240,8 +241,10 @@ async function* liveLines(
     const decoded = await decodedIn(newest, parameters, source);
     const messages = newest.map((one, index) => sent(one, parameters, decoded[index]));
     const left = skipped + matching.length - messages.length;
+    const undecided = matching.slice(0, -MOST_OF_LINE).filter(({ record }) => undecidedIn(record, parameters));
+    const unsearched = matches === undefined ? 0 : skipped + undecided.length;
     const spentMs = workMs + clock.monotonic() - startedMs;
-    if (isFirst || messages.length > 0 || left > 0) yield { messages, skipped: left };
+    if (isFirst || messages.length > 0 || left > 0) yield { messages, skipped: left, ...(unsearched > 0 ? { unsearched } : {}) };
     if (!isFirst) await source.pause(Math.min(LONGEST_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / SHARE)));
     isFirst = false;
   }

@@ -157,6 +157,26 @@ describe('formats without a registry in a browser', function () {
     });
   });
 
+  for (const [name, query, records, footer] of [
+    ['in a format', 'keyFormat=long&exactKey=7', 300, '0 messages, 200 not searched'],
+    ['of the broker', 'value=none', 5300, '0 messages, 300 not searched'],
+    ['with many matches', 'value=new', 300, '100 messages, 200 more not shown'],
+    ['without filters', 'keyFormat=long', 300, '100 messages, 200 more not shown'],
+  ] as const)
+    it(`says "${footer}" after a burst in a live search ${name}`, async () => {
+      const topic = name.replaceAll(' ', '-');
+      await create(topic, []);
+      await inPage(`/topics/${topic}?${query}&live=yes`, async (page) => {
+        await page.getByText('Waiting for new messages').waitFor();
+        await append(
+          topic,
+          Array.from({ length: records }, (_, index) => ({ key: long(index), value: Buffer.from('new') })),
+        );
+        await page.getByText(footer, { exact: true }).waitFor();
+        expect(await page.getByText('arrived too fast').count()).to.equal(footer.endsWith('not searched') ? 1 : 0);
+      });
+    });
+
   it('reads and writes Protobuf from files, which a link only names', async () => {
     await create(
       'orders',
@@ -230,6 +250,31 @@ describe('formats without a registry in a browser', function () {
     const { code, stderr } = await runClient(broker.bootstrapServers, ['produce', 'copy', '--json'], lines);
     expect(code, stderr).to.equal(0);
     expect(await stored('copy')).to.deep.equal((await stored('source')).slice(0, 4));
+  });
+
+  it('saves the reason why a record does not fit, so that `produce --json` accepts it with the same format', async () => {
+    await create(
+      'mixed',
+      [Buffer.from('198'), long(198)].map((key) => ({ key, value: null })),
+    );
+    await create('mixed-copy', []);
+    let lines = '';
+    await inPage('/topics/mixed?keyFormat=long', async (page) => {
+      lines = await saved(page, 'jsonl');
+    });
+    const flags = ['--json', '--key-format', 'long'];
+    expect(lines).to.equal(String((await runClient(broker.bootstrapServers, ['consume', 'mixed', ...flags])).stdout));
+    const { code, stderr } = await runClient(broker.bootstrapServers, ['produce', 'mixed-copy', ...flags], lines);
+    expect(code, stderr).to.equal(0);
+    expect(await stored('mixed-copy')).to.deep.equal(await stored('mixed'));
+  });
+
+  it('proposes gzip, and a Long that begins like the id of a schema', async () => {
+    await create('times', [{ key: long(NEW_YEAR_MS), value: gzipSync('{"n":1}') }]);
+    await inPage('/topics/times', async (page) => {
+      await page.getByText('A guess: the keys have the format Long').waitFor();
+      await page.getByText('A guess: the values have the format text in gzip').waitFor();
+    });
   });
 
   it('shows the headers of a dead letter as numbers and times', async () => {
