@@ -28,6 +28,17 @@ class ExactReader extends protobuf.Reader {
   }
 }
 
+function messageIn(type: Type, data: Uint8Array, path: string): Message {
+  try {
+    return type.decode(new ExactReader(data));
+  } catch (error) {
+    // The library reports only positions in its buffer.
+    throw messageOf(error).startsWith('index out of range')
+      ? wrongAt(path, 'the data is truncated, or has another schema')
+      : error;
+  }
+}
+
 export class ProtobufPrinter {
   readonly #types: ProtobufTypes;
   readonly #isReadable: boolean;
@@ -39,7 +50,7 @@ export class ProtobufPrinter {
   }
 
   data(type: Type, data: Uint8Array, path: string): string {
-    return this.#message(type, type.decode(new ExactReader(data)), path);
+    return this.#message(type, messageIn(type, data, path), path);
   }
 
   #message(type: Type, message: Message, path: string): string {

@@ -88,6 +88,7 @@ describe('a format without a registry', () => {
     ['raw-protobuf', '0a0561', 'field 1 is truncated'],
     ['raw-protobuf', '0b080114', 'field 2 ends a group'],
     ['a.proto#Order', '1801', 'field 3, which Order does not have'],
+    ['a.proto#Order', '12050a', 'the data is truncated, or has another schema'],
     ['a.avsc', '026100', 'longer than the schema'],
   ] as const)
     it(`refuses bytes for ${format}: ${why}`, async () => {
