@@ -24,12 +24,12 @@ const ENCODER = new Encoder({ useBigInt64: true });
 const FLOAT_ENCODER = new Encoder({ forceIntegerToFloat: true });
 
 export const MSGPACK_CODEC: RecordCodec = {
-  decode: (data) => new Reader(data).whole(),
+  decode: (data) => new Unpacker(data).whole(),
   encode: (json) => joinedBytes([...piecesOf(parseRecord(json), '')]),
   example: () => '{}',
 };
 
-class Reader {
+class Unpacker {
   readonly #data: Uint8Array;
   #position = 0;
 
