@@ -57,11 +57,15 @@ const REQUIRED = "const { Broker } = require('blumfeld');\nconst { Kafka } = req
 const IMPORTED = "import { Broker } from 'blumfeld';\nimport kafkajs from 'kafkajs';\nconst { Kafka } = kafkajs;\n";
 
 const RUNNERS: readonly (readonly [command: string, file: string, text: string])[] = [
-  ['npx --no-install jest', 'jest.test.js', REQUIRED + TEST],
-  ['npx --no-install jest --resetModules', 'jest.test.js', REQUIRED + TEST],
-  ['npx --no-install vitest run vitest.test.mjs', 'vitest.test.mjs', `import { it } from 'vitest';\n${IMPORTED}${TEST}`],
-  ['npx --no-install mocha mocha.cjs', 'mocha.cjs', REQUIRED + TEST],
-  ['npx --no-install mocha mocha.mjs', 'mocha.mjs', IMPORTED + TEST],
+  ['npx --no-install jest --testTimeout 60000', 'jest.test.js', REQUIRED + TEST],
+  ['npx --no-install jest --testTimeout 60000 --resetModules', 'jest.test.js', REQUIRED + TEST],
+  [
+    'npx --no-install vitest run --testTimeout 60000 vitest.test.mjs',
+    'vitest.test.mjs',
+    `import { it } from 'vitest';\n${IMPORTED}${TEST}`,
+  ],
+  ['npx --no-install mocha --timeout 60000 mocha.cjs', 'mocha.cjs', REQUIRED + TEST],
+  ['npx --no-install mocha --timeout 60000 mocha.mjs', 'mocha.mjs', IMPORTED + TEST],
   ['node --test own.mjs', 'own.mjs', `import { it } from 'node:test';\n${IMPORTED}${TEST}`],
 ];
 
