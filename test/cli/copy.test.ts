@@ -106,9 +106,19 @@ describe('blumfeld copy', function () {
   });
 
   it('masks fields of JSON, keys and headers, and leaves out what it cannot mask', async () => {
-    const person = '{"id":4711,"contacts":[{"email":"anna@example.org"}],"name":"Anna"}';
+    // The key of the masks is random, and a number of four digits would be its own mask in one of 9,000 runs.
+    const person = '{"id":471147114711,"contacts":[{"email":"anna@example.org"}],"name":"Anna"}';
     const header = ['--header', 'authorization=Basic YW5uYQ=='];
-    await runClient(source.bootstrapServers, ['produce', 'people', '--key', '4711', ...header, person, person, 'no JSON']);
+    await runClient(source.bootstrapServers, [
+      'produce',
+      'people',
+      '--key',
+      '471147114711',
+      ...header,
+      person,
+      person,
+      'no JSON',
+    ]);
     const masks = ['value.id', 'value.contacts.email', 'key', 'header.authorization'].flatMap((field) => ['--mask', field]);
     const { code, stdout, stderr } = await copy('--topic', 'people', '--last', '1000', ...masks);
     expect([code, ...stdout.toString().split('\n')]).to.deep.equal([
@@ -126,8 +136,8 @@ describe('blumfeld copy', function () {
     );
     const [first, second] = (await read(target, 'people')) as [Copied, Copied];
     expect(second.value).to.equal(first.value);
-    expect(first.value).to.match(/^\{"id":[1-9]\d{3},"contacts":\[\{"email":"[a-z]{12}@example.com"\}\],"name":"Anna"\}$/);
-    expect(first.value).to.include(`"id":${first.key},`).and.not.include('4711');
+    expect(first.value).to.match(/^\{"id":[1-9]\d{11},"contacts":\[\{"email":"[a-z]{12}@example.com"\}\],"name":"Anna"\}$/);
+    expect(first.value).to.include(`"id":${first.key},`).and.not.include('471147114711');
     expect(first.headers[0]?.[1])
       .to.match(/^[A-Z][a-z]{4} [\w=]{8}$/)
       .and.not.include('YW5uYQ');
