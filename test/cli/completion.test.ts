@@ -20,7 +20,7 @@ describe('blumfeld completion', () => {
     expect(offered('topic', 'd')).to.deep.equal(['describe', 'delete']);
     expect(offered('config', 'set', '')).to.deep.equal(['topic', 'broker', 'group']);
     expect(offered('consume', 'orders', '--fo')).to.deep.equal(['--follow', '--format']);
-    expect(offered('prove', '--s')).to.deep.equal(['--schema']);
+    expect(offered('prove', '--ch')).to.deep.equal(['--check']);
   });
 
   it('leaves files and other values to the shell', () => {
