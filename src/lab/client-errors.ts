@@ -145,8 +145,10 @@ export class ClientErrors {
   closed(peer: ConnectionInfo, clientId: string, hasArrived: boolean): void {
     const key = `${peer.listenerName} ${peer.remoteHost}`;
     if (this.#visits.get(key)?.hasArrived === true) return;
-    const { localHost, localPort } = peer;
-    const visit = { ...clientOf(peer, clientId), localHost, localPort, hasArrived, lastMs: this.#clock.monotonic() };
+    const { localHost, localPort, remoteHost, listenerName } = peer;
+    // The visit of a host that has arrived stays for ever, so it keeps no names.
+    const client = hasArrived ? clientOf({ remoteHost, listenerName }, '') : clientOf(peer, clientId);
+    const visit = { ...client, localHost, localPort, hasArrived, lastMs: this.#clock.monotonic() };
     keepLatest(this.#visits, key, visit);
   }
 
