@@ -126,6 +126,8 @@ async function feedBeforeCommit(
   const intervalMs = Math.round(measuredMs / MS_PER_SECOND) * MS_PER_SECOND || measuredMs;
   const dueMs = Math.min(secondMs, firstMs + intervalMs) + intervalMs;
   armNow();
+  // A service that commits after each batch does so at once, and the work for a single record would be over before the kill.
+  await trial.feed(left.splice(0, Math.ceil(left.length / 2)));
   for (const leadMs of leadsOf(left.length, intervalMs)) {
     if (hasStruck()) break;
     const waitMs = dueMs - leadMs - clock.now();

@@ -79,9 +79,9 @@ describe('Proving a process', () => {
   });
 
   thorough('finds the rows that a sink loses or doubles when it is killed', async () => {
-    const mistakes = ['', 'commits-first', 'commits-on-timer', 'inserts-twice'];
+    const mistakes = ['', 'commits-first', 'commits-on-timer', 'queues-work', 'inserts-twice'];
     const outcomes = await Promise.all(mistakes.map((mistake) => outcomesOf(sink(mistake), 'killed')));
-    expect(costsOf(outcomes.flat())).to.deep.equal(['survived', 'lost', 'lost', 'doubled']);
+    expect(costsOf(outcomes.flat())).to.deep.equal(['survived', 'lost', 'lost', 'lost', 'doubled']);
   });
 
   thorough('reports a sink that exits at a bad record, with what it printed', async () => {

@@ -20,15 +20,21 @@ async function insert({ value }) {
 const handled = new Map();
 if (mistake === 'commits-on-timer') setInterval(() => consumer.commitOffsets([...handled.values()]).catch(() => undefined), 1000);
 
+let queue = Promise.resolve();
+
 await consumer.connect();
 await consumer.subscribe({ topic: 'orders', fromBeginning: true });
 await consumer.run({
-  autoCommit: false,
+  autoCommit: mistake === 'queues-work',
   eachMessage: async ({ topic, partition, message }) => {
     const next = { topic, partition, offset: String(Number(message.offset) + 1) };
     if (mistake === 'commits-on-timer') {
       handled.set(partition, next);
       insert(message).catch(() => undefined);
+      return;
+    }
+    if (mistake === 'queues-work') {
+      queue = queue.then(() => insert(message)).then(() => sleep(50));
       return;
     }
     if (mistake === 'commits-first') await consumer.commitOffsets([next]);
