@@ -151,7 +151,7 @@ const CASES: Readonly<Record<string, Case>> = {
       consume({ TOPICS: 'order' });
       await broker.waitFor({ request: 'Metadata', topic: 'order' }, PATIENCE);
     },
-    answer: /^There is no topic order\. There are orders/,
+    answer: /^There is no topic order\. .* failed with UNKNOWN_TOPIC_OR_PARTITION .* There are orders/,
   },
   'share group that began at the latest offset': {
     play: async ({ broker, share }) => {
