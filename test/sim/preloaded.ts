@@ -9,3 +9,7 @@ import '../../src/broker/clusters/older-cluster.ts';
 import '../../src/broker/options.ts';
 import '../../src/broker/security/security.ts';
 import '../../src/lab/decoding.ts';
+import { loadZstd } from '../../src/wire/compression/zstd.ts';
+
+// Batches stay uncompressed until the compressor is loaded.
+await loadZstd();
