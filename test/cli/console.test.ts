@@ -153,10 +153,10 @@ describe('blumfeld console', function () {
       expect(counts.other, 'requests of the live view').to.be.greaterThan(0);
       closed.abort();
       expect(await search).to.equal('AbortError');
-      const before = counts.fetch;
-      // The requests that were on their way when the connection closed.
-      await new Promise((resolve) => setTimeout(resolve, 500));
-      const { other } = counts;
+      // These answers need the broker, so the console has noticed the closed connections and its earlier requests have arrived.
+      for (let round = 0; round < 2; round++) await (await fetch(`${url}/api/topics/large`)).text();
+      const { fetch: before, other } = counts;
+      // Only time can show that no more requests come. A slow machine sends fewer of them, so it cannot fail the test.
       await new Promise((resolve) => setTimeout(resolve, 2000));
       expect(counts.fetch - before, 'later Fetch requests').to.be.lessThan(2);
       expect(counts.other - other, 'later requests of the live view').to.equal(0);

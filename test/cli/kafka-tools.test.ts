@@ -3,7 +3,9 @@
  * tools themselves.
  */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -150,8 +152,13 @@ describe('the Kafka tools', function () {
 
   it('wait for a broker that is still starting', async () => {
     const port = await freePort();
+    // The port closes the first connection, as a container's port does, and refuses later ones until the broker has started.
+    const early = createServer((socket) => {
+      early.close();
+      socket.destroy();
+    }).listen(port, '127.0.0.1');
     const waiting = runClient('nowhere:1', ['kafka-topics', '--bootstrap-server', `127.0.0.1:${port}`, '--list']);
-    await new Promise((done) => setTimeout(done, 1000));
+    await once(early, 'close');
     const late = await Broker.start({ port, topics: { late: 1 } });
     const { code, stdout } = await waiting;
     await late.stop();

@@ -3,11 +3,14 @@ import { createServer, type AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
-import type { KafkaClient } from '../../../src/client/kafka-client.ts';
+import { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { isTransient } from '../../../src/client/retries.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { Refusal } from '../../../src/wire/refusal.ts';
 import type { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeNetwork } from '../../../src/world/node-network.ts';
+import { NodeRandom } from '../../../src/world/node-random.ts';
+import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { eventually } from '../../support/kafkajs.ts';
 
 const NO_TOPICS = { topics: [], allowAutoTopicCreation: false };
@@ -34,8 +37,21 @@ const refusalOf = (answer: Promise<unknown>): Promise<Refusal> =>
 describe('the connections of a client', () => {
   let broker: Broker;
   let client: KafkaClient;
+  const configOf = (servers: string, properties: Record<string, string>) =>
+    clientConfig({ servers, file: undefined, properties: new Map(Object.entries(properties)) }, {});
   const clientTo = (servers: string, properties: Record<string, string> = {}): KafkaClient =>
-    clientOf(clientConfig({ servers, file: undefined, properties: new Map(Object.entries(properties)) }, {}));
+    clientOf(configOf(servers, properties));
+  /** Replaces the client by one whose timeouts do not depend on the speed of the machine. */
+  const withVirtualClock = (properties: Record<string, string>): VirtualClock => {
+    const clock = new VirtualClock();
+    client.close();
+    client = new KafkaClient(configOf(broker.bootstrapServers, properties), {
+      network: new NodeNetwork(),
+      clock,
+      random: new NodeRandom(),
+    });
+    return clock;
+  };
   const committed = async (): Promise<unknown> =>
     (await client.coordinator('g', 'offsetFetch', { groupId: 'g', topics: [ORDERS] })).topics[0]?.partitions[0]?.committedOffset;
 
@@ -78,10 +94,20 @@ describe('the connections of a client', () => {
   });
 
   it('adds the time for which a broker may hold a request to its timeout', async () => {
-    client.close();
-    client = clientTo(broker.bootstrapServers, { 'request.timeout.ms': '1000' });
-    expect((await client.broker(1, 'fetch', fetchOf(1100), { waitsMs: 60_000 })).responses).to.have.length(1);
-    const { error } = await refusalOf(client.broker(1, 'fetch', fetchOf(60_000)));
+    const clock = withVirtualClock({ 'request.timeout.ms': '1000' });
+    const answerAfter = async (ms: number, waitsMs: number) => {
+      const held = broker.faults.on('Fetch').hold().once();
+      const answer = client.broker(1, 'fetch', fetchOf(0), { waitsMs });
+      const late = eventually(
+        async () => held.hits.length,
+        (count) => count === 1,
+      )
+        .then(() => clock.advance(ms))
+        .then(() => held.release());
+      return (await Promise.all([answer, late]))[0];
+    };
+    expect((await answerAfter(60_999, 60_000)).responses).to.have.length(1);
+    const { error } = await refusalOf(answerAfter(61_001, 60_000));
     expect(error?.errorCode).to.equal(ErrorCode.REQUEST_TIMED_OUT);
   });
 
@@ -115,13 +141,15 @@ describe('the connections of a client', () => {
       validateOnly: false,
       entries: [{ entity, ops: [{ key: 'producer_byte_rate', value: 1000, remove: false }] }],
     });
-    client.close();
-    client = clientTo(broker.bootstrapServers, { 'client.id': 'slow', 'request.timeout.ms': '1000' });
+    const clock = withVirtualClock({ 'client.id': 'slow', 'request.timeout.ms': '1000' });
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: Buffer.alloc(11_500) }] }];
     const produce = (data: typeof topicData) => client.broker(1, 'produce', { acks: 1, timeoutMs: 1000, topicData: data });
-    const [{ throttleTimeMs }, pipelined] = await Promise.all([produce(topicData), client.broker(1, 'fetch', fetchOf(0))]);
+    const throttled = produce(topicData);
+    const pipelined = client.broker(1, 'fetch', fetchOf(0));
+    const { throttleTimeMs } = await throttled;
     expect(throttleTimeMs).to.be.above(1000);
-    expect(pipelined.responses).to.have.length(1);
+    await clock.advance(throttleTimeMs);
+    expect((await pipelined).responses).to.have.length(1);
   });
 
   it('takes a broker that is not in the metadata for unavailable', async () => {
