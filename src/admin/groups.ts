@@ -7,6 +7,7 @@ import { type Committed, committedOffsets, describedGroups, type Group } from '.
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
+import { giveWay } from '../world/slices.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -66,7 +67,7 @@ export async function groupSummaries(kafka: Kafka, topic?: string) {
     const found: Awaited<ReturnType<typeof summariesOf>> = [];
     for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
       found.push(...(await summariesOf(listed.slice(at, at + GROUPS_AT_ONCE), kafka, ask, topic, denied)));
-      await new Promise<void>((resolve) => kafka.clock.endOfTurn(resolve));
+      await giveWay(kafka.clock);
     }
     return found;
   });

@@ -4,6 +4,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-times
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, topicOf, topicsOf } from '../client/metadata.ts';
 import { type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { giveWay } from '../world/slices.ts';
 import { replicaSizes } from './replica-sizes.ts';
 
 /** Number of topics per turn of the event loop, so that requests of clients are processed in between. */
@@ -20,7 +21,7 @@ export async function topicSummaries(kafka: Kafka) {
     // A failure before the end of this loop would be an unhandled rejection, which ends the process.
     summaries.catch(() => undefined);
     found.push(summaries);
-    await new Promise<void>((resolve) => kafka.clock.endOfTurn(resolve));
+    await giveWay(kafka.clock);
   }
   return (await Promise.all(found)).flat();
 }

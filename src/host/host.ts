@@ -20,6 +20,7 @@ import { type RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import { type KafkaRecord, recordsOf } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
+import { Slices } from '../world/slices.ts';
 import { coordinatorErrorOf } from './coordinator-answer.ts';
 
 export interface HostOptions<Input, Record, Reply, After, Effect = never> {
@@ -61,8 +62,6 @@ interface Uncommitted<Reply, After, Effect> {
 }
 
 const ALL_REPLICAS = -1;
-/** The longest time that loading a partition blocks the event loop. All partitions of a topic may load at the same time. */
-const SLICE_MS = 5;
 const RECORDS_AT_ONCE = 200;
 /** Upper bound for the encoded lengths, deltas and attributes of a record. */
 const RECORD_OVERHEAD_BYTES = 32;
@@ -167,15 +166,13 @@ export class Host<Input, Record, Reply, After, Effect = never> {
   /** Yields to other requests, even within a large batch. Returns false if the host was closed or loads again. */
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
-    let pauseAtMs = clock.monotonic() + SLICE_MS;
+    const pace = new Slices(clock, { areItemsLarge: true });
     for await (const batch of partition.log.batches()) {
       const records = recordsOf(batch);
       for (let at = 0; at < records.length; at += RECORDS_AT_ONCE) {
         if (incarnation !== this.#incarnation) return false;
         this.#replayRecords(batch, records.slice(at, at + RECORDS_AT_ONCE));
-        if (clock.monotonic() < pauseAtMs) continue;
-        await new Promise<void>((resolve) => clock.endOfTurn(resolve));
-        pauseAtMs = clock.monotonic() + SLICE_MS;
+        if (pace.isDue()) await pace.rest();
       }
     }
     const more = this.#options.beforeLoaded?.();

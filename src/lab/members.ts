@@ -5,6 +5,7 @@ import type { Ask } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
 import { refuse } from '../client/refused.ts';
 import { Refusal } from '../wire/refusal.ts';
+import { endOfTurn } from '../world/slices.ts';
 import type { RunningBroker } from './broker-access.ts';
 
 const LEAVES = -1;
@@ -53,7 +54,7 @@ export async function removeMembers(running: RunningBroker): Promise<void> {
 export async function coordinatorsLoaded({ services: { clock, groups, transactions } }: RunningBroker): Promise<void> {
   const isLoading = (): boolean =>
     [...groups.topic.hosts(), ...transactions.topic.hosts()].some(({ state }) => state === 'loading');
-  while (isLoading()) await new Promise<void>((resolve) => clock.endOfTurn(resolve));
+  while (isLoading()) await endOfTurn(clock);
 }
 
 async function remove({ groupId, type }: Group, members: readonly Member[], ask: Ask): Promise<void> {

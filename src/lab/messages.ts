@@ -7,8 +7,8 @@ import { type Message, messageOf } from './messages/message.ts';
 import { ownFollowed } from './messages/own-followed.ts';
 import { readable } from './messages/own-partition.ts';
 import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from '../inspect/messages/records.ts';
-import { slices } from '../inspect/messages/pace.ts';
 import { Refusal } from '../wire/refusal.ts';
+import { Slices } from '../world/slices.ts';
 
 export type { Message } from './messages/message.ts';
 
@@ -51,7 +51,7 @@ export async function messagesOf(services: Services, topic: string, options: Mes
     throw new Refusal('invalid', `isolation is read_committed or read_uncommitted, not ${String(isolation)}`);
   if (from instanceof Date ? Number.isNaN(from.getTime()) : !((from ?? 0) >= 0))
     throw new Refusal('invalid', `from is an offset or a Date, not ${String(from)}`);
-  const pace = slices(services.clock);
+  const pace = new Slices(services.clock, { areItemsLarge: true });
   const memory = new ListMemory(topic);
   const listed = (found: Found): Listed => {
     const bytes = memoryOf(found.record, options.decoded);

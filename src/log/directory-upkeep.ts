@@ -13,7 +13,7 @@ export function startUpkeep(o: LogDirectoryOptions, jobs: Jobs, logs: DirectoryL
   jobs.repeat(o.highWatermarkCheckpointIntervalMs ?? 5_000, () => checkpoints.saveHighWatermarks());
   jobs.repeat(o.flushSchedulerIntervalMs ?? NEVER_MS, () => flushDue(logs, o.clock.now()));
   jobs.repeat(o.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
-    jobs.inSlices(logs.values(), (log) => log.removeExpiredProducers()),
+    jobs.forEach(logs.values(), (log) => log.removeExpiredProducers()),
   );
   jobs.repeat(o.retentionCheckIntervalMs ?? 300_000, () => deleteOldSegments(jobs, logs), FIRST_RETENTION_CHECK_MS);
 }
@@ -32,7 +32,7 @@ async function flushDue(logs: DirectoryLogs, nowMs: number): Promise<void> {
 
 /** The cleaner deletes the old segments of compacted logs, and the metadata log is truncated at its snapshots. */
 function deleteOldSegments(jobs: Jobs, logs: DirectoryLogs): Promise<void> {
-  return jobs.inSlices(logs.ofPartitions(), (log) => {
+  return jobs.forEach(logs.ofPartitions(), (log) => {
     const isOurs = logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
     if (isOurs) log.deleteOldSegments();
   });

@@ -1,8 +1,6 @@
 /** Schedules background jobs. None starts after `stop` or while `isStopped` is true, and none overlaps with itself. */
 import type { Clock, Timer } from '../world/clock.ts';
-
-/** How long a job may block the event loop. */
-const SLICE_MS = 20;
+import { Slices } from '../world/slices.ts';
 
 export interface JobsOptions {
   readonly clock: Clock;
@@ -45,29 +43,14 @@ export class Jobs {
     this.later(firstMs, again);
   }
 
-  /** Calls `run` for each element and yields to the event loop in between. After `stop`, the remaining elements are skipped. */
-  async inSlices<T>(all: Iterable<T>, run: (one: T) => void): Promise<void> {
-    const pause = this.slices();
+  /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
+  async forEach<T>(all: Iterable<T>, run: (one: T) => void): Promise<void> {
+    const pace = new Slices(this.o.clock, { areItemsLarge: true });
     for (const one of [...all]) {
       if (this.isStopped) return;
       run(one);
-      await pause();
+      if (pace.isDue()) await pace.rest();
     }
-  }
-
-  /** Returns a function to await between two pieces of work: it yields to the event loop when the current slice is over. */
-  slices(): () => Promise<void> | undefined {
-    const { clock } = this.o;
-    let sliceStart = clock.monotonic();
-    return () => {
-      if (clock.monotonic() - sliceStart < SLICE_MS) return undefined;
-      return new Promise<void>((resolve) =>
-        clock.endOfTurn(() => {
-          sliceStart = clock.monotonic();
-          resolve();
-        }),
-      );
-    };
   }
 
   stop(): void {

@@ -7,6 +7,7 @@
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
+import { type Pace, Slices } from '../world/slices.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { takeCleanShutdown, writeCleanShutdown } from './clean-shutdown.ts';
 import { DirectoryLogs } from './directory-logs.ts';
@@ -28,8 +29,6 @@ import { TailMemory } from './tail-memory.ts';
 /** Locked while a broker uses the directory, as in Apache Kafka. */
 export const LOCK_FILE = '.lock';
 const CLOSED_AT_ONCE = 8;
-/** Number of partitions that are deleted without a pause, which takes a few milliseconds. */
-const GIVEN_UP_AT_ONCE = 32;
 
 export class LogDirectory {
   readonly path: string;
@@ -50,15 +49,14 @@ export class LogDirectory {
   private readonly checkpoints: Checkpoints;
   private live: LiveSettings;
   private readonly jobs: Jobs;
-  /** Awaited after each new partition, since thousands may be created at once. */
-  private readonly pause: () => Promise<void> | undefined;
+  /** Thousands of partitions may be created or deleted at once. */
+  private readonly pace: Pace;
   failure: StorageFailure | undefined;
   /** True when all existing logs have been opened. See `isWhole`. */
   private allOpened = false;
   private stopped = false;
   /** Resolves when the logs of deleted partitions are closed and their directories are renamed. */
   private givingUp: Promise<void> = Promise.resolve();
-  private givenUp = 0;
   /** Resolves when the renamed directories of deleted partitions are synced. */
   private syncing: Promise<void> = Promise.resolve();
   /** Resolves when the directories of deleted partitions are removed, if their delay has passed. */
@@ -88,7 +86,7 @@ export class LogDirectory {
       isStopped: () => this.failure !== undefined,
       onFailure: (error) => this.failWith(error),
     });
-    this.pause = this.jobs.slices();
+    this.pace = new Slices(o.clock);
     this.checkpoints = new Checkpoints({
       readable: failure === undefined,
       files: o.files,
@@ -181,7 +179,7 @@ export class LogDirectory {
     this.received.delete(key);
     return this.guarded(async () => {
       const log = await this.all.open({ topic, partition, topicId, config, cleanShutdown, received });
-      await this.pause();
+      if (this.pace.isDue()) await this.pace.rest();
       return log;
     });
   }
@@ -265,10 +263,7 @@ export class LogDirectory {
   /** Runs `remove` after all earlier removals. Pauses from time to time, since thousands of partitions may be deleted at once. */
   private inTurn(remove: () => Promise<void>): Promise<void> {
     const removed = this.givingUp.then(remove);
-    const pause = (): Promise<void> | undefined => {
-      if (++this.givenUp % GIVEN_UP_AT_ONCE > 0) return undefined;
-      return new Promise((resolve) => this.o.clock.endOfTurn(resolve));
-    };
+    const pause = (): Promise<void> | undefined => (this.pace.isDue() ? this.pace.rest() : undefined);
     this.givingUp = removed.then(pause, pause);
     return removed;
   }

@@ -7,6 +7,7 @@ import type { NewFolders } from './new-folders.ts';
 import { type PartitionFolder, partitionFolders, retiredName } from './partition-directory-name.ts';
 import { PARTITION_METADATA_FILE, readPartitionMetadata, settleTopicId } from './partition-metadata.ts';
 import { fileNamesIn } from './recovery.ts';
+import { Slices } from '../world/slices.ts';
 
 const OPENED_AT_ONCE = 8;
 
@@ -29,7 +30,7 @@ export async function openPartitions(loading: PartitionLoading): Promise<void> {
   const { logs, cleanShutdown } = loading;
   const { files, path } = loading.o;
   const pending: Promise<unknown>[] = [];
-  const pause = loading.jobs.slices();
+  const pace = new Slices(loading.o.clock);
   for (const folder of partitionFolders(files, path)) {
     if (folder.state === 'delete') loading.retireLater(`${path}/${folder.name}`);
     if (folder.state === 'delete' || folder.state === 'stray') continue;
@@ -37,7 +38,7 @@ export async function openPartitions(loading: PartitionLoading): Promise<void> {
     if (opening === undefined) continue;
     pending.push(opening.log);
     if (pending.length >= OPENED_AT_ONCE) await Promise.all(pending.splice(0));
-    await pause();
+    if (pace.isDue()) await pace.rest();
   }
   await Promise.all(pending);
   // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and there may be thousands of

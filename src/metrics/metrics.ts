@@ -1,10 +1,10 @@
 /** The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of the broker. */
 import type { ConnectionInfo, Services } from '../api/context.ts';
 import type { Layer } from '../api/dispatching.ts';
-import { inSlices } from '../host/slices.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Vitals } from '../world/vitals.ts';
+import { inSlices, Slices } from '../world/slices.ts';
 import { ClusterChanges, writeCluster } from './cluster-figures.ts';
 import { CONTENT_TYPES, Exposition, formatFor, labelsOf, type Scrape } from './exposition.ts';
 import { CONNECTION_METRICS, DIRECTORY_METRICS, GROUP_METRICS, LOOP_METRICS, PROCESS_METRICS } from './names.ts';
@@ -61,8 +61,9 @@ export class Metrics {
     const to = new Exposition();
     this.#traffic.write(to);
     this.#times.write(to);
-    await inSlices(writePartitions(services, to), clock);
-    await inSlices(writeCluster(services, to), clock);
+    const pace = new Slices(clock);
+    await inSlices(writePartitions(services, to), pace);
+    await inSlices(writeCluster(services, to), pace);
     this.#changes.write(services, to);
     writeDirectories(services, to);
     await writeGroups(services, to);

@@ -12,6 +12,8 @@ export interface Clock {
   endOfTurn(run: () => void): void;
   /** For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this clock. */
   readonly steady?: Clock;
+  /** @internal The most items in a slice of long work. Simulations set a small number, so that small work gives way, too. */
+  readonly sliceItems?: number;
 }
 
 export interface Timer {

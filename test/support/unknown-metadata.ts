@@ -13,5 +13,5 @@ export async function writeUnknownMetadata(path: string): Promise<void> {
   writeFileSync(join(path, 'meta.properties'), formatMetaProperties(identity, 0));
   const record = { kind: 'FeatureLevelRecord', value: { name: 'metadata.version', featureLevel: 99 } } as const;
   const contents = { id: { endOffset: 0, epoch: 0 }, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records: [record] };
-  await writeSnapshot(new NodeFiles(), directory, contents, 0, () => undefined);
+  await writeSnapshot(new NodeFiles(), directory, contents, 0);
 }

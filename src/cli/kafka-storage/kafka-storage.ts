@@ -124,6 +124,6 @@ async function format(settings: Settings, options: ToolOptions): Promise<number>
 async function writeBootstrap(files: NodeFiles, path: string, records: readonly MetadataRecordDraft[]): Promise<void> {
   const id = { endOffset: 0, epoch: 0 };
   const contents = { id, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records };
-  await writeSnapshot(files, path, contents, new NodeClock().now(), () => undefined);
+  await writeSnapshot(files, path, contents, new NodeClock().now());
   files.rename(`${path}/${snapshotName(id)}`, `${path}/${OLDER_BOOTSTRAP_FILE}`);
 }

@@ -5,6 +5,7 @@ import { pause } from '../../world/pause.ts';
 import { type ProducerConfigs, producerConfigs } from '../client/producer-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
+import { endOfTurn } from '../../world/slices.ts';
 import { type Latencies, latencies } from './latencies.ts';
 import type { Tool, ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
@@ -132,7 +133,7 @@ async function measure({ client, options, out }: ToolCall, sender: RecordSender,
       window.count(now() - sentMs, value?.length ?? 0);
     });
     // The writer sends, and receives its answers, only between turns.
-    await new Promise<void>((resolve) => client.clock.endOfTurn(resolve));
+    await endOfTurn(client.clock);
     await report();
   }
   await sender.flush();

@@ -7,7 +7,6 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import { followedHere, merged } from '../../lab/messages.ts';
 import { besideClients } from '../../lab/messages/beside-clients.ts';
 import { type Followed, foundLater } from '../../inspect/messages/following.ts';
-import { type Pace, slices } from '../../inspect/messages/pace.ts';
 import { type Page, pageOf } from '../../inspect/messages/pages.ts';
 import type { Found } from '../../inspect/messages/records.ts';
 import { remotePartitions } from '../../inspect/messages/remote-partitions.ts';
@@ -17,6 +16,7 @@ import { decodeRecord } from '../../wire/decoded-record.ts';
 import { type Choice, chosenBy, undecidedIn } from '../../inspect/filter/found-filter.ts';
 import { readsPart } from '../../inspect/filter/message-filter.ts';
 import { operation, stream } from '../operation.ts';
+import { type Pace, Slices } from '../../world/slices.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type.String() })], {
@@ -156,7 +156,8 @@ export const MESSAGE_OPERATIONS = [
     answer: MessageList,
     run: (laboratory, { parameters }) =>
       besideClients(laboratory.running, laboratory.pause, (pace) => listOf(sourceHere(laboratory), parameters, pace)),
-    runOnKafka: (kafka, { parameters, signal }) => listOf(sourceOf(kafka, signal), parameters, slices(kafka.clock)),
+    runOnKafka: (kafka, { parameters, signal }) =>
+      listOf(sourceOf(kafka, signal), parameters, new Slices(kafka.clock, { areItemsLarge: true })),
     merge: (answers) => {
       const lists = answers.map(({ messages }) => messages);
       const next = answers.flatMap((answer) => (answer.next === undefined ? [] : [answer.next])).join('_');

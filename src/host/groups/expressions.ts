@@ -3,8 +3,8 @@ import type { ResolvedExpression, ResolveExpressions } from '../../machine/group
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isLargePattern, re2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
+import { inSlices, Slices } from '../../world/slices.ts';
 import type { GroupThread } from './group-thread.ts';
-import { inSlices } from '../slices.ts';
 
 export async function resolvedExpressions(
   { expressions, client }: ResolveExpressions,
@@ -20,7 +20,9 @@ export async function resolvedExpressions(
     const isLarge = isLargePattern(expression);
     matched.set(
       expression,
-      await (isLarge ? matchedBy(thread, expression, names) : inSlices(matchedHere(expression, names), clock)),
+      await (isLarge
+        ? matchedBy(thread, expression, names)
+        : inSlices(matchedHere(expression, names), new Slices(clock, { areItemsLarge: true }))),
     );
   }
   const all = [...new Set([...matched.values()].flat())];

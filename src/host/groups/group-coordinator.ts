@@ -31,7 +31,6 @@ import type { Random } from '../../world/random.ts';
 import type { Threads } from '../../world/threads.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
 import { consumerSettingsOf } from './consumer-settings.ts';
-import { inSlices } from '../slices.ts';
 import { resolvedExpressions } from './expressions.ts';
 import { readRecord, writeRecord } from './group-records.ts';
 import { type GroupServices, describeEach } from './group-services.ts';
@@ -53,6 +52,7 @@ import { javaComputedMapOrder, topicPartitionHash } from '../../wire/java-hash.t
 import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomUuidText } from '../../wire/uuid.ts';
+import { giveWay, inSlices, Slices } from '../../world/slices.ts';
 
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
@@ -178,7 +178,7 @@ export class GroupCoordinator {
   }
 
   async #assign(host: GroupHost, { groupId, group }: Assign): Promise<void> {
-    const job = await inSlices(jobOf(group, this.#topics), this.#options.clock);
+    const job = await inSlices(jobOf(group, this.#topics), new Slices(this.#options.clock, { areItemsLarge: true }));
     const changes = await this.#thread.do({ kind: 'assign', job });
     await host.submit({ kind: 'assigned', groupId, group, outcome: changes && { job, changes } });
   }
@@ -329,18 +329,18 @@ export class GroupCoordinator {
 
   /** Does most of the work for many topics in advance, in small parts, and yields to other requests between them. */
   async #prepared(names: readonly string[], index: number): Promise<string[]> {
-    const endOfTurn = () => new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
-    await endOfTurn();
+    const { clock } = this.#options;
+    await giveWay(clock);
     const sorted = names.toSorted();
-    await endOfTurn();
+    await giveWay(clock);
     const all = setOfNames(sorted);
     for (let at = 0; at < sorted.length; at += MANY_TOPICS) {
-      await endOfTurn();
+      await giveWay(clock);
       await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: sorted.slice(at, at + MANY_TOPICS) });
     }
-    await endOfTurn();
+    await giveWay(clock);
     await this.#submit('lookAhead', index, { kind: 'lookAhead', topicNames: [], all });
-    await endOfTurn();
+    await giveWay(clock);
     return sorted;
   }
 

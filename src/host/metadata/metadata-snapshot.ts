@@ -12,6 +12,7 @@ import type { VotersRecordVoter } from '../../wire/generated/records/voters-reco
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
+import type { Pace } from '../../world/slices.ts';
 import { controlBatch, controlEntries, metadataBatch } from './metadata-batch.ts';
 
 export interface SnapshotId {
@@ -97,13 +98,13 @@ export interface SnapshotContents {
   readonly records: Iterable<MetadataRecordDraft>;
 }
 
-/** The file is durable when the promise resolves. `pause` yields between batches. Rejects with StorageFailure. */
+/** The file is durable when the promise resolves. Rejects with StorageFailure. */
 export async function writeSnapshot(
   files: Files,
   directory: string,
   contents: SnapshotContents,
   nowMs: number,
-  pause: () => Promise<void> | undefined,
+  pace?: Pace,
 ): Promise<void> {
   const path = `${directory}/${snapshotName(contents.id)}`;
   files.remove(path + PART_SUFFIX);
@@ -113,7 +114,7 @@ export async function writeSnapshot(
     for (const batch of snapshotBatches(contents, nowMs)) {
       file.write([batch], position);
       position += batch.length;
-      await pause();
+      if (pace?.isDue() === true) await pace.rest();
     }
     await file.sync();
   } finally {

@@ -13,6 +13,7 @@ import type { Log } from '../../log/log.ts';
 import { imageRecords } from '../../machine/metadata/image-records.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
+import { Slices } from '../../world/slices.ts';
 import {
   DELETED_SUFFIX,
   type SnapshotId,
@@ -102,7 +103,7 @@ export class MetadataSnapshots {
     const newest = snapshotsIn(files, log.directory).at(-1);
     if (newest !== undefined && newest.endOffset >= id.endOffset) return;
     const contents = { id, lastTimestampMs: committedTimestampMs, kraftVersion, voters, records: imageRecords(committed) };
-    await writeSnapshot(files, log.directory, contents, clock.now(), this.#jobs.slices());
+    await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }));
   }
 
   /** Deletes old snapshots, and the log before the oldest remaining one. Throws StorageFailure. */

@@ -81,7 +81,7 @@ async function writeMetadata(
 ): Promise<void> {
   const records = withoutControllers(imageRecords(state.committed));
   const contents = { id, lastTimestampMs: state.committedTimestampMs, kraftVersion: 1, voters, records };
-  await writeSnapshot(files, directory, contents, nowMs, () => undefined);
+  await writeSnapshot(files, directory, contents, nowMs);
   // Creates an empty log that starts at the end of the snapshot.
   files.open(`${directory}/${paddedOffset(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
 }

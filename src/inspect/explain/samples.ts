@@ -2,9 +2,9 @@
 import type { Kafka } from '../../client/kafka.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
 import { contentBytesOf } from '../messages/answer-memory.ts';
-import { slices } from '../messages/pace.ts';
 import { type Found, type ReadablePartition, recordsIn } from '../messages/records.ts';
 import { remotePartitions } from '../messages/remote-partitions.ts';
+import { Slices } from '../../world/slices.ts';
 
 /** Records are read in this number of partitions at most. */
 export const MOST_PARTITIONS = 10;
@@ -20,7 +20,7 @@ export async function readable(topic: string, indexes: readonly number[] | undef
 
 /** Includes the records of open and aborted transactions. */
 export const recordsFrom = (partition: ReadablePartition, from: number, to: number, { clock }: Kafka): AsyncGenerator<Found> =>
-  recordsIn(partition, { from, to }, 'read_uncommitted', slices(clock));
+  recordsIn(partition, { from, to }, 'read_uncommitted', new Slices(clock, { areItemsLarge: true }));
 
 async function sampleOf(partition: ReadablePartition, from: number, to: number, kafka: Kafka): Promise<readonly Found[]> {
   const kept: Found[] = [];

@@ -1,8 +1,8 @@
 /** Follows the new records of partitions. */
 import type { Clock } from '../../world/clock.ts';
 import { ChangeSignal } from '../change-signal.ts';
+import { Slices } from '../../world/slices.ts';
 import { memoryOf } from './answer-memory.ts';
-import { slices } from './pace.ts';
 import { endOf, type Found, type Isolation, type ReadablePartition, recordsIn } from './records.ts';
 
 /** Grants amounts below an equal share in full, and shares the rest equally. */
@@ -54,7 +54,7 @@ export async function* foundLater(followed: Followed, options: FollowOptions): A
   const { clock, partitions, watch } = followed;
   const { isolation = 'read_committed', signal, from, most = Number.POSITIVE_INFINITY } = options;
   let nextOffsets = new Map(partitions.map((each) => [each, from ?? endOf(each, isolation)] as const));
-  const pace = slices(clock);
+  const pace = new Slices(clock, { areItemsLarge: true });
   const changes = new ChangeSignal(signal);
   const unwatch = watch(changes);
   // The reader may stop without asking for another batch.

@@ -4,8 +4,8 @@
  * producers may write faster than pages are read.
  */
 import { Refusal } from '../../wire/refusal.ts';
+import type { Pace } from '../../world/slices.ts';
 import { contentBytesOf, MAX_PAGE_BYTES } from './answer-memory.ts';
-import type { Pace } from './pace.ts';
 import { endOf, type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from './records.ts';
 
 export interface PageOptions {

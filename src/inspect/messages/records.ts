@@ -1,8 +1,8 @@
 /** Reads the records that consumers can read in a partition: decompressed, and without control records. */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { eachRecordOf, type KafkaRecord } from '../../wire/record.ts';
+import type { Pace } from '../../world/slices.ts';
 import { contentBytesOf } from './answer-memory.ts';
-import type { Pace } from './pace.ts';
 
 export type Isolation = 'read_committed' | 'read_uncommitted';
 

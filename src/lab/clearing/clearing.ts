@@ -10,6 +10,7 @@ import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import type { BrokerAccess, RunningBroker } from '../broker-access.ts';
 import { coordinatorsLoaded } from '../members.ts';
 import { kafkaOf } from '../own-broker.ts';
+import { endOfTurn } from '../../world/slices.ts';
 import { guideLaggingConsumers } from './lagging-consumers.ts';
 
 export interface PartitionEnd extends TopicPartition {
@@ -31,7 +32,7 @@ export async function endsOf(broker: BrokerAccess, brokerIds: readonly number[])
       if (!brokerIds.includes(leader) && (name === OFFSETS_TOPIC || !name.startsWith('__')))
         throw new Refusal('conflict', `${name}-${index} has no running leader, and cannot be cleared; restart its broker first`);
   // Requests that a fault has held append their records in this turn.
-  await new Promise<void>((resolve) => clock.endOfTurn(resolve));
+  await endOfTurn(clock);
   const led = Array.from(partitions.all()).filter((one) => one.isLeader);
   for (const { name, failure } of led) refuse(`partition ${name}`, 'cannot be cleared', failure);
   const ends = led.map(async (partition) => {

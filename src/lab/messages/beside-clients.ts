@@ -1,6 +1,6 @@
 /** Slows a long read while the broker serves clients. */
 import type { RunningBroker } from '../broker-access.ts';
-import { type Pace, slices } from '../../inspect/messages/pace.ts';
+import { type Pace, Slices } from '../../world/slices.ts';
 
 /**
  * While clients are busy, a search gets this share of the event loop. Its whole cost is higher, because it also reads files and
@@ -27,7 +27,7 @@ export async function besideClients<T>(
     requests++;
     return next(head, connection, isLate);
   });
-  const slice = slices(running.services.clock, BUSY_SLICE_MS);
+  const slice = new Slices(running.services.clock, { sliceMs: BUSY_SLICE_MS, areItemsLarge: true });
   const rest = async (): Promise<void> => {
     await slice.rest();
     if (requests === seen && !isBusy) return;
@@ -38,7 +38,7 @@ export async function besideClients<T>(
     await slice.rest();
   };
   try {
-    return await work({ isDue: slice.isDue, rest });
+    return await work({ isDue: (items) => slice.isDue(items), rest });
   } finally {
     remove();
   }

@@ -3,8 +3,8 @@ import type { Services } from '../../api/context.ts';
 import { counted } from '../../basics/plural.ts';
 import { ledPartitions, merged, type Message, messagesOf, partitionsOf } from '../messages.ts';
 import { readable } from '../messages/own-partition.ts';
-import { slices } from '../../inspect/messages/pace.ts';
 import { endOf, recordsIn } from '../../inspect/messages/records.ts';
+import { Slices } from '../../world/slices.ts';
 import type { MessagesCondition, Watched } from './condition.ts';
 import { Events } from './events.ts';
 
@@ -41,7 +41,7 @@ export function messagesCondition(brokers: readonly Services[], condition: Messa
       if (!isLast) return { instead: '' };
       let total = 0;
       for (const services of leaders) {
-        const pace = slices(services.clock);
+        const pace = new Slices(services.clock, { areItemsLarge: true });
         for (const each of ledBy(services))
           for await (const _ of recordsIn(readable(each), { from: 0, to: Number.POSITIVE_INFINITY }, isolation, pace)) total++;
       }

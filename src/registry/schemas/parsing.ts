@@ -8,6 +8,7 @@ import { invalidSchema, RegistryError, tooLarge } from '../errors.ts';
 import type { ComparedAs, ParseOptions, SchemaFormat } from '../formats/format.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { relativeTo } from '../subject.ts';
+import { giveWay } from '../../world/slices.ts';
 import { type SchemaOutcome, type SchemaSource, type SchemaWork, SchemaWorker, type SchemaWorkResults } from './schema-work.ts';
 import { SCHEMA_WORK } from './thread.ts';
 
@@ -99,7 +100,7 @@ export class Parser {
 
   /** Lets other work of the process run between two comparisons: a subject may have many versions. */
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.#clock.endOfTurn(resolve));
+    return giveWay(this.#clock);
   }
 
   close(): void {

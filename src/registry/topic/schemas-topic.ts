@@ -19,6 +19,7 @@ import { recordsOf } from '../../wire/record.ts';
 import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import { RegistryError, storeFailed } from '../errors.ts';
 import type { StoredRecord } from '../state/registry-state.ts';
+import { Slices } from '../../world/slices.ts';
 import { TopicWriter } from './topic-writer.ts';
 
 export interface TopicEnd {
@@ -57,8 +58,6 @@ const FETCH_BYTES = 8 * 1024 * 1024;
 const PATIENCE_MS = 10_000;
 const RETRY_MS = 50;
 const REQUEST_MS = 10_000;
-/** Maximum time for applying records before other work gets a turn of the event loop. */
-const SLICE_MS = 10;
 
 /** Errors after another registry has taken over, or after the topic was replaced. */
 const OUTDATED: readonly number[] = [
@@ -252,7 +251,7 @@ export class SchemasTopic {
   /** Returns the number of batches. */
   async #apply({ batches }: Fetched): Promise<number> {
     const { clock } = this.#options.kafka;
-    let pauseAtMs = clock.monotonic() + SLICE_MS;
+    const pace = new Slices(clock, { areItemsLarge: true });
     for (const batch of batches) {
       for (const { offset, key, value, timestamp } of batch.isControl ? [] : recordsOf(batch)) {
         if (key === null || offset < this.#nextOffset) continue;
@@ -262,9 +261,7 @@ export class SchemasTopic {
       }
       this.#nextOffset = Math.max(this.#nextOffset, batch.lastOffset + 1);
       this.#lastBatch = { baseOffset: batch.baseOffset, crc: batch.crc };
-      if (clock.monotonic() < pauseAtMs) continue;
-      await new Promise<void>((resolve) => clock.endOfTurn(resolve));
-      pauseAtMs = clock.monotonic() + SLICE_MS;
+      if (pace.isDue()) await pace.rest();
     }
     return batches.length;
   }

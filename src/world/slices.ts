@@ -1,0 +1,107 @@
+/**
+ * Divides work over many items into slices, between which the event loop serves other clients.
+ *
+ * Invariants:
+ * - Work on a few items reads no clock and creates no promise.
+ * - A slice ends after a few milliseconds or after a number of items, so work also gives way on a clock that stands still.
+ * - Of all the work that rests on one clock, one continues in each turn, in the order of arrival.
+ */
+import type { Stepwise } from '../basics/stepwise.ts';
+import type { Clock } from './clock.ts';
+
+export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'sliceItems'>;
+
+/** Use it as `if (pace.isDue()) await pace.rest()`. Any state may have changed after the `await`. */
+export interface Pace {
+  /** Counts finished items, one by default. Returns true if the slice is over. */
+  isDue(items?: number): boolean;
+  /** Lets other work run, and begins the next slice. */
+  rest(): Promise<void>;
+}
+
+export interface SliceOptions {
+  readonly sliceMs?: number;
+  /** True if a single item may take milliseconds. The time then counts from the first item. */
+  readonly areItemsLarge?: boolean;
+}
+
+const SLICE_MS = 3;
+const SLICE_ITEMS = 2000;
+/** The time of the first slice counts from this item. */
+const FEW_ITEMS = 16;
+
+/** The pace of one piece of work. */
+export class Slices implements Pace {
+  readonly #clock: SliceClock;
+  readonly #sliceMs: number;
+  #items = 0;
+  #endMs: number | undefined;
+
+  constructor(clock: SliceClock, options?: SliceOptions) {
+    this.#clock = clock;
+    this.#sliceMs = options?.sliceMs ?? SLICE_MS;
+    if (options?.areItemsLarge === true) this.#begin();
+  }
+
+  isDue(items = 1): boolean {
+    this.#items += items;
+    if (this.#items >= (this.#clock.sliceItems ?? SLICE_ITEMS)) return true;
+    if (this.#endMs !== undefined) return this.#clock.monotonic() >= this.#endMs;
+    if (this.#items >= FEW_ITEMS) this.#begin();
+    return false;
+  }
+
+  async rest(): Promise<void> {
+    await giveWay(this.#clock);
+    this.#items = 0;
+    this.#begin();
+  }
+
+  #begin(): void {
+    this.#endMs = this.#clock.monotonic() + this.#sliceMs;
+  }
+}
+
+/** Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may run at each `yield`. */
+export function inSlices<T>(work: Stepwise<T>, pace: Pace): T | Promise<T> {
+  const step = runSlice(work, pace);
+  return step.done === true ? step.value : runRest(work, pace);
+}
+
+function runSlice<T>(work: Stepwise<T>, pace: Pace): IteratorResult<undefined, T> {
+  for (;;) {
+    const step = work.next();
+    if (step.done === true || pace.isDue()) return step;
+  }
+}
+
+async function runRest<T>(work: Stepwise<T>, pace: Pace): Promise<T> {
+  for (;;) {
+    await pace.rest();
+    const step = runSlice(work, pace);
+    if (step.done === true) return step.value;
+  }
+}
+
+const resting = new WeakMap<object, (() => void)[]>();
+
+/** Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for fifty slices. */
+export function giveWay(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+  return new Promise((resolve) => {
+    const known = resting.get(clock);
+    if (known !== undefined) return void known.push(resolve);
+    const queue: (() => void)[] = [resolve];
+    resting.set(clock, queue);
+    const resumeOne = (): void => {
+      queue.shift()?.();
+      if (queue.length > 0) clock.endOfTurn(resumeOne);
+      else resting.delete(clock);
+    };
+    clock.endOfTurn(resumeOne);
+  });
+}
+
+/** Waits for work that others have scheduled for the end of this turn. Long work uses `Slices` or `giveWay` instead. */
+export function endOfTurn(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+  return new Promise((resolve) => clock.endOfTurn(resolve));
+}
