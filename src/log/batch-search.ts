@@ -7,7 +7,7 @@ import { BATCH_OVERHEAD, baseOffsetAt, batchSizeAt, lastOffsetAt, magicAt, SHORT
 import { CorruptBatch } from './corrupt-batch.ts';
 import type { OffsetEntry } from './offset-index.ts';
 
-const SEARCH_BYTES = 16 * 1024;
+export const SEARCH_BYTES = 16 * 1024;
 const NOTHING = Buffer.alloc(0);
 
 /** Iterates over the headers of the batches in [from, size) of a file. */

@@ -25,9 +25,13 @@ export function read(log: LogParts, offset: number, o: ReadOptions): LogRead | P
   if (offset >= bound) return asRead(log, offset, upTo, { chunks: [], sizeInBytes: 0, nextOffset: offset });
   const recent = readTail(log, offset, o, bound);
   if (recent !== undefined) return guarded(log, () => asRead(log, offset, upTo, recent));
-  // A read during shutdown must not open files again.
-  if (log.closed) throw new StorageFailure('read', log.directory, 'closed');
+  requireOpen(log);
   return guarded(log, () => readFiles(log, offset, o, bound));
+}
+
+/** A read during shutdown must not open files again. */
+function requireOpen(log: LogParts): void {
+  if (log.closed) throw new StorageFailure('read', log.directory, 'closed');
 }
 
 /** Returns batches of one segment only, as a read from the files does. */
@@ -46,10 +50,13 @@ function readFiles(log: LogParts, offset: number, o: ReadOptions, bound: number)
   const found = reader.read(offset, o, bound);
   if ('segment' in found) return asUnread(log, offset, o.upTo, found);
   if (!(found instanceof Promise)) return asRead(log, offset, o.upTo, found);
-  return guardedLater(log, async () => {
-    const later = await found;
-    if (generation !== reader.generation) return readFiles(log, offset, o, bound);
-    return 'segment' in later ? asUnread(log, offset, o.upTo, later) : asRead(log, offset, o.upTo, later);
+  return guardedLater(log, () => found).then((later) => {
+    const isStale = generation !== reader.generation;
+    if (isStale || later.sizeInBytes === 0) requireOpen(log);
+    return guarded(log, () => {
+      if (isStale) return readFiles(log, offset, o, bound);
+      return 'segment' in later ? asUnread(log, offset, o.upTo, later) : asRead(log, offset, o.upTo, later);
+    });
   });
 }
 

@@ -3,7 +3,7 @@ import { guardedLater, type LogParts } from './log-parts.ts';
 
 export async function close(log: LogParts, o: { readonly clean: boolean }): Promise<void> {
   if (o.clean && log.failure === undefined) await guardedLater(log, () => leaveCleanly(log));
-  log.closed = true;
+  refuseUse(log);
   for (const timer of log.removals) timer.cancel();
   log.writer.abandon();
   await log.removing;
@@ -16,7 +16,7 @@ export async function close(log: LogParts, o: { readonly clean: boolean }): Prom
 async function leaveCleanly(log: LogParts): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles, reader } = log;
   await writer.flush();
-  log.closed = true;
+  refuseUse(log);
   const { active } = segments;
   active.indexes.deactivate();
   const snapshot = producerState.takeSnapshot();
@@ -28,4 +28,9 @@ async function leaveCleanly(log: LogParts): Promise<void> {
   if (snapshot !== undefined) handles.release(snapshot);
   await log.o.files.syncDirectory(log.directory);
   await reader.settled();
+}
+
+function refuseUse(log: LogParts): void {
+  log.closed = true;
+  log.reader.close();
 }

@@ -4,15 +4,17 @@
  *
  * Recently written batches are still in the page cache and are read synchronously, which is faster than using another thread. All
  * other reads are asynchronous. The end position of each read is remembered, so that a consumer that continues from there needs
- * no index lookup.
+ * no index lookup, and so that the disk can work ahead of it (read-ahead.ts).
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
 import { batchRuns } from './batch-scanner.ts';
 import { isBatchFor, mustBeCutOff } from './batch-search.ts';
+import { cacheHeaders, cacheIndex } from './cached-lookup.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
 import type { ReadOptions } from './log-contract.ts';
 import type { LogWriter } from './log-writer.ts';
+import { ReadAhead } from './read-ahead.ts';
 import type { Segment } from './segment.ts';
 import { LARGEST_READ_BYTES, type Place, readLater, readNow, sizeToRead, type Wanted } from './segment-read.ts';
 import type { Segments } from './segments.ts';
@@ -20,7 +22,7 @@ import type { TailRead } from './tail-memory.ts';
 import type { TimeEntry } from './time-index.ts';
 import { type AbortedTransaction, collectAborted } from './transaction-index.ts';
 import { scanRange } from './range-scan.ts';
-import { type UnreadPart, unreadPart, warm } from './unread-part.ts';
+import { type UnreadPart, unreadPart, warm, withNextHeader } from './unread-part.ts';
 
 /** At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be in the page cache. */
 const RECENT_BYTES = 16 * 1024 * 1024;
@@ -37,6 +39,10 @@ export interface TimestampedOffset {
 }
 
 type Written = Pick<LogWriter, 'writtenSize' | 'fileOffset' | 'wroteRecently'>;
+type Limits = Omit<ReadOptions, 'upTo'>;
+type Found = TailRead | UnreadPart;
+
+const nothingAt = (offset: number): TailRead => ({ chunks: [], sizeInBytes: 0, nextOffset: offset });
 
 export class LogReader {
   private readonly segments: Segments;
@@ -46,6 +52,9 @@ export class LogReader {
   /** This many bytes at the end of the active segment are read synchronously if the last write was recent. */
   private readonly recentBytes: number;
   private readonly underWay = new Set<Promise<unknown>>();
+  private isClosed = false;
+  /** Created by the first read of older batches. */
+  private ahead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
   constructor(segments: Segments, writer: Written, recentBytes: number) {
@@ -63,6 +72,13 @@ export class LogReader {
   forgetPlaces(): void {
     this.generation++;
     this.places = undefined;
+    this.ahead?.forget();
+  }
+
+  /** Running reads and the read-ahead open no more files. */
+  close(): void {
+    this.isClosed = true;
+    this.ahead?.forget();
   }
 
   private sizeOf(segment: Segment): number {
@@ -105,29 +121,69 @@ export class LogReader {
   /** Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at position `to`. */
   private readonly seen = (segment: Segment, from: number, to: number, nextOffset: number): void => {
     segment.noteChecked(from, to);
-    this.rememberEnd(segment, nextOffset, to);
+    this.noteRead(segment, from, to, nextOffset);
   };
 
+  private noteRead(segment: Segment, from: number, to: number, nextOffset: number): void {
+    this.rememberEnd(segment, nextOffset, to);
+    if (this.isClosed || this.isRecent({ segment, position: to })) return;
+    // The segment may have been deleted or replaced during the read.
+    if (this.segments.floor(segment.baseOffset) !== segment) return;
+    this.ahead ??= new ReadAhead({
+      sizeOf: (of) => this.sizeOf(of),
+      after: ({ baseOffset }) => this.segments.higher(baseOffset),
+    });
+    this.ahead.note(segment, from, to);
+  }
+
   /** Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent. Throws CorruptBatch. */
-  read(offset: number, o: Omit<ReadOptions, 'upTo'>, bound: number): TailRead | UnreadPart | Promise<TailRead | UnreadPart> {
+  read(offset: number, o: Limits, bound: number): Found | Promise<Found> {
+    const { generation } = this;
+    const lookup = this.cacheLookup(offset);
+    const found =
+      lookup === undefined
+        ? this.readCached(offset, o, bound)
+        : lookup.then(() => (this.isAsOf(generation) ? this.readCached(offset, o, bound) : nothingAt(offset)));
+    if (!(found instanceof Promise)) return found;
+    const read = found.finally(() => this.underWay.delete(read));
+    this.underWay.add(read);
+    return read;
+  }
+
+  /** Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the caller starts again. */
+  private isAsOf(generation: number): boolean {
+    return generation === this.generation && !this.isClosed;
+  }
+
+  /** Loads what `placeOf` reads into the page cache. Returns a promise only if something is missing there. */
+  private cacheLookup(offset: number): Promise<unknown> | undefined {
+    const { generation } = this;
+    const known = this.places?.get(offset);
+    const segment = known?.segment ?? this.segments.floor(offset) ?? this.segments.first;
+    const headers = (): Promise<unknown> | undefined => {
+      const place = known ?? { segment, position: segment.indexes.lookup(offset).position };
+      return place.position < 0 || this.isRecent(place) ? undefined : cacheHeaders(place, this.sizeOf(segment));
+    };
+    const index = known === undefined && segment !== this.segments.active ? cacheIndex(segment) : undefined;
+    return index === undefined ? headers() : index.then(() => (this.isAsOf(generation) ? headers() : undefined));
+  }
+
+  private readCached(offset: number, o: Limits, bound: number): Found | Promise<Found> {
     const { maxBytes, minOneBatch, unreadFromBytes = Number.POSITIVE_INFINITY } = o;
     // A read that returns less than the requested size ends with a complete batch.
     const cutsLast = o.cutsLast === true && maxBytes <= LARGEST_READ_BYTES;
     const place = this.placeOf(offset);
-    if (place === undefined) return { chunks: [], sizeInBytes: 0, nextOffset: offset };
+    if (place === undefined) return nothingAt(offset);
     const available = this.sizeOf(place.segment) - place.position;
     const wanted: Wanted = { ...place, offset, maxBytes, minOneBatch, cutsLast, unreadFromBytes, bound, available };
     const part = this.unreadPartAt(wanted, false);
     if (part !== undefined) return part;
     const size = sizeToRead(wanted);
     if (this.isRecent(place) && size <= Math.max(AT_ONCE_BYTES, unreadFromBytes)) return readNow(wanted, this.seen);
-    const found = size < unreadFromBytes ? this.readLater(wanted) : this.findLater(wanted);
-    const read = found.finally(() => this.underWay.delete(read));
-    this.underWay.add(read);
-    return read;
+    return size < unreadFromBytes ? this.readLater(wanted) : this.findLater(wanted);
   }
 
-  private async readLater(wanted: Wanted): Promise<TailRead | UnreadPart> {
+  private async readLater(wanted: Wanted): Promise<Found> {
     return (await readLater(wanted, this.seen)) ?? this.findLater(wanted);
   }
 
@@ -138,25 +194,26 @@ export class LogReader {
     const endOffset = this.endOf(segment);
     if (maxBytes < unreadFromBytes || bound < endOffset) return undefined;
     const part = unreadPart(wanted, maxBytes, endOffset, isWarm);
-    if (part !== undefined) this.rememberEnd(segment, part.nextOffset, part.endPosition);
+    if (part !== undefined) this.noteRead(segment, part.position, part.endPosition, part.nextOffset);
     return part;
   }
 
-  /** Like `unreadPartAt`, but asynchronous: reads the headers, and scans the batches if they were not checked before. */
-  private async findLater(wanted: Wanted): Promise<TailRead | UnreadPart> {
+  /** Like `unreadPartAt`, but asynchronous: waits for the disk, and scans the batches if they were not checked before. */
+  private async findLater(wanted: Wanted): Promise<Found> {
     const { segment, position, offset, available, bound } = wanted;
     const { generation } = this;
-    const nothing: TailRead = { chunks: [], sizeInBytes: 0, nextOffset: offset };
+    const nothing = nothingAt(offset);
     const size = sizeToRead(wanted);
+    const isCached = await this.cacheRange(wanted, withNextHeader(size, available));
+    if (!this.isAsOf(generation)) return nothing;
     if (segment.isChecked(position + size)) {
-      await warm(wanted, size);
-      // The log has changed meanwhile, so the caller starts again.
-      if (generation !== this.generation) return nothing;
+      if (!isCached) await warm(wanted, size);
+      if (!this.isAsOf(generation)) return nothing;
       const part = this.unreadPartAt({ ...wanted, available: this.sizeOf(segment) - position }, true);
       if (part !== undefined) return part;
     }
     return segment.handles.borrow(segment.path, async (file) => {
-      const found = await scanRange(file, wanted, size);
+      const found = await scanRange(file, wanted, size, isCached);
       if (found === undefined || generation !== this.generation) return nothing;
       const { sizeInBytes, limit, baseOffset, nextOffset } = found;
       const endPosition = position + sizeInBytes;
@@ -164,6 +221,15 @@ export class LogReader {
       const isCut =
         wanted.cutsLast && sizeInBytes < limit && isBatchFor(file, endPosition, position + available, nextOffset, bound);
       return { segment, position, sizeInBytes: isCut ? limit : sizeInBytes, endPosition, baseOffset, nextOffset };
+    });
+  }
+
+  /** Resolves to whether the bytes are in the page cache now. */
+  private cacheRange(place: Place, size: number): Promise<boolean> {
+    const { segment, position } = place;
+    return segment.handles.borrow(segment.path, async (file) => {
+      await this.ahead?.passed(place, size);
+      return file.isInMemory(position, size) || (await file.cacheLater?.(position, size)) === true;
     });
   }
 
@@ -179,6 +245,7 @@ export class LogReader {
   /** Resolves when no read is running. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.underWay);
+    await this.ahead?.settled();
   }
 
   private isRecent({ segment, position }: Place): boolean {

@@ -32,7 +32,7 @@ export class Segment {
   path: string;
   readonly handles: FileHandles;
   readonly files: Files;
-  private readonly clock: Pick<Clock, 'now'>;
+  readonly clock: Pick<Clock, 'now'>;
   /** Suffix of all file names while the segment is being compacted. */
   private suffix: string;
   /** Size in bytes, including queued batches. */

@@ -36,7 +36,7 @@ export function unreadPart(
   const limit = position + maxBytes;
   if (!segment.isChecked(limit)) return undefined;
   const file = segment.handles.file(segment.path);
-  if (!isWarm && !file.isInMemory(position, maxBytes)) return undefined;
+  if (!isWarm && !file.isInMemory(position, withNextHeader(maxBytes, available))) return undefined;
   const header = Buffer.allocUnsafe(BATCH_OVERHEAD);
   file.read(header, position);
   const baseOffset = baseOffsetAt(header, 0);
@@ -53,10 +53,13 @@ export function unreadPart(
   };
 }
 
+/** The header of the last batch may begin within `size` bytes and end after them. */
+export const withNextHeader = (size: number, available: number): number => Math.min(size + BATCH_OVERHEAD, available);
+
 /** Bytes after the last index entry before the limit. They usually include all headers up to the limit. */
 const WARMED_BYTES = 16 * 1024;
 
-/** Reads the headers that `unreadPart` needs into the page cache, asynchronously. */
+/** Reads the headers that `unreadPart` needs into the page cache, where the system cannot load the whole range. */
 export async function warm({ segment, position }: Place, maxBytes: number): Promise<void> {
   const { path, handles, indexes } = segment;
   const limit = position + maxBytes;

@@ -66,6 +66,11 @@ export interface OpenFile {
   readLater(target: Buffer, position: number): Promise<number>;
   /** Whether all these bytes are in the page cache and can be sent from there. Returns false if this is unknown. */
   isInMemory(position: number, size: number): boolean;
+  /**
+   * Loads these bytes into the page cache in another thread, without copying them. Resolves to false if the system cannot do
+   * that, or if the file ends before. Callers then read the bytes, as they do if this method is absent.
+   */
+  cacheLater?(position: number, size: number): Promise<boolean>;
   write(chunks: readonly Buffer[], position: number): void;
   truncate(size: number): void;
   sync(): Promise<void>;

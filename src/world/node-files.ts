@@ -24,6 +24,8 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
 };
 /** The maximum number of chunks in one writev call (IOV_MAX). */
 const CHUNKS_PER_WRITE = 1024;
+/** After a read, the system reads ahead by itself. Even a busy disk has delivered those bytes after this time. */
+const ARRIVAL_MS = 2000;
 
 /** Works like `attempt`, for operations that change the disk. */
 function change<T>(operation: string, path: string, run: () => T): T {
@@ -54,6 +56,8 @@ export class NodeFile implements OpenFile, Suspendable {
   /** The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's name. */
   private needs = 0;
   private isClosed = false;
+  /** Until this time, the page cache may have pages of this file that the disk is still filling. 0 if it has none. */
+  private arrivingUntilMs = 0;
 
   constructor(path: string, descriptor: number, mode: OpenMode = 'write') {
     this.path = path;
@@ -140,6 +144,15 @@ export class NodeFile implements OpenFile, Suspendable {
     });
   }
 
+  private async readJob(start: (descriptor: number, then: (error: Error | null, size: number) => void) => void): Promise<number> {
+    this.arrivingUntilMs = Number.POSITIVE_INFINITY;
+    try {
+      return await this.job('read', start);
+    } finally {
+      this.arrivingUntilMs = performance.now() + ARRIVAL_MS;
+    }
+  }
+
   size(): number {
     return attempt('stat', this.path, () => fs.fstatSync(this.descriptor).size);
   }
@@ -160,7 +173,7 @@ export class NodeFile implements OpenFile, Suspendable {
     let done = 0;
     while (done < target.length) {
       const at = done;
-      const read = await this.job<number>('read', (descriptor, then) =>
+      const read = await this.readJob((descriptor, then) =>
         fs.read(descriptor, target, at, target.length - at, position + at, then),
       );
       if (read === 0) break;
@@ -170,7 +183,23 @@ export class NodeFile implements OpenFile, Suspendable {
   }
 
   isInMemory(position: number, size: number): boolean {
-    return systemCalls()?.isInMemory(this.descriptor, position, size) ?? false;
+    const calls = systemCalls();
+    if (calls === null) return false;
+    if (this.arrivingUntilMs > 0 && !this.isBusy && performance.now() > this.arrivingUntilMs) this.arrivingUntilMs = 0;
+    const { descriptor } = this;
+    return this.arrivingUntilMs > 0 ? calls.hasArrived(descriptor, position, size) : calls.isInMemory(descriptor, position, size);
+  }
+
+  async cacheLater(position: number, size: number): Promise<boolean> {
+    const calls = systemCalls();
+    if (calls === null) return false;
+    for (let done = 0; done < size; ) {
+      const at = done;
+      const cached = await this.readJob((descriptor, then) => calls.cache(descriptor, position + at, size - at, then));
+      if (cached === 0) return false;
+      done += cached;
+    }
+    return true;
   }
 
   write(chunks: readonly Buffer[], position: number): void {

@@ -31,8 +31,6 @@ const HEAD_BYTES = 8 * 1024;
 /** The number of pieces that are kept for reuse. If each piece were allocated, the garbage collector would be busy. */
 const SPARE_PIECES = 64;
 const spare: Buffer[] = [];
-/** All reads that only fill the page cache write to this memory, at the same time. Nothing reads it. */
-let unused: Buffer | undefined;
 
 /** The encoding that sockets use for buffers. It is not one of the string encodings. */
 const AS_BYTES: string = 'buffer';
@@ -46,7 +44,7 @@ interface Part {
   readonly range: FileRange;
   position: number;
   readonly end: number;
-  /** The position up to which bytes were read into the page cache, so that the system can send them. */
+  /** The position up to which bytes were loaded into the page cache, so that the system can send them. */
   cachedTo: number;
   /** Keeps the file open until the end of the connection, since the log may be closed before. */
   kept: HeldFile | undefined;
@@ -219,7 +217,7 @@ export class Outgoing {
       const sent = calls.sendFile(socket, file.descriptor, part.position, size);
       part.position += sent;
       this.sentBytes += sent;
-      if (sent < size) this.putReminder(part, file);
+      if (sent < size) this.putReminder(part, file, size - sent);
       return true;
     });
   }
@@ -251,8 +249,8 @@ export class Outgoing {
   }
 
   /** Writes a few bytes of the file through the full socket. When the socket has sent them, it has room for more. */
-  private putReminder(part: Part, file: OpenFile): void {
-    const bytes = Buffer.allocUnsafeSlow(Math.min(REMINDER_BYTES, part.end - part.position));
+  private putReminder(part: Part, file: OpenFile, cachedBytes: number): void {
+    const bytes = Buffer.allocUnsafeSlow(Math.min(REMINDER_BYTES, cachedBytes));
     requireWhole(file, file.read(bytes, part.position), bytes.length);
     part.position += bytes.length;
     this.put(bytes);
@@ -268,18 +266,16 @@ export class Outgoing {
   }
 
   /**
-   * Reads the next bytes in another thread. If the system can send files, they are only read into the page cache, which saves
-   * copies and switches between threads. If they have left the page cache before they were sent, they are read as a piece.
+   * Reads the next bytes in another thread. If the system can send files, they are only loaded into the page cache, which saves
+   * copies and switches between threads. If they are not in the page cache when it is their turn, they are read as a piece.
    */
   private readAhead(part: Part): void {
     const { position, end } = part;
     const reading = part.kept ?? part.range.hold();
     const { file } = reading;
     const onlyCaches = !this.isEncrypted && position >= part.cachedTo && file instanceof NodeFile && systemCalls() !== null;
-    const memory = onlyCaches
-      ? (unused ??= Buffer.allocUnsafeSlow(WINDOW_BYTES))
-      : (spare.pop() ?? Buffer.allocUnsafeSlow(PIECE_BYTES));
-    const size = Math.min(memory.length, end - position);
+    const size = Math.min(onlyCaches ? WINDOW_BYTES : PIECE_BYTES, end - position);
+    const arriving = onlyCaches ? file.cacheLater(position, size).then(() => undefined) : readPiece(file, position, size);
     this.reading = reading;
     const ended = (run: () => void): void => {
       this.reading = undefined;
@@ -287,12 +283,11 @@ export class Outgoing {
       if (isDropped || reading !== part.kept) reading.giveBack();
       if (!isDropped) this.attempt(run);
     };
-    file.readLater(memory.subarray(0, size), position).then(
-      (read) =>
+    arriving.then(
+      (piece) =>
         ended(() => {
-          requireWhole(file, read, size);
-          if (onlyCaches) part.cachedTo = position + size;
-          else this.ahead = { memory, size };
+          if (piece === undefined) part.cachedTo = position + size;
+          else this.ahead = piece;
           if (!this.socketIsBusy) this.workOn();
         }),
       (error: unknown) =>
@@ -339,6 +334,12 @@ const partOf = (range: FileRange): Part => ({
   cachedTo: 0,
   kept: undefined,
 });
+
+async function readPiece(file: OpenFile, position: number, size: number): Promise<Piece> {
+  const memory = spare.pop() ?? Buffer.allocUnsafeSlow(PIECE_BYTES);
+  requireWhole(file, await file.readLater(memory.subarray(0, size), position), size);
+  return { memory, size };
+}
 
 function withFile<T>({ kept, range }: Part, use: (file: OpenFile) => T): T {
   const { file, giveBack } = kept ?? range.hold();

@@ -1,17 +1,24 @@
 /**
- * Linux system calls that Node.js does not offer: sending a file from the page cache, checking whether the file is in the page
- * cache, and locking a file.
+ * Linux system calls that Node.js does not offer: sending a file from the page cache, loading it into the page cache, checking
+ * whether it is there, and locking a file.
  *
  * The package koffi makes these calls. For each architecture, an optional package contains koffi's binary, which is loaded on
  * first use. No call waits for a socket or a lock. No call waits for the disk either, if the caller has checked that the bytes
  * are in the page cache.
  */
-import { existsSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 export interface SystemCalls {
-  /** Whether all these bytes are in the page cache. */
+  /** Whether all these bytes are in the page cache. Pages that the disk is still filling may count, too. */
   isInMemory(file: number, position: number, size: number): boolean;
+  /** Like `isInMemory`, but slower, and pages that the disk is still filling never count. */
+  hasArrived(file: number, position: number, size: number): boolean;
+  /**
+   * Loads bytes of the file into the page cache in another thread. `done` gets the number of bytes that are there now, which is 0
+   * at the end of the file and if the system cannot do this. It gets an error only if the disk fails.
+   */
+  cache(file: number, position: number, size: number, done: (error: Error | null, size: number) => void): void;
   /** Sends bytes of the file. Returns the number of bytes that the socket has accepted; 0 if the socket is full. */
   sendFile(socket: number, file: number, position: number, size: number): number;
   /** Returns the number of bytes accepted. The system may delay them until the next bytes are sent. */
@@ -21,8 +28,16 @@ export interface SystemCalls {
 /** `unknown`: the system or the file system does not support locks. */
 export type SystemLock = 'held' | 'taken' | 'unknown';
 
+type Value = number | Buffer | null;
+
+interface Call {
+  (...values: readonly Value[]): number;
+  /** Makes the call in a disk thread of Node.js. */
+  async(...values: readonly [...Value[], (error: Error | null, result: number) => void]): void;
+}
+
 interface Library {
-  func(declaration: string): (...values: readonly (number | Buffer | null)[]) => number;
+  func(declaration: string): Call;
 }
 
 interface Koffi {
@@ -50,7 +65,7 @@ export function systemCalls(): SystemCalls | null {
 export function loadSystemCalls({ isOld }: { readonly isOld: boolean }): SystemCalls | null {
   try {
     const found = koffi();
-    return found === null ? null : callsOf(found.load(null), isOld);
+    return found === null ? null : callsOf(found, isOld);
   } catch {
     return null;
   }
@@ -72,6 +87,7 @@ export function lockOpenFile(file: number): SystemLock {
 
 const F_OFD_SETLK = 37;
 const F_WRLCK = 1;
+const EIO = 5;
 const EAGAIN = 11;
 const EACCES = 13;
 
@@ -106,25 +122,53 @@ function loadKoffi(load: NodeJS.Require): Koffi {
   return load(`@koromix/koffi-linux-${arch}`) as Koffi;
 }
 
-function callsOf(library: Library, isOld: boolean): SystemCalls {
+function callsOf(found: Koffi, isOld: boolean): SystemCalls {
+  const library = found.load(null);
   const sendfile = library.func('int64 sendfile(int socket, int file, void *position, uint64 size)');
   const send = library.func('int64 send(int socket, void *bytes, uint64 size, int flags)');
   const pageBytes = library.func('int getpagesize()')();
   const countInMemory = isOld ? (): number => -1 : counting(library);
   const areMapped = mapping(library, pageBytes);
   const from = Buffer.alloc(8);
+  const pagesOf = (position: number, size: number): number => Math.ceil(((position % pageBytes) + size) / pageBytes);
+  const hasArrived: SystemCalls['hasArrived'] = (file, position, size) =>
+    areMapped(file, position - (position % pageBytes), pagesOf(position, size));
   return {
     isInMemory: (file, position, size) => {
-      const first = position - (position % pageBytes);
-      const pages = Math.ceil((position + size - first) / pageBytes);
       const count = countInMemory(file, position, size);
-      return count < 0 ? areMapped(file, first, pages) : count === pages;
+      return count < 0 ? hasArrived(file, position, size) : count === pagesOf(position, size);
     },
+    hasArrived,
+    cache: caching(found, sendfile),
     sendFile: (socket, file, position, size) => {
       from.writeBigInt64LE(BigInt(position));
       return Math.max(0, sendfile(socket, file, from, size));
     },
     sendBefore: (socket, bytes) => Math.max(0, send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE)),
+  };
+}
+
+/**
+ * Sends the bytes to /dev/null, which copies nothing. Unlike posix_fadvise(WILLNEED), this tells when the bytes have arrived and
+ * whether the disk has failed. It also fills the page cache with large pages, which takes a sixth of the CPU time.
+ */
+function caching(found: Koffi, sendfile: Call): SystemCalls['cache'] {
+  return (file, position, size, done) => {
+    let nowhere: number;
+    try {
+      nowhere = openSync('/dev/null', constants.O_WRONLY);
+    } catch {
+      return done(null, 0);
+    }
+    const from = Buffer.alloc(8);
+    from.writeBigInt64LE(BigInt(position));
+    sendfile.async(nowhere, file, from, size, (error, sent) => {
+      const hasFailed = error === null && sent < 0 && found.errno() === EIO;
+      closeSync(nowhere);
+      if (hasFailed) return done(Object.assign(new Error('the disk has failed'), { code: 'EIO' }), 0);
+      // The system has advanced `from`. Reading it here also keeps its memory until the call has ended.
+      done(null, Number(from.readBigInt64LE()) - position);
+    });
   };
 }
 

@@ -90,16 +90,16 @@ describe('A response with file ranges', () => {
     close: () => undefined,
   });
 
-  /** The same file, which is not in the page cache until it is read. The page cache loses every third read immediately. */
+  /** The same file, which is not in the page cache until it is loaded. The page cache loses every third load immediately. */
   function uncached(): OpenFile {
     const one = new NodeFile(file.path, (file as NodeFile).descriptor);
-    let [from, to, reads] = [0, 0, 0];
+    let [from, to, loads] = [0, 0, 0];
     return Object.assign(one, {
       isInMemory: (position: number, size: number): boolean => position >= from && position + size <= to,
-      readLater: async (target: Buffer, position: number): Promise<number> => {
-        const read = await file.readLater(target, position);
-        [from, to] = reads++ % 3 === 0 ? [0, 0] : [position, position + read];
-        return read;
+      cacheLater: async (position: number, size: number): Promise<boolean> => {
+        await file.cacheLater?.(position, size);
+        [from, to] = loads++ % 3 === 0 ? [0, 0] : [position, position + size];
+        return true;
       },
     });
   }

@@ -2,6 +2,7 @@ import { closeSync, ftruncateSync, mkdtempSync, openSync, rmSync, writeSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { NodeFiles } from '../../src/world/node-files.ts';
 import { loadSystemCalls } from '../../src/world/node-system-calls.ts';
 
 const MIB = 1 << 20;
@@ -40,6 +41,16 @@ describe('Linux system calls', () => {
       );
     });
   }
+
+  it('load bytes into the page cache, up to the end of the file', async () => {
+    const opened = new NodeFiles().open(join(directory, 'file'), 'read');
+    const isLoaded = await opened.cacheLater?.(MIB + 5000, 70_000);
+    const isInMemory = opened.isInMemory(MIB + 5000, 70_000);
+    const isLoadedBeyond = await opened.cacheLater?.(2 * MIB - 1, 2);
+    opened.close();
+    const isLinux = process.platform === 'linux';
+    expect([isLoaded, isInMemory, isLoadedBeyond]).to.deep.equal([isLinux, isLinux, false]);
+  });
 
   it('send nothing if the target is not a socket', () => {
     const calls = loadSystemCalls({ isOld: false });
