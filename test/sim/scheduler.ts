@@ -156,6 +156,8 @@ export const EXACT: ClockError = { aheadMs: 0, rate: 1 };
  */
 export class SimulatedClock implements Clock {
   isRunning = true;
+  /** So small that ordinary requests give way, and other events and crashes happen in the middle of their work. */
+  readonly sliceItems = 3;
   /** Resolves when the process exits or dies. */
   readonly ended: Promise<void>;
   private end: () => void = () => undefined;

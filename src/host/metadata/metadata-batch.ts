@@ -6,9 +6,11 @@ import {
   readMetadataRecord,
   writeMetadataRecord,
 } from '../../wire/metadata-record.ts';
-import { buildBatch } from '../../wire/record-batch-builder.ts';
+import { assembleBatch, buildBatch, packRecord } from '../../wire/record-batch-builder.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { recordsOf } from '../../wire/record.ts';
+import { eachRecordOf, recordsOf } from '../../wire/record.ts';
+import { Writer } from '../../wire/writer.ts';
+import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 
 export interface Entry<R> {
   readonly offset: number;
@@ -38,18 +40,36 @@ export function inBatches(drafts: readonly MetadataRecordDraft[], hasTransaction
   ];
 }
 
-/** Encodes one batch of metadata records. Also returns the records as readers of the log will decode them. */
-export function metadataBatch(
-  drafts: readonly MetadataRecordDraft[],
-  place: BatchPlace,
-): { readonly bytes: Buffer; readonly records: readonly MetadataRecord[] } {
-  const values = drafts.map((draft) => writeMetadataRecord(draft, 0));
-  const bytes = buildBatch({
-    baseOffset: place.baseOffset,
-    partitionLeaderEpoch: place.leaderEpoch,
-    records: values.map((value) => ({ key: null, value, timestamp: place.nowMs })),
+export interface EncodedBatch {
+  readonly bytes: Buffer;
+  /** The records as readers of the log will decode them. */
+  readonly records: readonly MetadataRecord[];
+}
+
+export function metadataBatch(drafts: readonly MetadataRecordDraft[], place: BatchPlace): EncodedBatch {
+  return atOnce(encodingBatch(drafts, place));
+}
+
+export function* encodingBatch(drafts: readonly MetadataRecordDraft[], place: BatchPlace): Stepwise<EncodedBatch> {
+  const { baseOffset, leaderEpoch, nowMs } = place;
+  if (drafts.length === 0) throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
+  const w = new Writer();
+  const records: MetadataRecord[] = [];
+  for (const draft of drafts) {
+    const value = writeMetadataRecord(draft, 0);
+    packRecord(w, { key: null, value, timestamp: nowMs }, records.length, 0);
+    records.push(readMetadataRecord(value));
+    yield;
+  }
+  const bytes = assembleBatch(w.concat(), {
+    baseOffset,
+    partitionLeaderEpoch: leaderEpoch,
+    lastOffsetDelta: records.length - 1,
+    count: records.length,
+    baseTimestamp: nowMs,
+    maxTimestamp: nowMs,
   });
-  return { bytes, records: values.map(readMetadataRecord) };
+  return { bytes, records };
 }
 
 export function controlBatch(drafts: readonly ControlRecordDraft[], place: BatchPlace): Buffer {
@@ -63,10 +83,17 @@ export function controlBatch(drafts: readonly ControlRecordDraft[], place: Batch
 
 /** Throws DecodeError for an unknown record type: the log was written by a newer version. */
 export function metadataEntries(batch: RecordBatch): Entry<MetadataRecord>[] {
-  return recordsOf(batch).map(({ offset, value }) => {
+  return atOnce(decodingBatch(batch));
+}
+
+export function* decodingBatch(batch: RecordBatch): Stepwise<Entry<MetadataRecord>[]> {
+  const entries: Entry<MetadataRecord>[] = [];
+  for (const { offset, value } of eachRecordOf(batch)) {
     if (value === null) throw new Error(`the metadata log has a record without a value at offset ${offset}`);
-    return { offset, record: readMetadataRecord(value) };
-  });
+    entries.push({ offset, record: readMetadataRecord(value) });
+    yield;
+  }
+  return entries;
 }
 
 /** Skips unknown record types. */

@@ -4,7 +4,8 @@
  *
  * Invariants:
  * - Records reach the images only through replay.
- * - Every decision is based on an image that includes all earlier records.
+ * - Every decision is based on an image that includes all earlier records. A large operation is decided, encoded and applied to
+ *   `ahead` in slices, and later operations wait for it.
  * - `image` changes only after records are synced and partitions are prepared. Listeners are called in the same turn, before the
  *   reply.
  * - The leader epoch increases on every startup.
@@ -17,9 +18,9 @@ import { BrokerSessions } from '../../machine/metadata/broker-sessions.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { type DescribedConfigs, describedConfigs } from '../../machine/metadata/config-description.ts';
 import type { BrokerRegistration } from '../../machine/metadata/broker-operations.ts';
-import { type ControllerOperation, type ControllerOperations, step } from '../../machine/metadata/controller.ts';
+import { type ControllerOperation, type ControllerOperations, deciding, step } from '../../machine/metadata/controller.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import type { Decision, PartitionChangeQuota } from '../../machine/metadata/decision.ts';
+import { type Deciding, type Decision, decisionOf, type PartitionChangeQuota } from '../../machine/metadata/decision.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { type ConfigResource, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
@@ -34,8 +35,9 @@ import { randomUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import type { Clock } from '../../world/clock.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
+import { DecisionQueue } from './decision-queue.ts';
 import { bootstrapRecords } from './metadata-bootstrap.ts';
-import { controlBatch, controlEntries, inBatches, metadataBatch } from './metadata-batch.ts';
+import { controlBatch, controlEntries, type EncodedBatch, encodingBatch, inBatches } from './metadata-batch.ts';
 import { METADATA_LOG_CONFIG, checkFeatures, checkVoters, type LoadedMetadata, loadMetadata } from './metadata-loading.ts';
 import { DEFAULT_SNAPSHOT_RULES, MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
 import type { MetadataState } from './metadata-state.ts';
@@ -43,6 +45,7 @@ import { commitGroups, type Pending } from './pending-operations.ts';
 import { type ControllerEndpoint, dynamicQuorum, leaderChange, onlyVoter } from './quorum-records.ts';
 import { writeQuorumState } from './quorum-state.ts';
 import { asError } from '../../basics/thrown.ts';
+import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 
 export interface MetadataLogOptions {
   readonly files: Files;
@@ -85,6 +88,7 @@ export class MetadataLog implements Controller, Metadata {
   readonly #listeners: MetadataListener[] = [];
   readonly #preparations: MetadataPreparation[] = [];
   readonly #sessions: BrokerSessions;
+  readonly #decisions: DecisionQueue;
   /** Raised if clients may know an earlier topic of the same name, since they would ignore the new topic's metadata. */
   firstLeaderEpoch = 0;
   #onCommitted: () => void = () => undefined;
@@ -98,6 +102,7 @@ export class MetadataLog implements Controller, Metadata {
     this.#o = o;
     this.log = log;
     this.#state = state;
+    this.#decisions = new DecisionQueue(o.clock);
     this.#sessions = new BrokerSessions(o.brokerConfigs.int('broker.session.timeout.ms'));
     this.#snapshots = new MetadataSnapshots(
       {
@@ -178,14 +183,14 @@ export class MetadataLog implements Controller, Metadata {
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
     const { isControllerListener, mayChangePartitions } = origin ?? {};
-    return this.decide((around) => step(operation, request, { ...around, isControllerListener }), mayChangePartitions);
+    return this.#perform(() =>
+      deciding(operation, request, { ...this.#operationContext(mayChangePartitions), isControllerListener }),
+    );
   }
 
   /** Like `submit`, for decisions that no client requests. */
-  decide<Reply>(decision: (around: AroundTopics) => Decision<Reply>, mayChangePartitions?: PartitionChangeQuota): Promise<Reply> {
-    if (this.failure !== undefined) return Promise.reject(this.failure);
-    if (this.#stopped) return Promise.reject(new Error('the metadata log is stopped'));
-    return this.#perform(decision(this.#operationContext(mayChangePartitions)));
+  decide<Reply>(decision: (around: AroundTopics) => Decision<Reply>): Promise<Reply> {
+    return this.#perform(() => decision(this.#operationContext()));
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
@@ -258,12 +263,13 @@ export class MetadataLog implements Controller, Metadata {
 
   /** Registers this broker again, with its directories, after an upgrade to a metadata.version that supports directory ids. */
   #amendRegistration(): void {
-    const { ahead } = this.#state;
-    const own = ahead.brokers.get(this.#o.nodeId);
-    if (own === undefined || own.logDirs.length > 0 || !hasDirectories(ahead)) return;
-    const registration = this.#registration(own.incarnationId);
+    const amended = this.decide((around): Decision<unknown> => {
+      const own = around.image.brokers.get(this.#o.nodeId);
+      if (own === undefined || own.logDirs.length > 0 || !hasDirectories(around.image)) return { records: [], reply: null };
+      return step('registerBroker', this.#registration(own.incarnationId), around);
+    });
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
-    this.#perform(step('registerBroker', registration, this.#operationContext())).catch(() => undefined);
+    amended.catch(() => undefined);
   }
 
   #appendControlRecords(records: readonly ControlRecordDraft[]): void {
@@ -278,26 +284,26 @@ export class MetadataLog implements Controller, Metadata {
   /** Appends and applies records immediately. Only for use in `open`, which syncs them at the end. */
   #appendNow(drafts: readonly MetadataRecordDraft[]): void {
     if (drafts.length === 0) return;
-    const records = this.#append(drafts, new MetadataChanges());
+    const records = atOnce(this.#append(drafts, new MetadataChanges()));
     const lastOffset = this.log.logEndOffset - 1;
     const end = { lastOffset, epoch: this.leaderEpoch, timestampMs: this.#o.clock.now() };
     this.#state.commit(records, new MetadataChanges(), end);
   }
 
-  #append(drafts: readonly MetadataRecordDraft[], upcoming: MetadataChanges): readonly MetadataRecord[] {
-    const appended: MetadataRecord[] = [];
+  *#append(drafts: readonly MetadataRecordDraft[], upcoming: MetadataChanges): Stepwise<readonly MetadataRecord[]> {
+    const { leaderEpoch } = this;
     const nowMs = this.#o.clock.now();
+    const batches: EncodedBatch[] = [];
+    let baseOffset = this.log.logEndOffset;
     for (const batchDrafts of inBatches(drafts, hasTransactions(this.#state.ahead))) {
-      const { bytes, records } = metadataBatch(batchDrafts, {
-        baseOffset: this.log.logEndOffset,
-        leaderEpoch: this.leaderEpoch,
-        nowMs,
-      });
-      const lastOffset = this.#appendBatch(bytes);
-      this.#state.append(records, upcoming, lastOffset, this.leaderEpoch);
-      for (const record of records) appended.push(record);
+      batches.push(yield* encodingBatch(batchDrafts, { baseOffset, leaderEpoch, nowMs }));
+      baseOffset += batchDrafts.length;
     }
-    return appended;
+    if (this.failure !== undefined) throw this.failure;
+    for (const { bytes } of batches) this.#appendBatch(bytes);
+    const records = batches.flatMap((batch) => batch.records);
+    yield* this.#state.append(records, upcoming, baseOffset - 1, leaderEpoch);
+    return records;
   }
 
   #appendBatch(bytes: Buffer): number {
@@ -307,21 +313,37 @@ export class MetadataLog implements Controller, Metadata {
     return appended.lastOffset;
   }
 
+  /** Calls `decide` after all earlier operations are appended, which is usually at once. */
+  #perform<Reply>(decide: () => Deciding<Reply>): Promise<Reply> {
+    if (this.failure !== undefined) return Promise.reject(this.failure);
+    if (this.#stopped) return Promise.reject(new Error('the metadata log is stopped'));
+    return new Promise((resolve, reject) => this.#decisions.add(this.#performing(decide, resolve, reject), reject));
+  }
+
   /** Even a decision without records may depend on uncommitted records, so its reply waits for all earlier operations. */
-  async #perform<Reply>({ records, reply, kraftVersion }: Decision<Reply>): Promise<Reply> {
+  *#performing<Reply>(
+    decide: () => Deciding<Reply>,
+    resolve: (reply: Reply) => void,
+    reject: (failure: Error) => void,
+  ): Stepwise {
+    const { records, reply, kraftVersion } = yield* decisionOf(decide());
+    if (this.failure !== undefined) throw this.failure;
     const isAppended = records.length > 0 || kraftVersion !== undefined;
-    if (!isAppended && this.#pending.length === 0 && !this.#committing) return reply;
+    if (!isAppended && this.#pending.length === 0 && !this.#committing) return resolve(reply);
     if (kraftVersion !== undefined) this.#appendControlRecords(dynamicQuorum(kraftVersion, this.#votersAt(kraftVersion)));
     const changes = new MetadataChanges();
-    const applied = records.length === 0 ? [] : this.#append(records, changes);
-    const upcoming = changes.list;
+    const applied = records.length === 0 ? [] : yield* this.#append(records, changes);
     const lastOffset = this.log.logEndOffset - 1;
-    await new Promise<void>((resolve, reject) => {
-      const settle = (failure?: Error): void => (failure === undefined ? resolve() : reject(failure));
-      this.#pending.push({ records: applied, upcoming, isAppended, lastOffset, timestampMs: this.#o.clock.now(), settle });
-      this.#wake();
+    const settle = (failure?: Error): void => (failure === undefined ? resolve(reply) : reject(failure));
+    this.#pending.push({
+      records: applied,
+      upcoming: changes.list,
+      isAppended,
+      lastOffset,
+      timestampMs: this.#o.clock.now(),
+      settle,
     });
-    return reply;
+    this.#wake();
   }
 
   #wake(): void {
@@ -336,6 +358,8 @@ export class MetadataLog implements Controller, Metadata {
       const group = this.#pending;
       this.#pending = [];
       try {
+        // An operation can arrive here after a failure during its last slices.
+        if (this.#failure !== undefined) throw this.#failure;
         if (group.some(({ isAppended }) => isAppended)) await this.log.flush();
         for (const step of commitGroups(group)) {
           await this.#commit(step);

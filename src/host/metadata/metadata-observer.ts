@@ -26,6 +26,7 @@ import { readSnapshot, removeLeftovers, type SnapshotId, snapshotName, snapshots
 import { DEFAULT_SNAPSHOT_RULES, MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
+import { inSlices, Slices } from '../../world/slices.ts';
 
 export interface MetadataObserverOptions {
   readonly files: Files;
@@ -269,13 +270,15 @@ export class MetadataObserver {
 
   async #apply(upTo: number): Promise<void> {
     if (upTo <= this.#appliedOffset) return;
+    const pace = new Slices(this.#o.clock);
     for await (const batch of this.log.batches(this.#appliedOffset)) {
       if (batch.lastOffset >= upTo) break;
+      const upcoming = new MetadataChanges();
+      const records = await inSlices(this.#state.preview(batch, this.#appliedOffset, upcoming), pace);
       while (this.#held !== undefined) await this.#held;
-      const upcoming = this.#state.preview(batch, this.#appliedOffset);
-      if (upcoming.length > 0) for (const prepare of this.#preparations) await prepare(upcoming, this.#state.ahead);
+      if (upcoming.list.length > 0) for (const prepare of this.#preparations) await prepare(upcoming.list, this.#state.ahead);
       const changes = new MetadataChanges();
-      this.#state.follow(batch, this.#appliedOffset, changes);
+      this.#state.follow(batch, this.#appliedOffset, records, changes);
       this.#appliedOffset = batch.lastOffset + 1;
       await this.#publish(changes);
     }
@@ -312,12 +315,13 @@ export class MetadataObserver {
     log.setHighWatermark(id.endOffset);
     const next = new MetadataState();
     loadSnapshot(next, batches, id);
-    while (this.#held !== undefined) await this.#held;
     const { committed, committedTimestampMs: timestampMs } = next;
     const { offset: lastOffset, epoch } = committed;
-    const records = this.#state.recordsTo(next);
+    const pace = new Slices(this.#o.clock);
+    const records = await inSlices(this.#state.recordsTo(next), pace);
     const upcoming = new MetadataChanges();
-    this.#state.append(records, upcoming, lastOffset, epoch);
+    await inSlices(this.#state.append(records, upcoming, lastOffset, epoch), pace);
+    while (this.#held !== undefined) await this.#held;
     if (upcoming.list.length > 0) for (const prepare of this.#preparations) await prepare(upcoming.list, this.#state.ahead);
     const changes = new MetadataChanges();
     this.#state.commit(records, changes, { lastOffset, epoch, timestampMs });

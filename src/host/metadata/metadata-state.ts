@@ -6,13 +6,14 @@
  */
 import { differenceRecords } from '../../machine/metadata/image-difference.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
-import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
+import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
 import type { ControlRecord } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { controlEntries, metadataEntries } from './metadata-batch.ts';
+import { forEach, type Stepwise } from '../../basics/stepwise.ts';
+import { controlEntries, decodingBatch, metadataEntries } from './metadata-batch.ts';
 import type { SnapshotId } from './metadata-snapshot.ts';
 
 export class MetadataState {
@@ -55,36 +56,30 @@ export class MetadataState {
     this.committedTimestampMs = batch.maxTimestamp;
   }
 
-  /** Returns the changes that `follow` will make to `committed`, and applies them to `ahead`. */
-  preview(batch: RecordBatch, from: number): readonly MetadataChange[] {
+  /** Applies a committed batch to `ahead` on an observer, from offset `from` on. Returns its records, for `follow`. */
+  *preview(batch: RecordBatch, from: number, upcoming: MetadataChanges): Stepwise<readonly MetadataRecord[]> {
     if (batch.isControl) return [];
-    const changes = new MetadataChanges();
-    const records = metadataEntries(batch).flatMap(({ offset, record }) => (offset < from ? [] : [record]));
-    this.append(records, changes, batch.lastOffset, batch.partitionLeaderEpoch);
-    return changes.list;
+    const entries = yield* decodingBatch(batch);
+    const records = entries.filter(({ offset }) => offset >= from).map(({ record }) => record);
+    yield* this.append(records, upcoming, batch.lastOffset, batch.partitionLeaderEpoch);
+    return records;
   }
 
-  /** Replays a committed batch on an observer, from offset `from` on. */
-  follow(batch: RecordBatch, from: number, changes: MetadataChanges): void {
-    if (batch.isControl) {
-      for (const { offset, record } of controlEntries(batch)) if (offset >= from) this.control(record);
-    } else {
-      for (const { offset, record } of metadataEntries(batch)) {
-        if (offset >= from) this.#committedReplay.replay(record, changes);
-      }
-    }
-    this.committed.offset = batch.lastOffset;
-    this.committed.epoch = batch.partitionLeaderEpoch;
-    this.committedTimestampMs = batch.maxTimestamp;
+  /** Applies the same batch to `committed`. */
+  follow(batch: RecordBatch, from: number, records: readonly MetadataRecord[], changes: MetadataChanges): void {
+    if (batch.isControl) for (const { offset, record } of controlEntries(batch)) if (offset >= from) this.control(record);
+    const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs } = batch;
+    this.commit(records, changes, { lastOffset, epoch, timestampMs });
   }
 
   /** The records that lead to the image of a snapshot. Only for observers, whose two images are equal. */
-  recordsTo(snapshot: MetadataState): readonly MetadataRecord[] {
+  *recordsTo(snapshot: MetadataState): Stepwise<readonly MetadataRecord[]> {
     this.#aheadReplay = new MetadataReplay(this.ahead);
     this.#committedReplay = new MetadataReplay(this.committed);
-    return differenceRecords(this.committed, snapshot.committed).map((draft) =>
-      readMetadataRecord(writeMetadataRecord(draft, 0)),
-    );
+    const records: MetadataRecord[] = [];
+    const drafts = differenceRecords(this.committed, snapshot.committed);
+    yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
+    return records;
   }
 
   /** Adopts the control records of a snapshot, which `recordsTo` does not return. */
@@ -99,12 +94,13 @@ export class MetadataState {
     else if (record.kind === 'LeaderChange') this.voterIds = record.value.voters.map((voter) => voter.voterId);
   }
 
-  append(records: readonly MetadataRecord[], changes: MetadataChanges, lastOffset: number, epoch: number): void {
-    for (const record of records) this.#aheadReplay.replay(record, changes);
+  *append(records: readonly MetadataRecord[], changes: MetadataChanges, lastOffset: number, epoch: number): Stepwise {
+    yield* this.#aheadReplay.replayAll(records, changes);
     this.ahead.offset = lastOffset;
     this.ahead.epoch = epoch;
   }
 
+  /** Takes one step, so that handlers never see half a change. */
   commit(
     records: readonly MetadataRecord[],
     changes: MetadataChanges,

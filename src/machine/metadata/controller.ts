@@ -14,7 +14,7 @@ import { registerRemoteBroker } from './broker-registration.ts';
 import { fenceBroker, registerBroker, unfenceBroker, unregisterBroker } from './broker-operations.ts';
 import { alterConfigs, incrementalAlterConfigs } from './config-operations.ts';
 import { registerController, unregisterController } from './controller-operations.ts';
-import type { Decision, Surroundings } from './decision.ts';
+import { type Deciding, type Decision, decisionOf, type Surroundings } from './decision.ts';
 import {
   createDelegationToken,
   expireDelegationToken,
@@ -29,6 +29,7 @@ import { alterClientQuotas } from './quota-operations.ts';
 import { alterPartitionReassignments } from './reassignment-operations.ts';
 import { alterUserScramCredentials } from './scram-operations.ts';
 import { createPartitions, createTopics, deleteTopics } from './topic-operations.ts';
+import { atOnce } from '../../basics/stepwise.ts';
 
 const OPERATIONS = {
   createTopics,
@@ -67,11 +68,13 @@ const OPERATIONS = {
 
 export type ControllerOperation = keyof typeof OPERATIONS;
 
+type ReplyOf<Result> = Result extends Deciding<infer Reply> ? Reply : never;
+
 /** Request and reply type of every operation. */
 export type ControllerOperations = {
   readonly [K in ControllerOperation]: {
     request: Parameters<(typeof OPERATIONS)[K]>[0];
-    reply: ReturnType<(typeof OPERATIONS)[K]>['reply'];
+    reply: ReplyOf<ReturnType<(typeof OPERATIONS)[K]>>;
   };
 };
 
@@ -79,7 +82,7 @@ type Steps = {
   readonly [K in ControllerOperation]: (
     request: ControllerOperations[K]['request'],
     around: Surroundings,
-  ) => Decision<ControllerOperations[K]['reply']>;
+  ) => Deciding<ControllerOperations[K]['reply']>;
 };
 
 /** Decides one request. Throws only on a broken invariant: client errors are in the reply. */
@@ -88,6 +91,15 @@ export function step<K extends ControllerOperation>(
   request: ControllerOperations[K]['request'],
   around: Surroundings,
 ): Decision<ControllerOperations[K]['reply']> {
+  return atOnce(decisionOf(deciding(operation, request, around)));
+}
+
+/** Like `step`, but the caller may pause between the items of a large request. */
+export function deciding<K extends ControllerOperation>(
+  operation: K,
+  request: ControllerOperations[K]['request'],
+  around: Surroundings,
+): Deciding<ControllerOperations[K]['reply']> {
   const steps: Steps = OPERATIONS;
   return steps[operation](request, around);
 }

@@ -1,6 +1,7 @@
 /** Input and output of every controller operation. Operations do not change the image themselves. */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import type { Stepwise } from '../../basics/stepwise.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { MetadataImage } from './image.ts';
 
@@ -44,4 +45,11 @@ export interface Decision<Reply> {
   readonly reply: Reply;
   /** New finalized level of kraft.version, written before the records. */
   readonly kraftVersion?: number | undefined;
+}
+
+/** An operation on many items is a generator. The image must not change until it has returned. */
+export type Deciding<Reply> = Decision<Reply> | Stepwise<Decision<Reply>>;
+
+export function* decisionOf<Reply>(deciding: Deciding<Reply>): Stepwise<Decision<Reply>> {
+  return 'records' in deciding ? deciding : yield* deciding;
 }

@@ -7,17 +7,18 @@
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiError } from '../../wire/api-error.ts';
+import type { Stepwise } from '../../basics/stepwise.ts';
 import type { Surroundings } from './decision.ts';
 import { MAX_RECORDS_PER_OPERATION, THROTTLED, TOO_LARGE } from './operation-errors.ts';
-import { isCordoned, newPartition, placeReplicas } from './replica-placement.ts';
+import { isCordoned, newPartition, type Placement, placeReplicas } from './replica-placement.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
-export type NewPartitions = readonly PartitionImage[] | ApiError;
+export type NewPartitions = Stepwise<readonly PartitionImage[] | ApiError>;
 
 const failed = (error: ErrorCode, message: string): ApiError => ({ error, message });
 
 /** Partitions of a new topic, placed by the controller. */
-export function placedPartitions(topic: Request<'createTopics'>['topics'][number], around: Surroundings): NewPartitions {
+export function* placedPartitions(topic: Request<'createTopics'>['topics'][number], around: Surroundings): NewPartitions {
   if (topic.replicationFactor < -1 || topic.replicationFactor === 0) {
     return failed(
       ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -30,29 +31,31 @@ export function placedPartitions(topic: Request<'createTopics'>['topics'][number
   const count = topic.numPartitions === -1 ? around.brokerConfigs.int('num.partitions') : topic.numPartitions;
   const factor =
     topic.replicationFactor === -1 ? around.brokerConfigs.int('default.replication.factor') : topic.replicationFactor;
-  const placement = placeReplicas(count, factor, around);
+  const placement = placeReplicas(factor, around);
   if ('error' in placement) {
     const message = `Unable to replicate the partition ${factor} time(s): ${placement.message}`;
     return failed(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
-  return partitionsOn(placement, 0, around);
+  return yield* partitionsOn(placement, 0, count, around);
 }
 
-function partitionsOn(placed: readonly (readonly number[])[], firstIndex: number, around: Surroundings): NewPartitions {
+function* partitionsOn(place: Placement, firstIndex: number, count: number, around: Surroundings): NewPartitions {
   const partitions: PartitionImage[] = [];
-  for (const [i, replicas] of placed.entries()) {
+  for (let i = 0; i < count; i++) {
+    const replicas = place();
     const partition = newPartition(firstIndex + i, replicas, around);
     if (partition === undefined) {
       const message = `Unable to replicate the partition ${replicas.length} time(s): All brokers are currently fenced or in controlled shutdown.`;
       return failed(ErrorCode.INVALID_REPLICATION_FACTOR, message);
     }
     partitions.push(partition);
+    yield;
   }
   return partitions;
 }
 
 /** Partitions of a new topic, on the brokers that the request specifies. */
-export function manualPartitions(topic: Request<'createTopics'>['topics'][number], around: Surroundings): NewPartitions {
+export function* manualPartitions(topic: Request<'createTopics'>['topics'][number], around: Surroundings): NewPartitions {
   const unset = (what: string): string => `A manual partition assignment was specified, but ${what} not set to -1.`;
   if (topic.replicationFactor !== -1) return failed(ErrorCode.INVALID_REQUEST, unset('replication factor was'));
   if (topic.numPartitions !== -1) return failed(ErrorCode.INVALID_REQUEST, unset('numPartitions was'));
@@ -67,6 +70,7 @@ export function manualPartitions(topic: Request<'createTopics'>['topics'][number
     if ('error' in made) return made;
     byIndex.set(partitionIndex, made);
     factor = brokerIds.length;
+    yield;
   }
   const partitions: PartitionImage[] = [];
   for (let index = 0; index < byIndex.size; index++) {
@@ -114,7 +118,7 @@ export function assignmentProblem(brokerIds: readonly number[], factor: number |
   );
 }
 
-export function addedPartitions(
+export function* addedPartitions(
   topic: Request<'createPartitions'>['topics'][number],
   image: TopicImage,
   around: Surroundings,
@@ -135,12 +139,12 @@ export function addedPartitions(
   }
   if (!around.mayChangePartitions(additional)) return THROTTLED;
   const factor = image.partitions.get(0)?.replicas.length ?? 1;
-  if (topic.assignments !== null) return assignedPartitions(topic.assignments, existing, factor, around);
-  const placement = placeReplicas(additional, factor, around);
-  return 'error' in placement ? placement : partitionsOn(placement, existing, around);
+  if (topic.assignments !== null) return yield* assignedPartitions(topic.assignments, existing, factor, around);
+  const placement = placeReplicas(factor, around);
+  return 'error' in placement ? placement : yield* partitionsOn(placement, existing, additional, around);
 }
 
-function assignedPartitions(
+function* assignedPartitions(
   assignments: readonly { readonly brokerIds: readonly number[] }[],
   firstIndex: number,
   factor: number,
@@ -151,6 +155,7 @@ function assignedPartitions(
     const made = manualPartition(firstIndex + i, brokerIds, factor, around);
     if ('error' in made) return made;
     partitions.push(made);
+    yield;
   }
   return partitions;
 }

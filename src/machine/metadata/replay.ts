@@ -3,6 +3,7 @@
  * end, or dropped if it is aborted. A snapshot contains no transactions, so loading a snapshot drops an open transaction.
  */
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
+import type { Stepwise } from '../../basics/stepwise.ts';
 import type { MetadataImage } from './image.ts';
 import type { MetadataChanges } from './metadata-change.ts';
 
@@ -21,18 +22,33 @@ export class MetadataReplay {
 
   /** Throws when the records of transactions are out of order. */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
+    for (const due of this.#dueAfter(record)) this.#image.apply(due, changes);
+  }
+
+  /** Others can see half a change at each `yield`, so this is not for an image that handlers read. */
+  *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): Stepwise {
+    for (const record of records) {
+      for (const due of this.#dueAfter(record)) {
+        this.#image.apply(due, changes);
+        yield;
+      }
+    }
+  }
+
+  #dueAfter(record: MetadataRecord): readonly MetadataRecord[] {
+    const pending = this.#pending;
     if (record.kind === 'BeginTransactionRecord') {
-      if (this.#pending !== undefined) throw new Error('the metadata log begins a transaction inside a transaction');
+      if (pending !== undefined) throw new Error('the metadata log begins a transaction inside a transaction');
       this.#pending = [];
-    } else if (record.kind === 'EndTransactionRecord' || record.kind === 'AbortTransactionRecord') {
-      const pending = this.#pending;
+      return [];
+    }
+    if (record.kind === 'EndTransactionRecord' || record.kind === 'AbortTransactionRecord') {
       if (pending === undefined) throw new Error(`the metadata log has ${record.kind} outside a transaction`);
       this.#pending = undefined;
-      if (record.kind === 'EndTransactionRecord') for (const held of pending) this.#image.apply(held, changes);
-    } else if (this.#pending === undefined) {
-      this.#image.apply(record, changes);
-    } else {
-      this.#pending.push(record);
+      return record.kind === 'EndTransactionRecord' ? pending : [];
     }
+    if (pending === undefined) return [record];
+    pending.push(record);
+    return [];
   }
 }

@@ -8,18 +8,16 @@ import { ReplicaStripes } from './replica-stripes.ts';
 import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from '../../wire/directory-id.ts';
 import type { PartitionImage } from './topic-image.ts';
 
-/** The replicas of `partitionCount` new partitions, preferred leader first. */
-export function placeReplicas(
-  partitionCount: number,
-  replicationFactor: number,
-  around: Surroundings,
-): readonly (readonly number[])[] | ApiError {
+/** Returns the replicas of one new partition at each call, preferred leader first. */
+export type Placement = () => readonly number[];
+
+export function placeReplicas(replicationFactor: number, around: Surroundings): Placement | ApiError {
   const usable = [...around.image.brokers.values()].filter((broker) => !isShuttingDown(broker) && !isCordoned(broker));
   const unfenced = usable.filter((broker) => !broker.fenced).length;
   const message = placementProblem(replicationFactor, unfenced, usable.length);
   if (message !== null) return { error: ErrorCode.INVALID_REPLICATION_FACTOR, message };
   const stripes = new ReplicaStripes(usable, (bound) => around.below(bound));
-  return Array.from({ length: partitionCount }, () => stripes.next(replicationFactor));
+  return () => stripes.next(replicationFactor);
 }
 
 /**

@@ -20,6 +20,7 @@ import { partitionRecord, recordVersions } from './record-versions.ts';
 import { createdTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
 import { CLUSTER_METADATA_TOPIC, isDeviceName, topicNameError } from '../../wire/topic-name.ts';
+import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
@@ -41,7 +42,7 @@ type NewTopic = Request<'createTopics'>['topics'][number];
 type TopicResult = Response<'createTopics'>['topics'][number];
 
 /** Results start with the topics that were validated, in request order. Duplicate and prohibited names follow. */
-export function createTopics(request: Request<'createTopics'>, around: AroundTopics): Decision<TopicResult[]> {
+export function* createTopics(request: Request<'createTopics'>, around: AroundTopics): Stepwise<Decision<TopicResult[]>> {
   const duplicates = repeated(request.topics.map((topic) => topic.name));
   const candidates = request.topics.filter(({ name }) => !duplicates.has(name) && name !== CLUSTER_METADATA_TOPIC);
   const defaultPartitions = around.brokerConfigs.int('num.partitions');
@@ -51,7 +52,11 @@ export function createTopics(request: Request<'createTopics'>, around: AroundTop
   }
   const records: MetadataRecordDraft[] = [];
   const taken = takenNames(around);
-  const results: TopicResult[] = candidates.map((topic) => createTopic(topic, records, around, taken));
+  const results: TopicResult[] = [];
+  for (const topic of candidates) {
+    results.push(yield* createTopic(topic, records, around, taken));
+    yield;
+  }
   if (records.length > MAX_RECORDS_PER_OPERATION) {
     return { records: [], reply: request.topics.map(({ name }) => failedTopic(name, TOO_LARGE)) };
   }
@@ -71,13 +76,18 @@ function refusedIfTooLong(results: TopicResult[]): TopicResult[] {
   return results.map(({ name }) => failedTopic(name, { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }));
 }
 
-function createTopic(topic: NewTopic, records: MetadataRecordDraft[], around: AroundTopics, taken: TakenNames): TopicResult {
+function* createTopic(
+  topic: NewTopic,
+  records: MetadataRecordDraft[],
+  around: AroundTopics,
+  taken: TakenNames,
+): Stepwise<TopicResult> {
   const { name } = topic;
   const refusal = nameProblem(name, around) ?? diskProblem(name, around, taken);
   if (refusal !== null) return failedTopic(name, refusal);
   const configs = checkedTopicConfigs(topic, around);
   if ('error' in configs) return failedTopic(name, configs);
-  const placed = topic.assignments.length > 0 ? manualPartitions(topic, around) : placedPartitions(topic, around);
+  const placed = yield* topic.assignments.length > 0 ? manualPartitions(topic, around) : placedPartitions(topic, around);
   if ('error' in placed) return failedTopic(name, placed);
   if (!around.mayChangePartitions(placed.length)) return failedTopic(name, THROTTLED);
 
@@ -85,7 +95,7 @@ function createTopic(topic: NewTopic, records: MetadataRecordDraft[], around: Ar
   const topicId = around.uuid();
   const version = recordVersions(around.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
-  for (const partition of placed) records.push(partitionRecord(topicId, partition, version));
+  yield* forEach(placed, (partition) => records.push(partitionRecord(topicId, partition, version)));
   return {
     name,
     topicId,
@@ -154,10 +164,10 @@ function totalPartitions(topics: readonly NewTopic[], defaultPartitions: number)
 }
 
 /** Deletes topics by name (before v6, or without an id) or by id. Errors in the request itself come first in the response. */
-export function deleteTopics(
+export function* deleteTopics(
   request: Request<'deleteTopics'>,
   around: Surroundings,
-): Decision<Response<'deleteTopics'>['responses'][number][]> {
+): Stepwise<Decision<Response<'deleteTopics'>['responses'][number][]>> {
   const results: Response<'deleteTopics'>['responses'][number][] = [];
   const answer = (name: string | null, topicId: string, { error, message }: ApiError): void => {
     results.push({ name, topicId, errorCode: error, errorMessage: message });
@@ -194,6 +204,7 @@ export function deleteTopics(
     } else {
       toDelete.set(topic.id, topic);
     }
+    yield;
   }
   const records: MetadataRecordDraft[] = [];
   for (const topic of toDelete.values()) {
@@ -203,14 +214,15 @@ export function deleteTopics(
     }
     records.push({ kind: 'RemoveTopicRecord', value: { topicId: topic.id } });
     answer(topic.name, topic.id, { error: ErrorCode.NONE, message: null });
+    yield;
   }
   return { records, reply: results };
 }
 
-export function createPartitions(
+export function* createPartitions(
   request: Request<'createPartitions'>,
   around: Surroundings,
-): Decision<Response<'createPartitions'>['results'][number][]> {
+): Stepwise<Decision<Response<'createPartitions'>['results'][number][]>> {
   const duplicates = repeated(request.topics.map((topic) => topic.name));
   const results: Response<'createPartitions'>['results'][number][] = [];
   const records: MetadataRecordDraft[] = [];
@@ -231,12 +243,13 @@ export function createPartitions(
   for (const topic of request.topics) {
     if (duplicates.has(topic.name)) continue;
     const image = around.image.topicsByName.get(topic.name);
-    const added = image === undefined ? { ...UNKNOWN_TOPIC, message: null } : addedPartitions(topic, image, around);
+    const added = image === undefined ? { ...UNKNOWN_TOPIC, message: null } : yield* addedPartitions(topic, image, around);
     const { error, message } = 'error' in added ? added : { error: ErrorCode.NONE, message: null };
     if (image !== undefined && !('error' in added)) {
-      for (const partition of added) records.push(partitionRecord(image.id, partition, version));
+      yield* forEach(added, (partition) => records.push(partitionRecord(image.id, partition, version)));
     }
     results.push({ name: topic.name, errorCode: error, errorMessage: message });
+    yield;
   }
   if (records.length > MAX_RECORDS_PER_OPERATION) {
     const reply = request.topics.map(({ name }) => ({ name, errorCode: TOO_LARGE.error, errorMessage: TOO_LARGE.message }));

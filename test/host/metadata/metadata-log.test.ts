@@ -155,6 +155,80 @@ describe('the metadata log', () => {
     await stop();
   });
 
+  describe('with a large operation', () => {
+    const large = (partitions: number) => ({ ...creation(), topics: [topic('large', partitions)] });
+    const sizeIn = (log: MetadataLog): number | undefined => log.image.topicsByName.get('large')?.partitions.size;
+    const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+    beforeEach(() => Object.assign(clock, { sliceItems: 10 }));
+
+    it('decides, encodes and applies it in slices, and shows all of it at once', async () => {
+      const { log, stop } = await open();
+      const before = log.log.logEndOffset;
+      const created = log.submit('createTopics', large(500));
+      const sizes = new Set<number | undefined>();
+      let turnsBeforeAppend = 0;
+      while (sizeIn(log) === undefined) {
+        if (log.log.logEndOffset === before) turnsBeforeAppend++;
+        await turn();
+        sizes.add(sizeIn(log));
+      }
+      await created;
+      // Each partition is placed, becomes a record, and is encoded.
+      expect(turnsBeforeAppend).to.be.at.least((3 * 500) / 10);
+      expect([...sizes]).to.deep.equal([undefined, 500]);
+      await stop();
+    });
+
+    it('decides later operations after it, in their order', async () => {
+      const { log, stop } = await open();
+      const first = log.submit('createTopics', large(300));
+      await turn();
+      const [[created], [refused], [deleted], [again]] = await Promise.all([
+        first,
+        log.submit('createTopics', large(1)),
+        log.submit('deleteTopics', { topics: [], topicNames: ['large'], timeoutMs: 0 }),
+        log.submit('createTopics', large(200)),
+      ]);
+      expect(refused?.errorCode).to.equal(ErrorCode.TOPIC_ALREADY_EXISTS);
+      expect(deleted).to.include({ errorCode: ErrorCode.NONE, topicId: created?.topicId });
+      expect([log.image.topicsByName.get('large')?.id, sizeIn(log)]).to.deep.equal([again?.topicId, 200]);
+      await stop();
+    });
+
+    it('goes on after a waiting operation has thrown', async () => {
+      const { log, stop } = await open();
+      const outcomes = await Promise.allSettled([
+        log.submit('createTopics', large(100)),
+        log.decide(() => expect.fail('a broken invariant')),
+        log.submit('createTopics', creation('a')),
+      ]);
+      expect(outcomes.map(({ status }) => status)).to.deep.equal(['fulfilled', 'rejected', 'fulfilled']);
+      await stop();
+    });
+
+    it('finishes it before a clean shutdown', async () => {
+      const first = await open();
+      const created = first.log.submit('createTopics', large(300));
+      await turn();
+      await first.stop();
+      expect((await created)[0]?.errorCode).to.equal(ErrorCode.NONE);
+      const second = await open();
+      expect(sizeIn(second.log)).to.equal(300);
+      await second.stop();
+    });
+
+    it('fails it, and keeps none of it, if the log is closed in the middle', async () => {
+      const first = await open();
+      const outcome = Promise.allSettled([first.log.submit('createTopics', large(3000))]);
+      await turn();
+      await first.stop(false);
+      expect((await outcome)[0].status).to.equal('rejected');
+      const second = await open();
+      expect(sizeIn(second.log)).to.equal(undefined);
+      await second.stop();
+    });
+  });
+
   it('bases decisions on uncommitted records, and delays error replies until these records are committed', async () => {
     const { log, stop } = await open();
     const [first, second] = await Promise.all([
