@@ -1,29 +1,38 @@
 /** Starts the brokers for the benchmark, and measures their CPU time from another process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { runCommand } from '../../test/support/child-broker.ts';
 import { Broker, type BrokerName, type Directory, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
+
+export const BOTH: readonly BrokerName[] = ['Apache Kafka', 'Blumfeld'];
 
 const TICKS_PER_SECOND = 100;
 /**
  * Deletes the data of a load after a second. By default, the broker would delete it a minute later, during another measurement.
  */
 const SOON_GONE = 'log.segment.delete.delay.ms=1000';
+/** By default, Apache Kafka removes no folder during its first 30 seconds. */
+const NO_INITIAL_DELAY = 'log.initial.task.delay.ms=1000';
 /** So long because Apache Kafka may have to load ten thousand partitions. */
 const PATIENCE_MS = 200_000;
 
 /** The bare broker is a minimal server that responds from memory and does nothing else. */
-export type Benched = BrokerName | 'bare broker';
+export type Benched = BrokerName | 'kfake' | 'bare broker';
 
 export interface BenchedBroker {
   readonly name: Benched;
   readonly address: string;
+  /** Undefined if the broker has no files. */
+  readonly dataDir: string | undefined;
   /** The time from the start of the process to the first Metadata response, in milliseconds. */
   readonly startMs: number;
   /** Returns the CPU time of the process so far, in seconds. */
   cpuSeconds(): number;
   residentMb(): number;
+  isRunning(): boolean;
   stop(): Promise<void>;
   kill(): Promise<void>;
 }
@@ -31,9 +40,11 @@ export interface BenchedBroker {
 const benched = (name: Benched, broker: Broker): BenchedBroker => ({
   name,
   address: broker.address,
+  dataDir: broker.dataDirs[0],
   startMs: broker.startMs,
   cpuSeconds: () => cpuSecondsOf(broker.pid),
   residentMb: () => residentMbOf(broker.pid),
+  isRunning: () => existsSync(`/proc/${broker.pid}`),
   stop: () => broker.stop(),
   kill: () => broker.kill(),
 });
@@ -44,24 +55,53 @@ export async function startIn(directory: Directory, name: BrokerName, jars: stri
   return benched(name, await (name === 'Blumfeld' ? startBlumfeld(place) : startApacheKafka(place, jars, { isServer: true })));
 }
 
+export interface StartOptions {
+  /** Settings for both brokers. The other options are only for Blumfeld. */
+  readonly settings?: readonly string[];
+  readonly flags?: readonly string[];
+  readonly controlPort?: number;
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
 /** Starts a broker with an empty directory. Blumfeld uses the default settings of its command. */
-export async function startNew(folder: string, name: BrokerName, jars: string): Promise<BenchedBroker> {
-  if (name === 'Blumfeld') return benched(name, await startBlumfeld(folder, [SOON_GONE]));
-  return startIn(await newDirectory(folder, [SOON_GONE]), name, jars);
+export async function startNew(
+  folder: string,
+  name: BrokerName,
+  jars: string,
+  options: StartOptions = {},
+): Promise<BenchedBroker> {
+  const { flags = [], controlPort = 0, environment = {} } = options;
+  const settings = [SOON_GONE, ...(options.settings ?? [])];
+  if (name === 'Apache Kafka') return startIn(await newDirectory(folder, [...settings, NO_INITIAL_DELAY]), name, jars);
+  const port = await freePort();
+  const dataDir = join(folder, 'data');
+  const where = ['--host', '127.0.0.1', '--port', String(port), '--control', String(controlPort), '--data-dir', dataDir];
+  const args = ['start', ...where, ...flags, ...settings.flatMap((one) => ['--override', one])];
+  const broker = new Broker(name, { dataDirs: [dataDir], port }, () => {
+    const { process: child, ended } = runCommand(args, { NODE_EXTRA_CA_CERTS: '', ...environment });
+    return { process: child, ended: ended.then(({ stderr }) => stderr) };
+  });
+  return benched(name, await broker.start());
+}
+
+/** Starts a program that has no files, and that ends with its standard input. */
+async function startInMemory(name: Benched, program: string, argsFor: (port: number) => string[]): Promise<BenchedBroker> {
+  const port = await freePort();
+  const broker = new Broker(name, { dataDirs: [], port }, () => {
+    const child = spawn(program, argsFor(port), { stdio: ['pipe', 'ignore', 'inherit'] });
+    return { process: child, ended: once(child, 'exit').then(() => '') };
+  });
+  return benched(name, await broker.start());
 }
 
 /**
  * Starts the bare broker. `load` is the path of the program that contains it. If `keeps` is true, consumers can read what
  * producers have written.
  */
-export async function startBare(load: string, keeps: boolean): Promise<BenchedBroker> {
-  const port = await freePort();
-  const broker = new Broker('bare broker', { dataDirs: [], port }, () => {
-    const child = spawn(load, [`127.0.0.1:${port}`, 'bare', `-keeps=${keeps}`], { stdio: ['pipe', 'ignore', 'inherit'] });
-    return { process: child, ended: once(child, 'exit').then(() => '') };
-  });
-  return benched('bare broker', await broker.start());
-}
+export const startBare = (load: string, keeps: boolean): Promise<BenchedBroker> =>
+  startInMemory('bare broker', load, (port) => [`127.0.0.1:${port}`, 'bare', `-keeps=${keeps}`]);
+
+export const startKfake = (program: string): Promise<BenchedBroker> => startInMemory('kfake', program, (port) => [String(port)]);
 
 function fieldsOf(path: string): number[] {
   const text = readFileSync(path, 'utf8');

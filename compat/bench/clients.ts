@@ -2,6 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { endsWithThis } from '../../test/support/own-children.ts';
+import { keptClassesOf } from '../apache-kafka/java.ts';
 
 export interface Figures {
   /** The number of records or requests per second. */
@@ -9,8 +11,8 @@ export interface Figures {
   /** The latency in milliseconds. */
   readonly p50?: number;
   readonly p99?: number;
-  /** The time until new topics accept records, in milliseconds. */
-  readonly created?: number;
+  /** The time of the first request, in milliseconds since 1970. */
+  readonly from?: number;
   /** The rate as a fraction of the same client's rate without the feature under test. */
   readonly part?: number;
   /** The value of `p99` when the other part of the load does not run, in milliseconds. */
@@ -35,47 +37,49 @@ const LIMIT_MS = 120_000;
 const KAFKAJS = fileURLToPath(new URL('kafkajs-load.js', import.meta.url));
 const LOGGING = '-Dlog4j2.configurationFile=compat/apache-kafka/log4j2.properties';
 
-export class LoadFailed extends Error {
-  override readonly name = 'LoadFailed';
-}
-
 async function run(command: string, args: readonly string[]): Promise<string> {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = endsWithThis(spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] }));
   let said = '';
   child.stdout.on('data', (chunk) => (said += String(chunk)));
   child.stderr.on('data', (chunk) => (said += String(chunk)));
   const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
   const [code] = (await once(child, 'close')) as [number | null];
   clearTimeout(limit);
-  if (code !== 0) throw new LoadFailed(code === null ? `no end within ${LIMIT_MS} ms` : said.trim().slice(-300));
+  if (code !== 0) throw new Error(code === null ? `no end within ${LIMIT_MS} ms` : said.trim().slice(-300));
   return said;
 }
 
 function numbers(pattern: RegExp, text: string): number[] {
   const last = [...text.matchAll(pattern)].at(-1);
-  if (last === undefined) throw new LoadFailed(`no figures in: ${text.trim().slice(-300)}`);
+  if (last === undefined) throw new Error(`no figures in: ${text.trim().slice(-300)}`);
   return last.slice(1).map(Number);
 }
 
 const lastLine = (text: string): Figures => JSON.parse(text.trim().split('\n').at(-1) ?? '') as Figures;
 
 const java = (installed: Installed, tool: string, args: readonly string[]): Promise<string> =>
-  run('java', ['-Xmx512m', LOGGING, '-cp', `${installed.tools}/*`, `org.apache.kafka.tools.${tool}`, ...args]);
+  run('java', [
+    '-Xmx512m',
+    LOGGING,
+    ...keptClassesOf(installed.tools),
+    '-cp',
+    `${installed.tools}/*`,
+    `org.apache.kafka.tools.${tool}`,
+    ...args,
+  ]);
 
-export interface JavaLoad {
-  readonly size: number;
-  readonly records: number;
-  readonly acks: string;
-  readonly codec?: string;
-}
-
-export async function javaProduce(installed: Installed, address: string, topic: string, load: JavaLoad): Promise<Figures> {
-  const { size, records, acks, codec = 'none' } = load;
+export async function javaProduce(
+  installed: Installed,
+  address: string,
+  topic: string,
+  size: number,
+  records: number,
+): Promise<Figures> {
   const warm = Math.floor(records / 4);
   const text = await java(installed, 'ProducerPerformance', [
     ...['--bootstrap-server', address, '--topic', topic, '--record-size', String(size), '--throughput', '-1'],
     ...['--num-records', String(records + warm), '--warmup-records', String(warm)],
-    ...['--command-property', `acks=${acks}`, `compression.type=${codec}`],
+    ...['--command-property', 'acks=all'],
   ]);
   const [rate = 0, p50 = 0, p99 = 0] = numbers(/records sent, ([\d.]+) records\/sec.*? (\d+) ms 50th.*? (\d+) ms 99th/g, text);
   return { rate, p50, p99, records: records + warm };
@@ -88,7 +92,7 @@ export async function javaConsume(installed: Installed, address: string, topic: 
     ...['--timeout', '20000', '--hide-header'],
   ]);
   const [read = 0, rate = 0] = numbers(/^\d{4}-.*?, .*?, [\d.]+, [\d.]+, (\d+), [\d.]+, \d+, \d+, [\d.]+, ([\d.]+)/gm, text);
-  if (read < records) throw new LoadFailed(`read ${read} of ${records} records`);
+  if (read < records) throw new Error(`read ${read} of ${records} records`);
   return { rate, records: read };
 }
 

@@ -2,7 +2,7 @@
  * Runs a controller and three brokers as separate processes, all of them either Apache Kafka or Blumfeld, with the same settings.
  * Measures their CPU time and memory.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { NoAnswer, PlainClient } from '../../test/support/plain-client.ts';
@@ -13,7 +13,7 @@ import { cpuSecondsOf, residentMbOf } from './brokers.ts';
 
 const CONTROLLER_ID = 100;
 const BROKER_IDS: readonly number[] = [1, 2, 3];
-const PATIENCE_MS = 300_000;
+const PATIENCE_MS = 120_000;
 
 /**
  * Settings for both brokers. All other settings have Apache Kafka's defaults, because Blumfeld's defaults for clusters are
@@ -65,7 +65,7 @@ export class ClusterNodes {
     );
     if (name === 'Apache Kafka') {
       const how = (id: number): string => (id === CONTROLLER_ID ? '--standalone' : '--no-initial-controllers');
-      for (const [id, directory] of directories) await format(jars, directory, [how(id)]);
+      await Promise.all([...directories].map(([id, directory]) => format(jars, directory, [how(id)])));
     }
     return new ClusterNodes(name, jars, isTimed ? [] : keptClassesOf(jars), directories);
   }
@@ -98,7 +98,7 @@ export class ClusterNodes {
   async kill(id: number): Promise<void> {
     const node = this.#running.get(id);
     if (node === undefined) throw new Error(`node ${id} is not running`);
-    this.#endedCpuSeconds += cpuSecondsOf(node.pid);
+    if (existsSync(`/proc/${node.pid}`)) this.#endedCpuSeconds += cpuSecondsOf(node.pid);
     this.#running.delete(id);
     await node.kill();
   }

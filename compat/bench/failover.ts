@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { readMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
-import { type Figures, franzGo, type Installed, LoadFailed } from './clients.ts';
+import { type Figures, franzGo, type Installed } from './clients.ts';
 import type { ClusterNodes } from './cluster-nodes.ts';
 
 const FENCED = 1;
@@ -50,7 +50,7 @@ export async function failover(installed: Installed, cluster: ClusterNodes, topi
   await cluster.kill(leader);
   const { value } = (await lines.next()) as { readonly value: string | undefined };
   await ended;
-  if (value === undefined) throw new LoadFailed(`${topic} has not taken records again`);
+  if (value === undefined) throw new Error(`${topic} has not taken records again`);
   const { until = Number.NaN } = JSON.parse(value) as Figures;
   const ms = until - fencedAtMs(cluster.controllerLog, leader);
   await cluster.startNode(leader);

@@ -4,7 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import type { BrokerName } from '../brokers.ts';
-import { spread, verdict } from './report.ts';
+import { aboutCells, spread, verdict } from './report.ts';
 import { median } from './samples.ts';
 
 export interface GroupFigure {
@@ -50,7 +50,7 @@ export const groupsReport = ({ begun, minutes, rounds, othersShare, figures }: G
     '# What consumer groups cost',
     '',
     `Written by \`compat/bench/run groups\` on ${begun.toISOString().slice(0, 16)}Z: ${rounds} round(s), one broker after another on one machine that the client shares: ${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), ${Math.round(totalmem() / 1e9)} GB, Node.js ${process.version}; ${minutes.toFixed(1)} minutes.`,
-    `Medians (least–most); CPU times are those of the broker's process. Others used ${Math.round(othersShare * 100)} % of the machine meanwhile (median); where that is much, trust CPU times rather than the others.`,
+    `${aboutCells(rounds)} CPU times are those of the broker's process. Others used ${Math.round(othersShare * 100)} % of the machine meanwhile (median); where that is much, trust CPU times rather than the others.`,
     "Members of `group.protocol=consumer` are frames of one program over 250 connections. They follow their assignment as Apache Kafka's consumer does, with a heartbeat every 5 s; then heartbeats come at 2,000 a second. The committed offsets are those of 10,000 groups in 100 partitions. Apache Kafka wrote them, and both start on copies of that directory; they are loaded when groups of all partitions of `__consumer_offsets` have answered OffsetFetch.",
     '',
     '| what | figure | Apache Kafka | Blumfeld | ratio | wanted |',

@@ -6,7 +6,8 @@ import { type EachBatchPayload, Kafka, logLevel } from 'kafkajs';
 
 const RECORDS_PER_SEND = 100;
 const SENDS_IN_FLIGHT = 10;
-const WARM_UP_MS = 1000;
+
+const warmUpMs = (seconds: number): number => Math.min(seconds, 1) * 1000;
 
 async function produce(kafka: Kafka, topic: string, size: number, seconds: number): Promise<void> {
   const producer = kafka.producer();
@@ -16,12 +17,12 @@ async function produce(kafka: Kafka, topic: string, size: number, seconds: numbe
   let counted = 0;
   let from = 0;
   const begun = performance.now();
-  const end = begun + WARM_UP_MS + seconds * 1000;
+  const end = begun + warmUpMs(seconds) + seconds * 1000;
   const lane = async (): Promise<void> => {
     while (performance.now() < end) {
       await producer.send({ topic, messages, acks: -1 });
       records += RECORDS_PER_SEND;
-      if (from > 0 || performance.now() < begun + WARM_UP_MS) continue;
+      if (from > 0 || performance.now() < begun + warmUpMs(seconds)) continue;
       from = performance.now();
       counted = records;
     }
@@ -47,7 +48,7 @@ async function consume(kafka: Kafka, topic: string, seconds: number, filled: num
       records += batch.messages.length;
       const now = performance.now();
       if (begun === 0) begun = now;
-      if (from === 0 && now > begun + WARM_UP_MS) {
+      if (from === 0 && now > begun + warmUpMs(seconds)) {
         from = now;
         counted = records;
       }

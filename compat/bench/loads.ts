@@ -1,4 +1,4 @@
-/** Defines the loads: which client runs, with how many partitions, and the target for the ratio to Apache Kafka. */
+/** Defines the loads of the part `single` that write or read one topic. */
 import {
   type Figures,
   franzGo,
@@ -9,179 +9,129 @@ import {
   librdkafkaConsume,
   librdkafkaProduce,
 } from './clients.ts';
+import { scaled, SECONDS as seconds } from './options.ts';
 
 export interface Place {
   readonly installed: Installed;
   readonly address: string;
   /** The name of the topic: a new one for this run, or the one that was filled for consumers. */
   readonly topic: string;
-  readonly seconds: number;
-  /** All numbers of records are multiplied by this factor, which is 1 for a full run. */
-  readonly scale: number;
+}
+
+/** A topic that is filled once, and where its files are when a load begins. */
+export interface Filled {
+  readonly size: number;
+  readonly records: number;
+  readonly from: 'disk' | 'page cache';
 }
 
 export interface Load {
   readonly name: string;
-  readonly kind: 'produce' | 'fetch' | 'latency' | 'requests' | 'partitions' | 'transactions';
-  readonly bytes: number;
-  /**
-   * The number of partitions in the new topic. 0 means that the load reads the topic that was filled before, and -1 that the
-   * client creates its own topics.
-   */
-  readonly partitions: number;
-  /** True for Java clients. Their CPU time also includes their startup and the just-in-time compiler. */
-  readonly isCompiled?: boolean;
+  readonly client: 'Java' | 'franz-go' | 'librdkafka' | 'kafkajs';
+  /** What the rate counts. Default: records. */
+  readonly unit?: 'transactions';
+  /** The number of partitions in the new topic. Default: 1. */
+  readonly partitions?: number;
+  /** Default: the load gets a new topic. */
+  readonly reads?: Filled;
+  /** What the bare broker does with the records. Default: it cannot run the load. */
+  readonly bare?: 'drops' | 'keeps';
   /** How much memory to reserve for the files that the load writes, in megabytes. Default: none, because it writes little. */
   readonly reservedMb?: number;
   run(place: Place): Promise<Figures>;
 }
 
 /** Memory for the loads of fast clients, and of the others. */
-const [MUCH_MB, LITTLE_MB] = [4096, 512];
+const MUCH_MB = 4096;
+const LITTLE_MB = 512;
+const SIZES = [100, 1024] as const;
 
-/** Topics that are filled before consumers read them: the number of records for each record size in bytes. */
-export const FILLED = { 1024: 400_000, 100: 2_000_000 } as const;
-export type FilledSize = keyof typeof FILLED;
+const said = (size: number): string => (size === 1024 ? '1 KiB' : `${size} B`);
 
-const javaWrites = (bytes: 100 | 1024, acks: '1' | 'all', partitions = 1, codec = 'none'): Load => ({
-  name: `Java produce ${said(bytes)}, acks=${acks}${partitions > 1 ? `, ${partitions} partitions` : ''}${codec === 'none' ? '' : `, ${codec}`}`,
-  kind: 'produce',
-  bytes,
-  partitions,
-  reservedMb: LITTLE_MB,
-  run: ({ installed, address, topic, seconds }) =>
-    javaProduce(installed, address, topic, {
-      size: bytes,
-      records: (bytes === 100 ? 375_000 : 62_500) * seconds,
-      acks,
-      codec,
-    }),
-});
+function writes(client: Load['client'], size: number, partitions: number, reservedMb: number, run: Load['run']): Load {
+  const name = `${client} produce ${said(size)}${partitions > 1 ? `, ${partitions} partitions` : ''}`;
+  return { name, client, partitions, bare: 'drops', reservedMb, run };
+}
 
-const goWrites = (bytes: 100 | 1024, partitions = 1, codec = 'none'): Load => ({
-  name: `franz-go produce ${said(bytes)}, acks=all${partitions > 1 ? `, ${partitions} partitions` : ''}${codec === 'none' ? '' : `, ${codec}`}`,
-  kind: 'produce',
-  bytes,
-  partitions,
-  isCompiled: true,
-  reservedMb: MUCH_MB,
-  run: ({ installed, address, topic, seconds }) => franzGo(installed, address, 'produce', { topic, size: bytes, seconds, codec }),
-});
+const javaWrites = (size: number, records: number, partitions = 1): Load =>
+  writes('Java', size, partitions, LITTLE_MB, ({ installed, address, topic }) =>
+    javaProduce(installed, address, topic, size, scaled(records)),
+  );
 
-const goLatency = (acks: '1' | 'all'): Load => ({
-  name: `franz-go there and back, 100 B, acks=${acks}`,
-  kind: 'latency',
-  bytes: 100,
-  partitions: 1,
-  run: ({ installed, address, topic, seconds }) => franzGo(installed, address, 'roundtrip', { topic, size: 100, seconds, acks }),
-});
+const librdkafkaWrites = (size: number, records: number): Load =>
+  writes('librdkafka', size, 1, (size * records) / 1e6, ({ installed, address, topic }) =>
+    librdkafkaProduce(installed, address, topic, size, scaled(records)),
+  );
 
-const reads = (client: string, bytes: FilledSize, run: (place: Place, records: number) => Promise<Figures>): Load => ({
-  name: `${client} read from the start, ${said(bytes)}`,
-  kind: 'fetch',
-  bytes,
-  partitions: 0,
-  isCompiled: client === 'franz-go' || client === 'librdkafka',
-  run: (place) => run(place, FILLED[bytes]),
-});
+const go =
+  (kind: string, flags: Readonly<Record<string, string | number>>): Load['run'] =>
+  ({ installed, address, topic }) =>
+    franzGo(installed, address, kind, { topic, seconds, ...flags });
 
-const said = (bytes: number): string => (bytes === 1024 ? '1 KiB' : `${bytes} B`);
+type Read = (installed: Installed, address: string, topic: string, records: number) => Promise<Figures>;
 
-/** Returns whether the load can also run against the bare broker, which has no stored records and no transactions. */
-export const hasBare = ({ kind }: Load): boolean => kind === 'produce' || kind === 'latency' || kind === 'requests';
+const READS: Readonly<Record<Load['client'], Read>> = {
+  'franz-go': (installed, address, topic, records) => franzGo(installed, address, 'consume', { topic, records }),
+  librdkafka: librdkafkaConsume,
+  Java: javaConsume,
+  kafkajs: (_, address, topic, records) => kafkajs(address, 'consume', topic, { size: 1024, seconds, records }),
+};
+
+function reads(client: Load['client'], from: Filled['from'], size = 1024, megabytes = 600): Load {
+  const records = scaled(Math.ceil((megabytes * 1e6) / size));
+  return {
+    name: `${client} read ${megabytes} MB from the ${from}, ${said(size)}`,
+    client,
+    reads: { size, records, from },
+    run: ({ installed, address, topic }) => READS[client](installed, address, topic, records),
+  };
+}
 
 export const LOADS: readonly Load[] = [
-  javaWrites(100, '1'),
-  javaWrites(100, 'all'),
-  javaWrites(1024, '1'),
-  javaWrites(1024, 'all'),
-  javaWrites(1024, 'all', 16),
-  javaWrites(1024, 'all', 1, 'lz4'),
-  goWrites(100),
-  goWrites(1024),
-  goWrites(1024, 16),
-  goWrites(1024, 1, 'lz4'),
-  ...([100, 1024] as const).map(
-    (bytes): Load => ({
-      name: `librdkafka produce ${said(bytes)}, acks=all`,
-      kind: 'produce',
-      bytes,
-      partitions: 1,
-      isCompiled: true,
-      reservedMb: LITTLE_MB,
-      run: ({ installed, address, topic, scale }) =>
-        librdkafkaProduce(installed, address, topic, bytes, Math.floor((bytes === 100 ? 1_500_000 : 400_000) * scale)),
-    }),
+  javaWrites(100, 750_000),
+  javaWrites(1024, 125_000),
+  javaWrites(1024, 250_000, 16),
+  writes('franz-go', 100, 1, 2 * LITTLE_MB, go('produce', { size: 100 })),
+  writes('franz-go', 1024, 1, MUCH_MB, go('produce', { size: 1024 })),
+  writes('franz-go', 1024, 16, MUCH_MB, go('produce', { size: 1024 })),
+  { ...writes('franz-go', 1024, 1, LITTLE_MB, go('produce', { size: 1024, codec: 'lz4' })), name: 'franz-go produce 1 KiB, lz4' },
+  librdkafkaWrites(100, 2_000_000),
+  librdkafkaWrites(1024, 750_000),
+  ...SIZES.map((size) =>
+    writes('kafkajs', size, 1, LITTLE_MB, ({ address, topic }) =>
+      kafkajs(address, 'produce', topic, { size, seconds, records: 0 }),
+    ),
   ),
-  ...([100, 1024] as const).map(
-    (bytes): Load => ({
-      name: `kafkajs produce ${said(bytes)}, acks=all`,
-      kind: 'produce',
-      bytes,
-      partitions: 1,
-      reservedMb: LITTLE_MB,
-      run: ({ address, topic, seconds }) => kafkajs(address, 'produce', topic, { size: bytes, seconds, records: 0 }),
-    }),
-  ),
-  reads('Java', 100, ({ installed, address, topic }, records) => javaConsume(installed, address, topic, records)),
-  reads('Java', 1024, ({ installed, address, topic }, records) => javaConsume(installed, address, topic, records)),
-  reads('franz-go', 1024, ({ installed, address, topic, seconds }, records) =>
-    franzGo(installed, address, 'consume', { topic, records, seconds }),
-  ),
-  reads('librdkafka', 1024, ({ installed, address, topic }, records) => librdkafkaConsume(installed, address, topic, records)),
-  reads('kafkajs', 1024, ({ address, topic, seconds }, records) =>
-    kafkajs(address, 'consume', topic, { size: 1024, seconds, records }),
-  ),
+  ...(['franz-go', 'librdkafka', 'Java'] as const).flatMap((client) => [reads(client, 'disk'), reads(client, 'page cache')]),
+  reads('Java', 'page cache', 100, 200),
+  reads('kafkajs', 'page cache'),
   {
-    name: 'franz-go read at the tail, 20,000 of 1 KiB a second',
-    kind: 'latency',
-    bytes: 1024,
-    partitions: 1,
-    run: ({ installed, address, topic, seconds }) => franzGo(installed, address, 'tail', { topic, size: 1024, seconds }),
+    name: 'franz-go read at the tail, 20,000 records of 1 KiB a second',
+    client: 'franz-go',
+    bare: 'keeps',
+    run: go('tail', { size: 1024 }),
   },
-  goLatency('1'),
-  goLatency('all'),
+  { name: 'franz-go round trip, 100 B', client: 'franz-go', bare: 'keeps', run: go('roundtrip', { size: 100 }) },
   {
-    name: '64 connections, one record of 100 B a request, acks=all',
-    kind: 'requests',
-    bytes: 100,
+    name: '64 clients, one record of 100 B a request',
+    client: 'franz-go',
     partitions: 4,
-    isCompiled: true,
-    run: ({ installed, address, topic, seconds }) => franzGo(installed, address, 'single', { topic, size: 100, seconds }),
+    bare: 'drops',
+    run: go('single', { size: 100 }),
   },
-  {
-    name: 'franz-go idempotent produce 1 KiB',
-    kind: 'transactions',
-    bytes: 1024,
-    partitions: 1,
-    reservedMb: MUCH_MB,
-    run: ({ installed, address, topic, seconds }) => franzGo(installed, address, 'idempotence', { topic, size: 1024, seconds }),
-  },
-  ...[1, 10, 100].map(
+  { name: 'franz-go idempotent produce 1 KiB', client: 'franz-go', reservedMb: MUCH_MB, run: go('idempotence', { size: 1024 }) },
+  ...[1, 100].map(
     (per): Load => ({
       name: `franz-go transactions of ${per} record${per === 1 ? '' : 's'} of 100 B`,
-      kind: 'transactions',
-      bytes: 100,
-      partitions: 1,
-      run: ({ installed, address, topic, seconds }) =>
-        franzGo(installed, address, 'transactions', { topic, size: 100, seconds, per }),
+      client: 'franz-go',
+      unit: 'transactions',
+      run: go('transactions', { size: 100, per }),
     }),
   ),
   {
     name: 'franz-go read committed, a tenth aborted, 1 KiB',
-    kind: 'transactions',
-    bytes: 1024,
-    partitions: 1,
+    client: 'franz-go',
     reservedMb: LITTLE_MB,
-    run: ({ installed, address, topic, scale }) =>
-      franzGo(installed, address, 'isolation', { topic, size: 1024, per: 100, records: Math.floor(100_000 * scale) }),
-  },
-  {
-    name: '1,000 partitions, 100 B',
-    kind: 'partitions',
-    bytes: 100,
-    partitions: -1,
-    run: ({ installed, address, topic, seconds }) =>
-      franzGo(installed, address, 'many', { topic, size: 100, seconds, topics: 100, partitions: 10 }),
+    run: go('isolation', { size: 1024, per: scaled(1000), records: scaled(100_000) }),
   },
 ];

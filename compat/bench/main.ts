@@ -1,191 +1,200 @@
 /**
- * Runs the loads against Apache Kafka and Blumfeld in alternation. Prints the results as they arrive, and writes the ratios to
- * compat/bench/RESULTS.md.
- * `node build/compat/bench/main.js BROKER-JARS TOOL-JARS FRANZ-GO LIBRDKAFKA`
- * ROUNDS=1 runs a single round of shorter loads instead of three rounds, and QUICK=1 even less. ONLY=text selects the loads
- * with this text in their name, and writes no file.
+ * Runs the loads of the part `single` against all brokers in alternation.
+ * `node build/compat/bench/main.js BROKER-JARS TOOL-JARS FRANZ-GO LIBRDKAFKA KFAKE`
  */
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { BrokerName } from '../brokers.ts';
-import { type Benched, type BenchedBroker, machineCpuSeconds, ownCpuSeconds, remove, startBare, startNew } from './brokers.ts';
-import { type Figures, franzGo, type Installed, LoadFailed } from './clients.ts';
-import { FILLED, type FilledSize, hasBare, type Load, LOADS } from './loads.ts';
-import { withMemoryAtHand } from './memory.ts';
-import { number, report } from './report.ts';
-import { type StorageBench, type StorageFigure, STORAGE_LOADS } from './storage.ts';
-import { type Footprint, OTHERS_MOST, type Sample } from './samples.ts';
+import { temporaryFolder } from '../temporary-folder.ts';
 import { pause } from '../until.ts';
+import { type Benched, type BenchedBroker, ownCpuSeconds, remove, startBare, startKfake, startNew } from './brokers.ts';
+import { type Figures, franzGo, type Installed } from './clients.ts';
+import { Journal, watchOthers } from './journal.ts';
+import { type Filled, type Load, LOADS } from './loads.ts';
+import { withMemoryAtHand } from './memory.ts';
+import { inTurn, ROUNDS, scaled, SECONDS } from './options.ts';
+import type { Measured } from './samples.ts';
+import { measureStorage } from './storage.ts';
 
-const RESULTS = 'compat/bench/RESULTS.md';
+const BROKERS = ['Apache Kafka', 'Blumfeld', 'kfake'] as const;
+type Kept = (typeof BROKERS)[number];
+
 const SETTLE_MS = 2000;
-/** The name that selects the measurement of startups with ONLY. */
-const FIRST_ANSWER = 'first answer';
+/** Startups of less than a second vary more, and cost nothing to repeat. */
+const SHORT_STARTS = 3;
+/** kfake has all records in memory, so it keeps only this many bytes of a topic that a load writes. */
+const KFAKE_BYTES = 256e6;
+const EMPTY = 'empty broker';
+const PARTITIONS = '1,000 partitions';
+const WRITING_TO_PARTITIONS = 'franz-go writes 100 B to 1,000 partitions';
 
-interface Bench {
-  readonly installed: Installed;
-  readonly brokers: BenchedBroker[];
-  readonly seconds: number;
-  readonly scale: number;
-  readonly samples: Sample[];
-  readonly failures: string[];
+const [jars = '', tools = '', franzGoPath = '', librdkafka = '', kfake = ''] = process.argv.slice(2);
+const installed: Installed = { tools, franzGo: franzGoPath, librdkafka };
+const journal = new Journal('single');
+const folder = temporaryFolder('bench');
+/** The brokers that run during all rounds, and the topics that have been filled in each. */
+const running = new Map<Kept, { readonly broker: BenchedBroker; readonly filled: Set<string> }>();
+let nameCount = 0;
+
+const newName = (prefix: string): string => `${prefix}-${++nameCount}`;
+const start = (name: Kept): Promise<BenchedBroker> =>
+  name === 'kfake' ? startKfake(kfake) : startNew(join(folder, newName('broker')), name, jars);
+
+/** Starts the broker for its first load, and again if it has crashed. */
+async function brokerOf(name: Kept): Promise<BenchedBroker> {
+  const known = running.get(name)?.broker;
+  if (known?.isRunning() === true) return known;
+  if (known !== undefined) journal.say(`${name} has crashed, and starts again`);
+  const broker = await start(name);
+  running.set(name, { broker, filled: new Set() });
+  return broker;
 }
 
-const say = (text: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${text}`);
-/** Runs a load. If other processes have used much of the machine, runs it again, and keeps the result with less disturbance. */
-async function measured(bench: Bench, load: Load, broker: BenchedBroker, round: number): Promise<void> {
-  const topic = `load-${LOADS.indexOf(load)}-${round}`;
-  const first = await measuredOnce(bench, load, broker, topic);
-  const index = bench.samples.push(first) - 1;
-  if (first.othersShare <= OTHERS_MOST) return;
-  const second = await measuredOnce(bench, load, broker, `${topic}-again`);
-  if (second.othersShare < first.othersShare) bench.samples[index] = second;
-}
-
-async function measuredOnce(bench: Bench, load: Load, broker: BenchedBroker, newTopic: string): Promise<Sample> {
-  const { installed, seconds } = bench;
-  const { address } = broker;
-  const topic = load.partitions === 0 ? `filled-${load.bytes}` : newTopic;
-  if (load.partitions > 0) await franzGo(installed, address, 'create', { topic, partitions: load.partitions });
-  const run = (): Promise<Sample> => sampled(bench, load, broker, topic);
-  const { reservedMb } = load;
-  const sample = reservedMb === undefined ? await run() : await withMemoryAtHand(installed, seconds + 1, run, reservedMb);
-  const { figures, brokerCpuSeconds, othersShare } = sample;
-  const told = Object.entries(figures).map(([name, value]) => `${name} ${number(Number(value))}`);
-  const cpu = `${number((brokerCpuSeconds / figures.records) * 1e6)} µs a record`;
-  say(`${load.name}: ${broker.name}: ${told.join(', ')}, ${cpu}, others ${Math.round(othersShare * 100)} %`);
-  if (load.partitions > 0) await franzGo(installed, address, 'delete', { topic });
-  return sample;
-}
-
-async function sampled(bench: Bench, load: Load, broker: BenchedBroker, topic: string): Promise<Sample> {
-  const { installed, seconds, scale } = bench;
-  const accounted = (): number =>
-    [...new Set([...bench.brokers, broker])].reduce((sum, each) => sum + each.cpuSeconds(), ownCpuSeconds());
-  const before = {
-    broker: broker.cpuSeconds(),
-    client: ownCpuSeconds(),
-    machine: machineCpuSeconds(),
-    own: accounted(),
-    at: performance.now(),
+/** Measures a load, and the CPU time that the broker and the client use for it. */
+async function sampled(
+  broker: BenchedBroker,
+  load: Pick<Load, 'client' | 'unit'>,
+  run: () => Promise<Figures>,
+): Promise<Measured> {
+  const all = [...new Set([broker, ...[...running.values()].map((one) => one.broker)])].filter((one) => one.isRunning());
+  const others = watchOthers(() => all.reduce((sum, one) => sum + one.cpuSeconds(), 0));
+  const before = { broker: broker.cpuSeconds(), client: ownCpuSeconds() };
+  const { rate, p50, p99, part, records } = await run();
+  const cpuUs = ((broker.cpuSeconds() - before.broker) / records) * 1e6;
+  const mostRate = (availableParallelism() * records) / (ownCpuSeconds() - before.client);
+  const figures = {
+    ...(rate !== undefined && { [`rate, ${load.unit ?? 'records'}/s`]: rate }),
+    ...(p50 !== undefined && { 'p50, ms': p50 }),
+    ...(p99 !== undefined && { 'p99, ms': p99 }),
+    ...(part !== undefined && { 'fraction of the plain rate': part }),
+    'CPU, µs/record': cpuUs,
   };
-  const figures: Figures = await load.run({ installed, address: broker.address, topic, seconds, scale });
-  const elapsed = ((performance.now() - before.at) / 1000) * availableParallelism();
-  const foreign = machineCpuSeconds() - before.machine - (accounted() - before.own);
-  const brokerCpuSeconds = broker.cpuSeconds() - before.broker;
-  const clientCpuSeconds = ownCpuSeconds() - before.client;
-  const othersShare = Math.max(0, foreign / elapsed);
-  return { load, broker: broker.name, figures, brokerCpuSeconds, clientCpuSeconds, othersShare };
+  // The CPU time of Java and Node.js includes their compilers.
+  const hasLimit = isCompiled(load) && load.unit === undefined && part === undefined;
+  return { figures, othersShare: others(), ...(hasLimit && { mostRate }) };
 }
 
-/** Measures the rate of the load with the bare broker. */
-async function measuredBare(bench: Bench, load: Load, round: number): Promise<void> {
-  const broker = await startBare(bench.installed.franzGo, load.kind === 'latency');
+const isCompiled = ({ client }: Pick<Load, 'client'>): boolean => client === 'franz-go' || client === 'librdkafka';
+
+async function onNewTopic(load: Load, broker: BenchedBroker): Promise<Measured> {
+  const { address, name, dataDir } = broker;
+  const { partitions = 1, reservedMb } = load;
+  const topic = newName('load');
+  const configs = name === 'kfake' ? `retention.bytes=${KFAKE_BYTES / partitions}` : '';
+  await franzGo(installed, address, 'create', { topic, partitions, configs });
+  const run = (): Promise<Measured> => sampled(broker, load, () => load.run({ installed, address, topic }));
   try {
-    await measured(bench, load, broker, round);
+    if (reservedMb === undefined || dataDir === undefined) return await run();
+    return await withMemoryAtHand(installed, SECONDS + 1, run, scaled(reservedMb));
   } finally {
-    await broker.stop();
+    if (broker.isRunning()) await franzGo(installed, address, 'delete', { topic });
   }
 }
 
-async function oneRound(bench: Bench, loads: readonly Load[], round: number): Promise<void> {
-  for (const [index, load] of loads.entries()) {
-    const inTurn = (index + round) % 2 === 0 ? bench.brokers : bench.brokers.toReversed();
-    for (const broker of inTurn) await attempted(bench, load, broker.name, () => measured(bench, load, broker, round));
-    if (hasBare(load)) await attempted(bench, load, 'bare broker', () => measuredBare(bench, load, round));
-  }
-}
-
-async function attempted(bench: Bench, load: Load, name: Benched, run: () => Promise<void>): Promise<void> {
-  try {
-    await run();
-  } catch (error) {
-    if (!(error instanceof LoadFailed)) throw error;
-    bench.failures.push(`${load.name}, ${name}: ${error.message}`);
-    say(`${load.name}: ${name} FAILED: ${error.message}`);
-  }
-}
-
-async function fill({ installed, brokers }: Bench, loads: readonly Load[]): Promise<void> {
-  for (const size of [1024, 100] as FilledSize[]) {
-    if (!loads.some((load) => load.partitions === 0 && load.bytes === size)) continue;
-    for (const broker of brokers) await fillOne(installed, broker, size);
-  }
-}
-
-async function fillOne(installed: Installed, { address }: BenchedBroker, size: FilledSize): Promise<void> {
+async function onFilledTopic(load: Load, { size, records, from }: Filled, name: Kept): Promise<Measured> {
+  const broker = await brokerOf(name);
+  const { address, dataDir } = broker;
   const topic = `filled-${size}`;
-  await franzGo(installed, address, 'create', { topic, partitions: 1 });
-  await franzGo(installed, address, 'fill', { topic, size, records: FILLED[size] });
+  const filled = running.get(name)?.filled;
+  if (filled?.has(topic) !== true) {
+    await franzGo(installed, address, 'create', { topic, partitions: 1 });
+    await franzGo(installed, address, 'fill', { topic, size, records });
+    // Both runtimes compile the code for fetches during this pass.
+    await franzGo(installed, address, 'consume', { topic, records });
+    filled?.add(topic);
+  }
+  if (dataDir !== undefined)
+    await franzGo(installed, address, from === 'disk' ? 'evict' : 'cache', { folder: join(dataDir, `${topic}-0`) });
+  return sampled(broker, load, () => load.run({ installed, address, topic }));
 }
 
-async function onDisk(bench: StorageBench, only: string, failures: string[]): Promise<StorageFigure[]> {
-  const figures: StorageFigure[] = [];
-  for (const { name, run } of STORAGE_LOADS.filter((load) => load.name.includes(only))) {
-    try {
-      figures.push(...(await run(bench)));
-    } catch (error) {
-      failures.push(`${name}: ${String(error)}`);
-      say(`${name} FAILED: ${String(error)}`);
-    }
-  }
-  return figures;
-}
-
-/** Measures several startups of the broker, each with an empty directory. */
-async function footprint(name: BrokerName, times: number, jars: string): Promise<Footprint> {
-  const [startMs, idleMb]: [number[], number[]] = [[], []];
-  for (let i = 0; i < times; i++) {
-    const folder = mkdtempSync(join(tmpdir(), 'blumfeld-bench-'));
-    const broker = await startNew(folder, name, jars);
-    await pause(SETTLE_MS);
-    startMs.push(broker.startMs);
-    idleMb.push(broker.residentMb());
-    await broker.stop();
-    remove(folder);
-  }
-  say(`${name}: first answer after ${startMs.map(number).join(', ')} ms; idle ${idleMb.map(number).join(', ')} MB`);
-  return { broker: name, startMs, idleMb, loadedMb: 0 };
-}
-
-async function main(): Promise<number> {
-  const [brokerJars = '', tools = '', franzGoPath = '', librdkafka = ''] = process.argv.slice(2);
-  const quick = process.env['QUICK'] === '1';
-  const only = process.env['ONLY'] ?? '';
-  const loads = LOADS.filter(({ name }) => name.includes(only));
-  const rounds = quick ? 1 : Number(process.env['ROUNDS'] ?? 3);
-  const seconds = rounds === 1 ? 2 : 4;
-  const begun = new Date();
-  const footprints: Footprint[] = [];
-  if (FIRST_ANSWER.includes(only)) {
-    footprints.push(await footprint('Apache Kafka', rounds, brokerJars));
-    footprints.push(await footprint('Blumfeld', rounds === 1 ? 5 : 10, brokerJars));
-  }
-  const installed = { tools, franzGo: franzGoPath, librdkafka };
-  const bench: Bench = { installed, brokers: [], seconds, scale: quick ? 0.3 : 1, samples: [], failures: [] };
-  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-bench-'));
+async function onBare(load: Load): Promise<Measured> {
+  const broker = await startBare(installed.franzGo, load.bare === 'keeps');
   try {
-    if (loads.length > 0) {
-      for (const name of ['Apache Kafka', 'Blumfeld'] as const)
-        bench.brokers.push(await startNew(join(folder, name.replace(' ', '-')), name, brokerJars));
-      await fill(bench, loads);
-      for (let round = 1; round <= rounds; round++) await oneRound(bench, loads, round);
-      await pause(SETTLE_MS);
-    }
-    for (const one of footprints) one.loadedMb = bench.brokers.find(({ name }) => name === one.broker)?.residentMb() ?? 0;
+    return await onNewTopic(load, broker);
   } finally {
-    for (const broker of bench.brokers) await broker.stop();
-    remove(folder);
+    await broker.kill();
   }
-  const storage = await onDisk({ installed, jars: brokerJars, quick, isShort: rounds === 1, say }, only, bench.failures);
-  const minutes = (Date.now() - begun.getTime()) / 60_000;
-  const { samples, failures } = bench;
-  const text = report({ quick, rounds, seconds, begun, minutes, samples, footprints, storage, failures });
-  console.log(text);
-  if (only === '') writeFileSync(RESULTS, text);
-  return failures.length === 0 ? 0 : 1;
 }
 
-process.exitCode = await main();
+/** kfake has no files. With Java and kafkajs, the client is its limit, so one round is enough. */
+const suits = (load: Load, name: Benched, round: number): boolean =>
+  name !== 'kfake' || (load.reads?.from !== 'disk' && (round === 1 || isCompiled(load)));
+
+async function measureLoad(load: Load, round: number): Promise<void> {
+  const { reads } = load;
+  for (const name of inTurn(round, BROKERS).filter((one) => suits(load, one, round)))
+    await journal.measure(load.name, name, async () =>
+      reads === undefined ? onNewTopic(load, await brokerOf(name)) : onFilledTopic(load, reads, name),
+    );
+  if (load.bare !== undefined && round === 1) await journal.measure(load.name, 'bare broker', () => onBare(load));
+}
+
+/** Creates 1,000 partitions, runs `use`, and deletes them. */
+async function withPartitions<T>(
+  { address, dataDir = '' }: BenchedBroker,
+  use: (flags: Readonly<Record<string, string | number>>) => Promise<T>,
+): Promise<{ readonly used: T; readonly createMs: number; readonly deleteMs: number }> {
+  const flags = { topic: newName('many'), topics: scaled(10), partitions: 100, folder: dataDir };
+  const { ms: createMs = Number.NaN } = await franzGo(installed, address, 'createMany', flags);
+  const used = await use(flags);
+  const { ms: deleteMs = Number.NaN } = await franzGo(installed, address, 'deleteMany', flags);
+  return { used, createMs, deleteMs };
+}
+
+async function measurePartitions(round: number): Promise<void> {
+  for (const name of inTurn(round, BROKERS))
+    await journal.measure(PARTITIONS, name, async () => {
+      const { createMs, deleteMs } = await withPartitions(await brokerOf(name), () => Promise.resolve());
+      return { figures: { 'time to create, ms': createMs, 'time to delete, ms': deleteMs } };
+    });
+  for (const name of inTurn(round, BROKERS))
+    await journal.measure(WRITING_TO_PARTITIONS, name, async () => {
+      const broker = await brokerOf(name);
+      const { used } = await withPartitions(broker, (flags) =>
+        sampled(broker, { client: 'franz-go' }, () =>
+          franzGo(installed, broker.address, 'many', { ...flags, size: 100, seconds: SECONDS }),
+        ),
+      );
+      return used;
+    });
+}
+
+async function measureEmpty(name: Kept, hasMemory: boolean): Promise<Measured> {
+  const broker = await start(name);
+  try {
+    if (hasMemory) await pause(SETTLE_MS);
+    return {
+      figures: {
+        'start to the first Metadata response, ms': broker.startMs,
+        ...(hasMemory && { 'idle memory, MB': broker.residentMb() }),
+      },
+    };
+  } finally {
+    await broker.kill();
+  }
+}
+
+try {
+  for (const round of ROUNDS) {
+    for (const name of inTurn(round, BROKERS)) {
+      const starts = name === 'Apache Kafka' ? 1 : scaled(SHORT_STARTS);
+      for (let i = 0; i < starts; i++) await journal.measure(EMPTY, name, () => measureEmpty(name, i === 0));
+    }
+  }
+  for (const round of ROUNDS) {
+    journal.say(`round ${round} of ${ROUNDS.length}`);
+    for (const load of LOADS) await measureLoad(load, round);
+    await measurePartitions(round);
+  }
+  // The memory of kfake consists of the records.
+  for (const [name, { broker }] of [...running].filter(([one]) => one !== 'kfake'))
+    await journal.measure('after the loads', name, async () => {
+      await pause(SETTLE_MS);
+      return { figures: { 'memory, MB': broker.residentMb() } };
+    });
+} finally {
+  for (const { broker } of running.values()) await broker.kill();
+  remove(folder);
+}
+await measureStorage(journal, installed, jars);
+journal.end();

@@ -17,7 +17,7 @@ export async function withMemoryAtHand<T>(
   load: () => Promise<T>,
   mostMb: number,
 ): Promise<T> {
-  const size = Math.min(mostMb, Math.floor(freemem() / 2 ** 22));
+  const size = Math.min(Math.ceil(mostMb), Math.floor(freemem() / 2 ** 22));
   const args = ['', 'memory', `-size=${size}`, `-seconds=${seconds}`];
   const holder = spawn(installed.franzGo, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(holder, 'close');

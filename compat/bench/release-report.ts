@@ -2,7 +2,7 @@
 import { spread } from './report.ts';
 import { median } from './samples.ts';
 
-export const HEADING = '## Compared with the last release';
+const HEADING = '## Compared with the last release';
 /** The comparison fails if a figure has grown by more than this fraction. */
 const MOST_GROWTH = 0.05;
 /** The probability that the same build seems to have grown, for each figure. */
@@ -55,8 +55,15 @@ export function changeOf({ release, current }: Pairs): Change {
 
 export const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
 
-/** Returns the section of RESULTS.md, and whether a figure has grown too much. */
-export function releaseReport(release: string, all: readonly Pairs[]): { readonly text: string; readonly isTooMuch: boolean } {
+/**
+ * Returns the report, and whether a figure has grown too much. RESULTS.md contains the values of the current build already, so its
+ * section has only the changes.
+ */
+export function releaseReport(
+  release: string,
+  all: readonly Pairs[],
+  hasValues = true,
+): { readonly text: string; readonly isTooMuch: boolean } {
   const rows = all.map((pairs) => ({ ...pairs, change: changeOf(pairs) }));
   const grown = rows.filter(({ change }) => change.least > 1).map(({ name, change }) => `${name} (${percent(change.ratio)})`);
   const unclear = rows.filter(({ change }) => change.verdict === 'unclear, too much noise').map(({ name }) => name);
@@ -70,13 +77,14 @@ export function releaseReport(release: string, all: readonly Pairs[]): { readonl
       ? []
       : [`Too much noise to see an increase: ${unclear.join('; ')}. Repeat this on a quiet machine.`]),
     '',
-    `Both builds ran in alternation, without Apache Kafka. The table contains medians. The range after each change takes the noise into account. The comparison fails if a figure grew by more than ${MOST_GROWTH * 100} %.`,
+    `Both builds ran in alternation, without Apache Kafka. Each change is the median of their ratios, and the range after it takes the noise into account. The comparison fails if a figure grew by more than ${MOST_GROWTH * 100} %.`,
     '',
-    '| figure | last release | current | change | result |',
-    '|---|--:|--:|--:|---|',
+    `| figure |${hasValues ? ' last release | current |' : ''} change | result |`,
+    `|---|${hasValues ? '--:|--:|' : ''}--:|---|`,
     ...rows.map(({ name, release, current, change: { ratio, least, most, verdict } }) => {
       const change = `**${percent(ratio)}** (${percent(least)} to ${percent(most)})`;
-      return `| ${name} | ${spread(release)} | ${spread(current)} | ${change} | ${verdict} |`;
+      const values = hasValues ? ` ${spread(release)} | ${spread(current)} |` : '';
+      return `| ${name} |${values} ${change} | ${verdict} |`;
     }),
     '',
   ].join('\n');

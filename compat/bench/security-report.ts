@@ -1,6 +1,6 @@
 /** Writes SECURITY.md. It contains medians, the range of the results, the ratios in the same run, and the targets. */
 import { cpus, totalmem } from 'node:os';
-import { number, spread, verdict } from './report.ts';
+import { aboutCells, number, spread, verdict } from './report.ts';
 import { median } from './samples.ts';
 
 /** The name of the minimal TLS server of Node.js. */
@@ -88,7 +88,7 @@ export const securityReport = ({ begun, minutes, rounds, othersShare, figures, f
     '# What TLS, SASL and ACLs cost',
     '',
     `Written by \`compat/bench/run security\` on ${begun.toISOString().slice(0, 16)}Z: ${rounds} round(s), one broker of each kind in alternation on one machine that the client shares: ${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), ${Math.round(totalmem() / 1e9)} GB, Node.js ${process.version}; ${minutes.toFixed(1)} minutes.`,
-    `Medians (least–most); CPU times are those of the server's process. Others used ${Math.round(othersShare * 100)} % of the machine meanwhile (median); where that is much, trust CPU times rather than rates.`,
+    `${aboutCells(rounds)} CPU times are those of the server's process. Others used ${Math.round(othersShare * 100)} % of the machine meanwhile (median); where that is much, trust CPU times rather than rates.`,
     'Batches of 1 MB are written and read on one connection, two requests at a time; Blumfeld and Apache Kafka read them from files in the page cache. The bare server is `node:tls` alone: it drops what is written and answers reads from memory. Each login is a new connection with PLAIN, without resumption.',
     '',
     '| what | figure | Apache Kafka | Blumfeld | bare TLS | to Apache Kafka | to bare | wanted |',

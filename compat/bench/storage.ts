@@ -1,208 +1,159 @@
 /**
- * Benchmarks that depend on the disk: startups with many partitions, compaction, and a consumer that reads old records while a
- * producer writes. Each benchmark has its own data directories.
+ * Benchmarks that depend on the disk: compaction, a consumer that reads old records while a producer writes, and startups with
+ * many partitions. Each benchmark has its own data directories.
  */
-import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Directory, newDirectory, type BrokerName } from '../brokers.ts';
-import { type BenchedBroker, remove, startIn } from './brokers.ts';
-import { type Figures, franzGo, type Installed } from './clients.ts';
+import { type BrokerName, type Directory, newDirectory } from '../brokers.ts';
+import { temporaryFolder } from '../temporary-folder.ts';
+import { pause } from '../until.ts';
+import { type BenchedBroker, BOTH, remove, startIn, startNew } from './brokers.ts';
+import { franzGo, type Installed } from './clients.ts';
+import type { Journal } from './journal.ts';
+import { ROUNDS, scaled, SECONDS } from './options.ts';
+import type { Measured } from './samples.ts';
 
-export interface StorageFigure {
-  readonly name: string;
-  readonly unit: string;
-  readonly kafka: readonly number[];
-  readonly ours: readonly number[];
-}
+const RECORD_BYTES = 1024;
+const COMPACTION_LIMIT_MS = 60_000;
 
-export interface StorageBench {
+interface Bench {
+  readonly journal: Journal;
   readonly installed: Installed;
   /** The folder with the jars of Apache Kafka's broker. */
   readonly jars: string;
-  readonly quick: boolean;
-  /** If true, the log that is read while a producer writes is shorter, but still takes seconds to read. */
-  readonly isShort: boolean;
-  say(text: string): void;
+  readonly folder: string;
 }
 
-const BROKERS: readonly BrokerName[] = ['Apache Kafka', 'Blumfeld'];
-const RECORD_BYTES = 1024;
-const COMPACTION_LIMIT_MS = 120_000;
-
-type Measured = ReadonlyMap<BrokerName, number | readonly number[]>;
-
-function figure(name: string, unit: string, measured: Measured): StorageFigure {
-  const of = (broker: BrokerName): number[] => [measured.get(broker) ?? []].flat();
-  return { name, unit, kafka: of('Apache Kafka'), ours: of('Blumfeld') };
-}
-
-async function inFolder<T>(run: (folder: string) => Promise<T>): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-bench-'));
-  try {
-    return await run(folder);
-  } finally {
-    remove(folder);
+/** Runs all rounds of a load in a new broker of each kind. */
+async function inNewBrokers(
+  { journal, jars, folder }: Bench,
+  load: string,
+  settings: readonly string[],
+  run: (broker: BenchedBroker, dataDir: string, round: number) => Promise<Measured>,
+): Promise<void> {
+  for (const name of BOTH) {
+    const own = join(folder, 'broker');
+    let broker: BenchedBroker | undefined;
+    for (const round of ROUNDS)
+      await journal.measure(load, name, async () => {
+        broker ??= await startNew(own, name, jars, { settings });
+        return run(broker, join(own, 'data'), round);
+      });
+    await broker?.kill();
+    remove(own);
   }
 }
 
-const dataIn = ({ folder }: Directory): string => join(folder, 'data');
+/** Waits until the cleaner's checkpoint contains the topic, which is then compacted. */
+async function cleaned(dataDir: string, topic: string): Promise<void> {
+  const checkpoint = join(dataDir, 'cleaner-offset-checkpoint');
+  const begun = performance.now();
+  while (!existsSync(checkpoint) || !readFileSync(checkpoint, 'latin1').includes(`${topic} 0 `)) {
+    if (performance.now() - begun > COMPACTION_LIMIT_MS)
+      throw new Error(`${topic} was not compacted within ${COMPACTION_LIMIT_MS} ms`);
+    await pause(5);
+  }
+}
 
-/** Runs a broker with this directory during `work`, and then shuts it down. If `work` fails, kills the broker. */
-async function during<T>(
-  directory: Directory,
-  name: BrokerName,
-  jars: string,
-  run: (broker: BenchedBroker) => Promise<T>,
-  end: 'stop' | 'kill' = 'stop',
-): Promise<T> {
-  const broker = await startIn(directory, name, jars);
+/** Measures compaction. The cleaner looks for work every 100 ms. */
+function compaction(bench: Bench): Promise<void> {
+  const { installed } = bench;
+  // The topic needs more than one segment of 16 MiB.
+  const records = Math.max(scaled(512), 32) * 1024;
+  const load = 'compaction, 90 % of the keys occur again';
+  return inNewBrokers(bench, load, ['log.cleaner.backoff.ms=100'], async (broker, dataDir, round) => {
+    const topic = `keyed-${round}`;
+    await franzGo(installed, broker.address, 'keyed', { topic, records, keys: Math.floor(records / 10), size: RECORD_BYTES });
+    const before = { at: performance.now(), cpuSeconds: broker.cpuSeconds() };
+    await franzGo(installed, broker.address, 'compact', { topic });
+    await cleaned(dataDir, topic);
+    const megabytes = (records * RECORD_BYTES) / 1e6;
+    const figures = {
+      'rate, MB/s': (megabytes * 1000) / (performance.now() - before.at),
+      'CPU, s/GB': ((broker.cpuSeconds() - before.cpuSeconds) * 1000) / megabytes,
+    };
+    return { figures };
+  });
+}
+
+/** Reads a log that is not in the page cache from its beginning. Meanwhile, a producer appends 50 MB per second. */
+function past(bench: Bench): Promise<void> {
+  const { installed } = bench;
+  const topic = 'past';
+  const records = scaled(Math.floor(1e9 / RECORD_BYTES));
+  const load = 'a consumer reads 1 GB of old records while a producer writes 50 MB a second';
+  return inNewBrokers(bench, load, ['log.segment.bytes=134217728'], async ({ address }, dataDir, round) => {
+    if (round === 1) {
+      await franzGo(installed, address, 'create', { topic, partitions: 1 });
+      await franzGo(installed, address, 'fill', { topic, size: RECORD_BYTES, records });
+    }
+    await franzGo(installed, address, 'evict', { folder: join(dataDir, `${topic}-0`) });
+    const flags = { topic, size: RECORD_BYTES, records, pace: Math.floor(50e6 / RECORD_BYTES), seconds: SECONDS };
+    const { rate = Number.NaN, p99 = Number.NaN, alone = Number.NaN } = await franzGo(installed, address, 'past', flags);
+    const figures = {
+      'rate, MB/s': (rate * RECORD_BYTES) / 1e6,
+      "producer's p99, ms": p99,
+      "producer's p99 without the consumer, ms": alone,
+    };
+    return { figures };
+  });
+}
+
+/** Starts Blumfeld with the directory, writes two records to each partition, and ends it. */
+async function write({ installed, jars }: Bench, directory: Directory, partitions: number, end: 'stop' | 'kill'): Promise<void> {
+  const isNew = !existsSync(join(directory.folder, 'data'));
+  const broker = await startIn(directory, 'Blumfeld', jars);
   try {
-    const result = await run(broker);
+    const topics = scaled(partitions / 10);
+    const flags = { topic: 'spread', topics, partitions: 10, records: topics * 20, size: 100 };
+    if (isNew) await franzGo(installed, broker.address, 'createMany', flags);
+    await franzGo(installed, broker.address, 'spread', flags);
     await broker[end]();
-    return result;
-  } catch (error) {
+  } finally {
     await broker.kill();
-    throw error;
   }
 }
 
-/**
- * Returns how long the broker takes to start with a copy of the directory, in milliseconds. Then kills the broker immediately.
- */
-async function startOn(original: Directory, name: BrokerName, jars: string): Promise<number> {
-  const copy = await newDirectory(`${original.folder}-${name.replace(' ', '-')}`);
-  cpSync(dataIn(original), dataIn(copy), { recursive: true });
+async function startOnCopy({ jars, folder }: Bench, original: Directory, name: BrokerName): Promise<Measured> {
+  const copy = await newDirectory(join(folder, 'copy'));
   try {
+    execFileSync('cp', ['-a', join(original.folder, 'data'), copy.folder]);
+    // Otherwise, the broker's own syncs would wait for the copy.
+    execFileSync('sync', ['-f', copy.folder]);
     const broker = await startIn(copy, name, jars);
     await broker.kill();
-    return broker.startMs;
+    return { figures: { 'time, ms': broker.startMs } };
   } finally {
     remove(copy.folder);
   }
 }
 
 /**
- * Measures startups. Both brokers use copies of the same directory, which Blumfeld has written: once after a clean shutdown, and
- * once after more writes and a kill.
+ * Measures each startup once, because Apache Kafka needs up to a minute. Both brokers use copies of the same directory, which
+ * Blumfeld has written.
  */
-function starts({ installed, jars, say }: StorageBench, partitions: number): Promise<StorageFigure[]> {
-  const written = { topic: 'spread', topics: partitions / 10, partitions: 10, records: partitions * 2, size: 100 };
-  const write = (broker: BenchedBroker): Promise<Figures> => franzGo(installed, broker.address, 'spread', written);
-  return inFolder(async (folder) => {
-    const original = await newDirectory(join(folder, 'original'));
-    const figures: StorageFigure[] = [];
-    for (const end of ['stop', 'kill'] as const) {
-      await during(original, 'Blumfeld', jars, write, end);
-      const measured = new Map<BrokerName, number>();
-      for (const name of BROKERS) {
-        measured.set(name, await startOn(original, name, jars));
-        say(`${name}: ${partitions} partitions: ${Math.round(measured.get(name) ?? 0)} ms after a ${end}`);
-      }
-      const after = end === 'stop' ? 'clean stop' : 'kill';
-      figures.push(figure(`start on ${partitions.toLocaleString('en-US')} partitions after a ${after}`, 'ms', measured));
-    }
-    return figures;
-  });
-}
-
-/** Waits until the cleaner's checkpoint contains the topic, which is then compacted. */
-async function cleaned(directory: Directory, topic: string): Promise<void> {
-  const checkpoint = join(dataIn(directory), 'cleaner-offset-checkpoint');
-  const begun = performance.now();
-  while (!existsSync(checkpoint) || !readFileSync(checkpoint, 'latin1').includes(`${topic} 0 `)) {
-    if (performance.now() - begun > COMPACTION_LIMIT_MS)
-      throw new Error(`${topic} was not compacted within ${COMPACTION_LIMIT_MS} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
-/** Measures compaction. The keys of 90% of the records occur again later. The cleaner looks for work every 100 ms. */
-function compaction({ installed, jars, quick, say }: StorageBench): Promise<StorageFigure[]> {
-  const records = (quick ? 64 : 512) * 1024;
-  const [rate, cpu] = [new Map<BrokerName, number>(), new Map<BrokerName, number>()];
-  return inFolder(async (folder) => {
-    for (const name of BROKERS) {
-      const directory = await newDirectory(join(folder, name.replace(' ', '-')), ['log.cleaner.backoff.ms=100']);
-      await during(directory, name, jars, async (broker) => {
-        const topic = 'keyed';
-        await franzGo(installed, broker.address, 'keyed', { topic, records, keys: Math.floor(records / 10), size: RECORD_BYTES });
-        const before = { at: performance.now(), cpuSeconds: broker.cpuSeconds() };
-        await franzGo(installed, broker.address, 'compact', { topic });
-        await cleaned(directory, topic);
-        const megabytes = (records * RECORD_BYTES) / 1e6;
-        rate.set(name, (megabytes * 1000) / (performance.now() - before.at));
-        cpu.set(name, ((broker.cpuSeconds() - before.cpuSeconds) * 1000) / megabytes);
+async function starts(bench: Bench, partitions: number): Promise<void> {
+  const original = await newDirectory(join(bench.folder, 'original'));
+  for (const end of ['stop', 'kill'] as const) {
+    const load = `start with ${partitions.toLocaleString('en-US')} partitions after a ${end === 'stop' ? 'clean stop' : 'kill'}`;
+    let written: Promise<void> | undefined;
+    for (const name of BOTH)
+      await bench.journal.measure(load, name, async () => {
+        await (written ??= write(bench, original, partitions, end));
+        return startOnCopy(bench, original, name);
       });
-      say(`${name}: compaction ${Math.round(rate.get(name) ?? 0)} MB/s, ${(cpu.get(name) ?? 0).toFixed(2)} s of CPU a GB`);
-      remove(directory.folder);
-    }
-    return [
-      figure('compaction, 90 % of the keys come again', 'MB a second', rate),
-      figure('compaction, 90 % of the keys come again', 'CPU a GB, s', cpu),
-    ];
-  });
+  }
+  remove(original.folder);
 }
 
-/** Writes cached data to the disk, and removes it from the operating system's page cache. */
-function forget(folder: string): void {
-  for (const file of readdirSync(folder)) {
-    const path = join(folder, file);
-    if (!file.endsWith('.log') || !statSync(path).isFile()) continue;
-    spawnSync('dd', [`of=${path}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'], { stdio: 'ignore' });
+export async function measureStorage(journal: Journal, installed: Installed, jars: string): Promise<void> {
+  const bench = { journal, installed, jars, folder: temporaryFolder('bench') };
+  try {
+    await compaction(bench);
+    await past(bench);
+    await starts(bench, 10_000);
+  } finally {
+    remove(bench.folder);
   }
 }
-
-const TIMES_READ = 3;
-/** The number of records in one run of the producer. Even a slow machine can write them within the time limit. */
-const FILLED_AT_ONCE = 1_000_000;
-
-/**
- * Reads a log that is not in the page cache from its beginning, several times. Meanwhile, a producer appends 50 MB per second.
- */
-async function pastRead(installed: Installed, { address }: BenchedBroker, dataDir: string, records: number): Promise<Figures[]> {
-  const topic = 'past';
-  await franzGo(installed, address, 'create', { topic, partitions: 1 });
-  for (let left = records; left > 0; left -= FILLED_AT_ONCE)
-    await franzGo(installed, address, 'fill', { topic, size: RECORD_BYTES, records: Math.min(left, FILLED_AT_ONCE) });
-  const load = { topic, size: RECORD_BYTES, records, pace: Math.floor(50e6 / RECORD_BYTES), seconds: 4 };
-  const times: Figures[] = [];
-  while (times.length < TIMES_READ) {
-    forget(join(dataDir, `${topic}-0`));
-    times.push(await franzGo(installed, address, 'past', load));
-  }
-  return times;
-}
-
-function past({ installed, jars, quick, isShort, say }: StorageBench): Promise<StorageFigure[]> {
-  const gigabytes = quick ? 0.5 : isShort ? 2 : 5;
-  const measured = new Map<BrokerName, Figures[]>();
-  return inFolder(async (folder) => {
-    for (const name of BROKERS) {
-      const directory = await newDirectory(join(folder, name.replace(' ', '-')), ['log.segment.bytes=134217728']);
-      await during(directory, name, jars, async (broker) => {
-        const times = await pastRead(installed, broker, dataIn(directory), Math.floor((gigabytes * 1e9) / RECORD_BYTES));
-        measured.set(name, times);
-        const p99s = times.map(({ p99, alone }) => `${p99} ms (${alone} ms alone)`);
-        say(`${name}: writers' p99 beside a reader of the past: ${p99s.join(', ')}`);
-      });
-      remove(directory.folder);
-    }
-    const name = `log of ${gigabytes} GB read from its start while 50 MB a second are written`;
-    const each = (of: 'rate' | 'p99' | 'alone', factor = 1): Measured =>
-      new Map([...measured].map(([owner, times]) => [owner, times.map((figures) => (figures[of] ?? 0) * factor)]));
-    return [
-      figure(name, 'read, MB a second', each('rate', RECORD_BYTES / 1e6)),
-      figure(name, "writers' p99, ms", each('p99')),
-      figure(name, "writers' p99 without the reader, ms", each('alone')),
-    ];
-  });
-}
-
-export const STORAGE_LOADS: readonly { readonly name: string; run(bench: StorageBench): Promise<StorageFigure[]> }[] = [
-  { name: 'start on 1,000 partitions', run: (bench) => starts(bench, 1000) },
-  { name: 'start on 10,000 partitions', run: (bench) => (bench.quick ? Promise.resolve([]) : starts(bench, 10_000)) },
-  { name: 'compaction', run: compaction },
-  { name: 'past beside writers', run: past },
-];

@@ -30,7 +30,7 @@ func paced(o options) figures {
 	var latencies []time.Duration
 	var lock sync.Mutex
 	v, n, begin := value(o.size), 0, time.Now()
-	warm, end := begin.Add(time.Second), begin.Add(time.Second+o.seconds)
+	warm, end := begin.Add(o.warm), begin.Add(o.warm+o.seconds)
 	for now := begin; now.Before(end); now = time.Now() {
 		for ; float64(n) < now.Sub(begin).Seconds()*float64(o.pace); n++ {
 			sent := time.Now()

@@ -21,9 +21,10 @@ import (
 
 type options struct {
 	address, topic, acks, codec, brokers     string
+	folder, configs                          string
 	size, records, partitions, clients, pace int
 	topics, keys, per, replicas              int
-	seconds                                  time.Duration
+	seconds, warm                            time.Duration
 	keeps                                    bool
 }
 
@@ -46,16 +47,21 @@ func main() {
 	set.IntVar(&o.keys, "keys", 1000, "different keys")
 	set.IntVar(&o.replicas, "replicas", 1, "of each partition")
 	set.StringVar(&o.brokers, "brokers", "", "ids of those that have a replica, the leader first")
+	set.StringVar(&o.folder, "folder", "", "the data directory, or the folder of a partition")
+	set.StringVar(&o.configs, "configs", "", "of a new topic, as name=value,name=value")
 	set.IntVar(&o.per, "per", 10, "records of a transaction")
 	set.BoolVar(&o.keeps, "keeps", false, "whether the bare broker has what it was given for readers")
 	seconds := set.Float64("seconds", 3, "")
 	o.address = os.Args[1]
 	must(set.Parse(os.Args[3:]))
 	o.seconds = time.Duration(*seconds * float64(time.Second))
+	o.warm = min(time.Second, o.seconds)
 	kinds := map[string]func(options) figures{
 		"create": create, "delete": remove, "fill": fill, "produce": produce, "consume": consume,
 		"roundtrip": roundTrip, "single": single, "tail": tail, "many": many,
 		"spread": spread, "keyed": keyed, "compact": compact, "past": past,
+		"evict": evict, "cache": cache, "createMany": createMany, "deleteMany": deleteMany,
+		"light": light, "large": large, "expanding": expanding, "offsetsByTime": offsetsByTime, "administer": administer,
 		"memory": memory, "idempotence": idempotence, "transactions": transactions, "isolation": isolation,
 		"bare": bare, "paced": paced, "failover": failover, "assigned": assigned, "assign": assign, "insync": inSync, "group": group,
 	}
@@ -97,7 +103,13 @@ func value(size int) []byte {
 func create(o options) figures {
 	client := connect(o)
 	defer client.Close()
-	made, err := kadm.NewClient(client).CreateTopic(background, int32(o.partitions), int16(o.replicas), nil, o.topic)
+	configs := map[string]*string{}
+	for config := range strings.SplitSeq(o.configs, ",") {
+		if name, text, isSet := strings.Cut(config, "="); isSet {
+			configs[name] = &text
+		}
+	}
+	made, err := kadm.NewClient(client).CreateTopic(background, int32(o.partitions), int16(o.replicas), configs, o.topic)
 	must(err)
 	must(made.Err)
 	return figures{}
@@ -143,14 +155,14 @@ func fill(o options) figures {
 	return figures{"records": float64(done.now())}
 }
 
-// produce writes at the maximum rate, and counts after a warm-up of one second.
+// produce writes at the maximum rate, and counts after the warm-up.
 func produce(o options) figures {
 	client := connect(o, kgo.DefaultProduceTopic(o.topic))
 	defer client.Close()
 	var done counter
 	v := value(o.size)
 	begin := time.Now()
-	warm, end := begin.Add(time.Second), begin.Add(time.Second+o.seconds)
+	warm, end := begin.Add(o.warm), begin.Add(o.warm+o.seconds)
 	counted, from := 0, time.Time{}
 	for now := begin; now.Before(end); now = time.Now() {
 		for range 64 {
@@ -165,37 +177,24 @@ func produce(o options) figures {
 	return figures{"rate": rate, "records": float64(done.now())}
 }
 
-// consume reads a topic with one partition at the maximum rate, repeatedly from its start, and counts after a warm-up of one
-// second.
+// consume reads a topic once from its start.
 func consume(o options) figures {
+	begin := time.Now()
 	client := connect(o, kgo.ConsumeTopics(o.topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer client.Close()
-	start := map[string]map[int32]kgo.EpochOffset{o.topic: {0: {Epoch: -1, Offset: 0}}}
-	limit, cancel := context.WithTimeout(background, 60*time.Second)
-	defer cancel()
-	var begin, from time.Time
-	n, counted := 0, 0
-	for from.IsZero() || time.Since(from) < o.seconds {
-		fetches := client.PollFetches(limit)
+	n := 0
+	for n < o.records {
+		fetches := client.PollFetches(background)
 		must(fetches.Err())
 		n += fetches.NumRecords()
-		now := time.Now()
-		if begin.IsZero() {
-			begin = now
-		}
-		if from.IsZero() && now.Sub(begin) > time.Second {
-			from, counted = now, n
-		}
-		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-			if last := len(p.Records) - 1; last >= 0 && p.Records[last].Offset+1 >= int64(o.records) {
-				client.SetOffsets(start)
-			}
-		})
 	}
-	return figures{"rate": float64(n-counted) / time.Since(from).Seconds(), "records": float64(n)}
+	return figures{"rate": float64(n) / time.Since(begin).Seconds(), "records": float64(n)}
 }
 
 func quantiles(latencies []time.Duration, into figures) figures {
+	if len(latencies) == 0 {
+		must(errors.New("no request was answered after the warm-up"))
+	}
 	slices.Sort(latencies)
 	at := func(q float64) float64 {
 		return float64(latencies[int(q*float64(len(latencies)-1))].Microseconds()) / 1000
@@ -213,7 +212,7 @@ func roundTrip(o options) figures {
 	v := value(o.size)
 	var latencies []time.Duration
 	sent := uint64(0)
-	for begin := time.Now(); time.Since(begin) < o.seconds; sent++ {
+	for begin := time.Now(); time.Since(begin) < o.seconds || len(latencies) == 0; sent++ {
 		binary.BigEndian.PutUint64(v, sent)
 		start := time.Now()
 		writer.Produce(background, kgo.SliceRecord(v), func(_ *kgo.Record, err error) { must(err) })
@@ -238,7 +237,7 @@ func single(o options) figures {
 		must(clients[i].ProduceSync(background, kgo.SliceRecord(v)).FirstErr())
 	}
 	latencies := make([][]time.Duration, o.clients)
-	warm := time.Now().Add(time.Second)
+	warm := time.Now().Add(o.warm)
 	end := warm.Add(o.seconds)
 	var all sync.WaitGroup
 	var requests counter
@@ -267,7 +266,7 @@ func tail(o options) figures {
 	defer writer.Close()
 	defer reader.Close()
 	begin := time.Now()
-	warm, end := begin.Add(time.Second), begin.Add(time.Second+o.seconds)
+	warm, end := begin.Add(o.warm), begin.Add(o.warm+o.seconds)
 	sent := make(chan int, 1)
 	like := value(o.size)
 	go func() {
@@ -304,29 +303,16 @@ func tail(o options) figures {
 		default:
 		}
 	}
-	return quantiles(latencies, figures{"rate": float64(read) / time.Since(begin).Seconds(), "records": float64(read)})
+	return quantiles(latencies, figures{"records": float64(read)})
 }
 
-// many creates topics with several partitions, and writes to all of them in turn.
+// many writes in turn to all partitions that createMany has created.
 func many(o options) figures {
 	client := connect(o, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.MaxBufferedRecords(50000))
 	defer client.Close()
-	names := make([]string, o.topics)
-	for i := range names {
-		names[i] = fmt.Sprintf("%s-%d", o.topic, i)
-	}
-	admin := kadm.NewClient(client)
-	begin := time.Now()
-	made, err := admin.CreateTopics(background, int32(o.partitions), 1, nil, names...)
-	must(err)
-	must(made.Error())
-	v := value(o.size)
-	for _, name := range names { // until every topic takes records
-		must(client.ProduceSync(background, &kgo.Record{Topic: name, Value: v}).FirstErr())
-	}
-	out := figures{"created": float64(time.Since(begin).Milliseconds())}
+	names, v := topicNames(o), value(o.size)
 	var done counter
-	warm := time.Now().Add(3 * time.Second)
+	warm := time.Now().Add(2 * o.warm)
 	end := warm.Add(o.seconds)
 	counted, from := 0, time.Time{}
 	for i := 0; ; i++ {
@@ -340,9 +326,5 @@ func many(o options) figures {
 		client.Produce(background, &kgo.Record{Topic: names[i%len(names)], Value: v}, done.acknowledged)
 	}
 	must(client.Flush(background))
-	out["rate"] = float64(done.now()-counted) / time.Since(from).Seconds()
-	out["records"] = float64(done.now() + len(names))
-	_, err = admin.DeleteTopics(background, names...)
-	must(err)
-	return out
+	return figures{"rate": float64(done.now()-counted) / time.Since(from).Seconds(), "records": float64(done.now())}
 }

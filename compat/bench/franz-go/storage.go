@@ -1,30 +1,18 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// spread creates topics with several partitions, unless they exist, and writes a number of records to all partitions in turn.
+// spread writes a number of records in turn to all partitions that createMany has created.
 func spread(o options) figures {
 	client := connect(o, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerLinger(5*time.Millisecond))
 	defer client.Close()
-	admin := kadm.NewClient(client)
-	for i := range o.topics {
-		made, err := admin.CreateTopic(background, int32(o.partitions), 1, nil, fmt.Sprintf("%s-%d", o.topic, i))
-		if err == nil {
-			err = made.Err
-		}
-		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
-			must(err)
-		}
-	}
 	var done counter
 	v := value(o.size)
 	for i := range o.records {
@@ -43,8 +31,9 @@ func keyed(o options) figures {
 	must(err)
 	must(made.Err)
 	var done counter
+	v := value(o.size)
 	for i := range o.records {
-		client.Produce(background, &kgo.Record{Key: fmt.Appendf(nil, "key-%08d", i%o.keys), Value: value(o.size)}, done.acknowledged)
+		client.Produce(background, &kgo.Record{Key: fmt.Appendf(nil, "key-%08d", i%o.keys), Value: v}, done.acknowledged)
 	}
 	must(client.Flush(background))
 	return figures{"records": float64(done.now())}
@@ -82,7 +71,7 @@ func past(o options) figures {
 				}
 				writer.Produce(background, kgo.SliceRecord(like), func(_ *kgo.Record, err error) {
 					must(err)
-					if sent.Sub(begin) > time.Second {
+					if sent.Sub(begin) > o.warm {
 						latencies[phase] = append(latencies[phase], time.Since(sent))
 					}
 				})
@@ -91,7 +80,7 @@ func past(o options) figures {
 		must(writer.Flush(background))
 		close(ended)
 	}()
-	time.Sleep(time.Second + o.seconds)
+	time.Sleep(o.warm + o.seconds)
 	reader := connect(o, kgo.ConsumeTopics(o.topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer reader.Close()
 	isBeside.Store(true)

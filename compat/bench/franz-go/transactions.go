@@ -31,14 +31,14 @@ func idempotence(o options) figures {
 		total += done.now()
 		return float64(done.now()) / time.Since(begin).Seconds()
 	}
-	rateOf(numbered, 0.5)
-	rateOf(plain, 0.5)
+	rateOf(numbered, o.warm.Seconds()/2)
+	rateOf(plain, o.warm.Seconds()/2)
 	const turns = 16
 	sums := [2]float64{}
 	for i := range 2 * turns {
 		// The order is a, b, b, a and so on, so that a slowdown over time affects both equally.
 		which := (i + i/2) % 2
-		sums[which] += rateOf([]*kgo.Client{numbered, plain}[which], o.seconds.Seconds()/turns)
+		sums[which] += rateOf([]*kgo.Client{numbered, plain}[which], o.seconds.Seconds()/(2*turns))
 	}
 	return figures{"rate": sums[0] / turns, "part": sums[0] / sums[1], "records": float64(total)}
 }
@@ -63,7 +63,9 @@ func transactions(o options) figures {
 	defer client.Close()
 	v := value(o.size)
 	var done counter
-	for range 50 {
+	// The first transaction of a broker waits for the creation of the coordinator's topic.
+	transaction(client, v, o.per, kgo.TryCommit, &done)
+	for begin := time.Now(); time.Since(begin) < o.warm; {
 		transaction(client, v, o.per, kgo.TryCommit, &done)
 	}
 	var latencies []time.Duration

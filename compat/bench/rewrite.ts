@@ -1,0 +1,6 @@
+/** Writes the reports again from the raw results, without measuring. */
+import { writeReports } from './results.ts';
+
+const paths = writeReports();
+console.log(paths.length === 0 ? 'build/bench contains no whole run of single or cluster' : `Wrote ${paths.join(' and ')}`);
+process.exitCode = paths.length === 0 ? 1 : 0;
