@@ -25,8 +25,13 @@ describe('a restart', function () {
     await producer.connect();
     const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] });
     const member = await join(client(bootstrapServers), 'billing', { topics: ['orders'] });
+    // A restart before the commit would deliver the record again, and kafkajs gives up if a restart interrupts its next join.
+    const processed = async (count: number): Promise<void> => {
+      await member.until(() => member.received.length === count);
+      await broker.waitFor({ group: 'billing', lag: 0 });
+    };
     await send('one');
-    await member.until(() => member.received.length === 1);
+    await processed(1);
     const produces = async () => (await broker.requests({ api: 'Produce' })).length;
     const before = await produces();
     const fault = broker.faults.on('Produce').after().disconnect().once();
@@ -38,14 +43,14 @@ describe('a restart', function () {
     await restarted;
     expect(clock.monotonic() - startedMs).to.be.at.least(200);
     await sent;
-    await member.until(() => member.received.length === 2);
+    await processed(2);
     expect((await broker.messages('orders')).map(({ value }) => value)).to.deep.equal(['one', 'two']);
     expect([broker.bootstrapServers, fault.hits.length]).to.deep.equal([bootstrapServers, 1]);
     expect(await produces()).to.be.above(before);
 
     await control.ask('POST', 'brokers/1/restart', { pauseMs: 0 });
     await send('three');
-    await member.until(() => member.received.length === 3);
+    await processed(3);
     expect(await (await fetch(`${broker.schemaRegistryUrl}/subjects`)).json()).to.deep.equal([]);
     expect(await control.refused('POST', 'brokers/2/restart', {})).to.equal('404 there is no broker 2; this is broker 1');
     expect(await control.refused('POST', 'brokers/1/restart', { kill: true })).to.match(/^409 .*kill its process$/);

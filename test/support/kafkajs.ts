@@ -76,7 +76,10 @@ export interface Member {
   readonly received: Received[];
   /** Returns the currently assigned partitions by topic. */
   readonly assigned: () => Record<string, number[]>;
-  /** Resolves when `condition` returns true. The condition is checked whenever any member receives a record or an assignment. */
+  /**
+   * Resolves when `condition` returns true. The condition is checked whenever any member receives a record or an assignment.
+   * Rejects if kafkajs has given up.
+   */
   until(condition: () => boolean): Promise<void>;
   stop(): Promise<void>;
 }
@@ -100,8 +103,12 @@ export async function join(kafka: kafkajs.Kafka, groupId: string, options: Membe
     joined.release();
     changed();
   });
+  let crash: Error | undefined;
   consumer.on(consumer.events.CRASH, ({ payload }) => {
-    if (!payload.restart) joined.fail(payload.error);
+    if (payload.restart) return;
+    crash = payload.error;
+    joined.fail(crash);
+    changed();
   });
   await consumer.connect();
   await consumer.subscribe({ topics: [...topics], fromBeginning });
@@ -119,14 +126,15 @@ export async function join(kafka: kafkajs.Kafka, groupId: string, options: Membe
     received,
     assigned: () => assignment,
     until(condition) {
-      if (condition()) return Promise.resolve();
       const met = latch();
       const check = (): void => {
-        if (!condition()) return;
+        if (condition()) met.release();
+        else if (crash === undefined) return;
+        else met.fail(crash);
         waiting.delete(check);
-        met.release();
       };
       waiting.add(check);
+      check();
       return met.promise;
     },
     stop: () => consumer.disconnect(),
