@@ -5,8 +5,8 @@
  * costs more than the checksum of a short batch, so short input always uses the tables.
  *
  * Releases of the native package differ in speed: on x86-64, versions 1.10.3 to 1.10.7 of @node-rs/crc32 reach 20 GB/s, but
- * version 1.10.8 reaches only 5 GB/s, because it makes a function call for every eight bytes. Measure a newer release before
- * upgrading.
+ * version 1.10.8 reaches only 5 GB/s, because it makes a function call for every eight bytes. That is a fifth of the broker's
+ * CPU time for large batches. Measure a newer release before upgrading.
  */
 import castagnoli from 'crc-32/crc32c.js';
 import { nativeModule } from './compression/native-module.ts';

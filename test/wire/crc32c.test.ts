@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import castagnoli from 'crc-32/crc32c.js';
 import { crc32c } from '../../src/wire/crc32c.ts';
@@ -25,5 +26,10 @@ describe('crc32c', () => {
       const long = Buffer.alloc(size, 'some bytes, and more');
       expect(crc32c(long), `${size} bytes`).to.equal(castagnoli.buf(long, 0) >>> 0);
     }
+  });
+
+  it('depends on a release of the native package that is known to be fast', () => {
+    const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as { optionalDependencies: Record<string, string> };
+    expect(manifest.optionalDependencies['@node-rs/crc32'], 'read src/wire/crc32c.ts before upgrading').to.equal('1.10.7');
   });
 });
