@@ -23,6 +23,13 @@ const TARGET_FROM_BYTES = 16 * 1024;
 /** Smaller frames come from Node's pool. */
 const POOLED_BELOW_BYTES = 4096;
 const EMPTY = Buffer.alloc(0);
+/**
+ * A frame of this size is probably followed by another large one. The bytes that arrive with its size have to be copied, so the
+ * next read gets only the memory of `beginnings`, which all readers share.
+ */
+const LARGE_FRAME_BYTES = 128 * 1024;
+const BEGINNING_BYTES = 4096;
+let beginnings: Buffer | undefined;
 
 export class FrameReader {
   private readonly maxFrameBytes: number;
@@ -40,6 +47,7 @@ export class FrameReader {
   private frameBytes = -1;
   private frame: Buffer = EMPTY;
   private filled = 0;
+  private followsLargeFrame = false;
 
   /** `admit` is called before any allocation for a frame. While it returns false, every `next` calls it again. */
   constructor(maxFrameBytes: number, admit: (frameBytes: number) => boolean = () => true, growFromBytes = GROW_FROM_BYTES) {
@@ -89,9 +97,11 @@ export class FrameReader {
     return chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.filled;
   }
 
-  /** The memory for the remaining bytes of a large frame, so that the network can read into it directly. */
+  /** The memory for the next read, so that the network can read most of a large frame directly into its place. */
   target(): Buffer | undefined {
-    if (this.waiting > 0 || this.filled === 0 || this.frameBytes - this.filled < TARGET_FROM_BYTES) return undefined;
+    if (this.waiting > 0) return undefined;
+    if (this.frameBytes < 0 && this.followsLargeFrame) return (beginnings ??= Buffer.allocUnsafeSlow(BEGINNING_BYTES));
+    if (this.filled === 0 || this.frameBytes - this.filled < TARGET_FROM_BYTES) return undefined;
     this.makeRoom(TARGET_FROM_BYTES);
     return this.frame.subarray(this.filled);
   }
@@ -121,6 +131,7 @@ export class FrameReader {
   }
 
   private finish(frame: Buffer): Buffer {
+    this.followsLargeFrame = frame.length >= LARGE_FRAME_BYTES;
     this.frameBytes = -1;
     this.admitted = false;
     this.frame = EMPTY;

@@ -80,9 +80,12 @@ export interface ListeningSocket {
 }
 
 export interface ConnectionEvents {
-  /** Passes received bytes. The memory of `chunk` may be reused once `data` has returned, unless `target` provided it. */
+  /** Passes received bytes. The network may reuse its own memory once `data` has returned. */
   data(chunk: Buffer): void;
-  /** Provides memory for the next bytes, which saves a copy; undefined to use the network's own memory. */
+  /**
+   * Provides memory for the next bytes, which saves a copy; undefined to use the network's own memory. Connections may share this
+   * memory, so `data` has to follow each read at once.
+   */
   target?(): Buffer | undefined;
   /** Called when the operating system has accepted all bytes, after `write` had returned false. */
   drain(): void;

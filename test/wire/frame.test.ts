@@ -111,6 +111,20 @@ describe('frames', () => {
     );
   });
 
+  it('offer little memory for the read after a large frame, and keep its bytes when another reader uses that memory', () => {
+    const [first, second] = [new FrameReader(200_000), new FrameReader(200_000)];
+    for (const [index, reader] of [first, second].entries()) {
+      reader.push(framed(Buffer.alloc(200_000)));
+      expect(reader.next()).to.have.length(200_000);
+      const into = reader.target() as Buffer;
+      expect(into.length).to.be.at.most(4096);
+      reader.push(into.subarray(0, framed(Buffer.from(`reader ${index}`)).copy(into)));
+      reader.own();
+    }
+    expect([drain(first), drain(second)]).to.deep.equal([['reader 0'], ['reader 1']]);
+    expect(first.target()).to.equal(undefined);
+  });
+
   it('are refused before any allocation if their size is negative or above the limit', () => {
     for (const size of [-1, -(2 ** 31), 101, 2 ** 31 - 1]) {
       const reader = new FrameReader(100);
