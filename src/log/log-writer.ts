@@ -12,6 +12,7 @@ import { release } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { LeaderEpochs } from './leader-epochs.ts';
+import { reserveAhead } from './reserved-space.ts';
 import type { Segment } from './segment.ts';
 
 const RECENT_MS = 30_000;
@@ -126,7 +127,9 @@ export class LogWriter {
     if (this.queue.length === 0) return;
     const segment = this.o.segments.active;
     const position = this.writtenSize;
-    segment.handles.file(segment.path).write(joined(this.queue), position);
+    const file = segment.handles.file(segment.path);
+    reserveAhead(file, position, this.queuedBytes);
+    file.write(joined(this.queue), position);
     for (const records of this.queue) release(records);
     this.queue = [];
     this.queuedBytes = 0;

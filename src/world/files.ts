@@ -72,6 +72,8 @@ export interface OpenFile {
    */
   cacheLater?(position: number, size: number): Promise<boolean>;
   write(chunks: readonly Buffer[], position: number): void;
+  /** @internal Allocates disk space for later writes, if that makes them cheaper. The size and the content of the file stay. */
+  reserve?(position: number, size: number): void;
   truncate(size: number): void;
   sync(): Promise<void>;
   close(): void;

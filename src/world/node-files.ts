@@ -234,6 +234,10 @@ export class NodeFile implements OpenFile, Suspendable {
     }
   }
 
+  reserve(position: number, size: number): void {
+    change('write', this.path, () => systemCalls()?.reserve(this.descriptor, position, size));
+  }
+
   truncate(size: number): void {
     change('truncate', this.path, () => fs.ftruncateSync(this.descriptor, size));
   }

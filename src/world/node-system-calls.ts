@@ -23,6 +23,8 @@ export interface SystemCalls {
   sendFile(socket: number, file: number, position: number, size: number): number;
   /** Returns the number of bytes accepted. The system may delay them until the next bytes are sent. */
   sendBefore(socket: number, bytes: Buffer): number;
+  /** Allocates disk space on ext4, without changing the size of the file. If that fails, the writes allocate the space. */
+  reserve(file: number, position: number, size: number): void;
 }
 
 /** `unknown`: the system or the file system does not support locks. */
@@ -145,6 +147,25 @@ function callsOf(found: Koffi, isOld: boolean): SystemCalls {
       return Math.max(0, sendfile(socket, file, from, size));
     },
     sendBefore: (socket, bytes) => Math.max(0, send(socket, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE)),
+    reserve: reserving(library),
+  };
+}
+
+const EXT4_SUPER_MAGIC = 0xef53n;
+const FALLOC_FL_KEEP_SIZE = 1;
+
+/**
+ * ext4 accounts for each new block of a write separately, unless the block is allocated already. Other file systems are left
+ * alone: XFS allocates ahead by itself, Btrfs would stop compressing the file, and tmpfs would use memory.
+ */
+function reserving(library: Library): SystemCalls['reserve'] {
+  const fstatfs = library.func('int fstatfs(int file, void *facts)');
+  const fallocate = library.func('int fallocate(int file, int mode, int64 position, int64 size)');
+  // The type of the file system comes first.
+  const facts = new BigInt64Array(32);
+  const bytes = Buffer.from(facts.buffer);
+  return (file, position, size) => {
+    if (fstatfs(file, bytes) === 0 && facts[0] === EXT4_SUPER_MAGIC) fallocate(file, FALLOC_FL_KEEP_SIZE, position, size);
   };
 }
 
