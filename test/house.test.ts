@@ -159,7 +159,7 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   security: { values: ['wire', 'config'], types: ['world', 'machine'] },
   partition: { values: ['wire', 'log'], types: ['world', 'machine'] },
   host: { values: ['wire', 'config', 'log', 'partition', 'machine', 'client'], types: ['world'] },
-  api: { values: ['wire', 'config'], types: ['machine'] },
+  api: { values: ['wire', 'config'], types: ['world', 'machine'] },
   metrics: { values: ['wire', 'config', 'machine', 'host'], types: ['world', 'log', 'partition', 'api'] },
   admin: { values: ['wire', 'config', 'client'], types: ['world'] },
   inspect: { values: ['wire', 'config', 'client', 'admin', 'registry'], types: ['world'] },
@@ -182,8 +182,7 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
 const FURTHER: Record<string, { readonly types: readonly string[] }> = {
   'src/wire/header.ts': { types: ['world'] },
   'src/wire/writer.ts': { types: ['world'] },
-  'src/api/dispatching.ts': { types: ['world'] },
-  'src/api/context.ts': { types: ['host', 'log', 'machine', 'partition', 'world', 'wire'] },
+  'src/api/context.ts': { types: ['host', 'log', 'partition'] },
 };
 
 /** Every room may import the values of these files, which access no system. Apart from them, world/ exports only interfaces. */

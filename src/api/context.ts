@@ -16,6 +16,7 @@ import type { QuorumServer } from '../host/metadata/quorum-server.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
+import type { LoopWork } from '../log/loop-work.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { ClientQuotas, RequestCharge } from '../machine/quota/client-quotas.ts';
 import type { FetchSessions } from '../partition/fetch-sessions.ts';
@@ -29,13 +30,16 @@ import type { Request, Response } from '../wire/message-types.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
+import type { WorkThread } from '../world/work-thread.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Authorizer } from './authorizer.ts';
+import type { ProduceQueue } from './shared/produce-queue.ts';
 
 export type { ProducerIdentity, TransactionClaim } from '../host/transactions/transaction-coordinator.ts';
 export type { Verified, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { ReadBound } from '../log/log-contract.ts';
+export type { Prevalidated } from '../log/validator-contract.ts';
 export type { FetchContext, FetchedData, FetchedPartition } from '../partition/fetch-sessions.ts';
 export type { RackClient } from '../partition/nearest-replica.ts';
 export type { LookedUp } from '../partition/offset-lookup.ts';
@@ -77,6 +81,12 @@ export interface ConnectionInfo {
   askedTopic?: string | undefined;
   /** The operation that the authorizer has denied in the current request. */
   deniedOperation?: number | undefined;
+  /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
+  readonly loopWork?: LoopWork | undefined;
+  /** Set once a Produce request has waited with its batches. */
+  produceQueue?: ProduceQueue | undefined;
+  /** Reads nothing from the client, not even the end of the connection, until the returned function is called. */
+  pauseReading?(): () => void;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
 }
@@ -204,6 +214,8 @@ export interface Services {
   endpointOf(nodeId: number, connection: ConnectionInfo): Endpoint | undefined;
   /** Resolves a host name. Rejects if the name is unknown. */
   addressOf(host: string): Promise<string>;
+  /** The worker thread for one kind of work. It ends with the broker. */
+  threadFor<Work, Result>(kind: string): WorkThread<Work, Result>;
   /** The code for client metrics is loaded on first use. */
   clientMetrics(): Promise<ClientMetrics>;
   /** Undefined unless the broker imitates an older release. */

@@ -12,16 +12,21 @@
  * - The transaction coordinator verifies the first batch of a transaction in each partition (KIP-890). From version 12 on, it
  *   also adds the partition to the transaction. TRANSACTION_ABORTABLE exists from version 11 on. If the coordinator is not ready,
  *   the error is NOT_ENOUGH_REPLICAS, which clients retry.
+ * - A worker thread validates and compresses large batches. Later requests of the connection wait meanwhile. All checks that
+ *   depend on the state of the partition happen afterwards, together with the append, as if the batch had arrived only then.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { UnreportedError } from '../wire/protocol-violation.ts';
 import { checkProducedRecords, type ProduceRejection } from '../wire/produced-records.ts';
+import type { RecordCheck } from '../wire/record-cursor.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
+import { giveWay } from '../world/slices.ts';
 import {
   type Context,
   type Handler,
   NO_REPLY,
   type Partition,
+  type Prevalidated,
   type ProducerIdentity,
   type Reply,
   type Request,
@@ -29,6 +34,7 @@ import {
 } from './context.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { mergedTopics } from './shared/merged-topics.ts';
+import { ProduceQueue } from './shared/produce-queue.ts';
 import {
   transactionalBatchOf,
   unverifiedAnswer,
@@ -70,6 +76,30 @@ interface Appended {
   readonly answer: Answer;
 }
 
+/** A request on its way to the logs. */
+interface Producing {
+  readonly request: Request<'produce'>;
+  readonly context: Context;
+  readonly checked: Checked;
+  readonly verified: VerifiedPartitions | undefined;
+  readonly appended: Appended[];
+  delayed: Delayed[] | undefined;
+}
+
+/** Lets a worker thread validate a large batch. Resolves with undefined if the thread has ended. */
+type Prevalidate = () => Promise<Prevalidated | undefined>;
+
+interface Delayed {
+  readonly topic: Topic;
+  readonly data: PartitionData;
+  /** Undefined if the batch was not tried yet. */
+  readonly prevalidate: Prevalidate | undefined;
+}
+
+/** Stands for the answer to a delayed batch. */
+const DELAYED = refused(-1, ErrorCode.UNKNOWN_SERVER_ERROR);
+const THREAD_ENDED = 'The thread that validates large batches has ended';
+
 export const produce: Handler<'produce'> = (request, context) => {
   const { validation } = context.schemas;
   if (validation === undefined) return verifyAndProduce(request, context);
@@ -108,19 +138,88 @@ function produceAll(
   checked: Checked,
   verified: VerifiedPartitions | undefined,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
-  const appended: Appended[] = [];
+  const producing: Producing = { request, context, checked, verified, appended: [], delayed: undefined };
+  const queue = context.connection.produceQueue;
+  return queue?.isHeld === true ? queue.enter(() => appendAll(producing)) : appendAll(producing);
+}
+
+function appendAll(producing: Producing): Reply<'produce'> | Promise<Reply<'produce'>> {
+  const { request, context, checked, appended } = producing;
   const topics = eachOnce(request).map((topic) => ({
     name: topic.name,
     topicId: topic.topicId,
-    partitionResponses: topic.partitionData.map(
-      (data) => checked.refusal?.(data.index) ?? produceTo(topic, data, request, context, appended, checked, verified),
-    ),
+    partitionResponses: topic.partitionData.map((data) => checked.refusal?.(data.index) ?? appendOrDelay(topic, data, producing)),
   }));
+  if (producing.delayed !== undefined) return appendDelayed(producing.delayed, producing, topics);
   if (request.acks === 0) return withoutAnswer(topics);
   if (appended.length === 0) return responseOf(topics, context);
   return new Promise((resolve) => {
     answerWhenDone(appended, request, context, () => resolve(responseOf(topics, context)));
   });
+}
+
+function appendOrDelay(topic: Topic, data: PartitionData, producing: Producing): Answer {
+  const isDue = producing.context.connection.loopWork?.isDue === true;
+  const attempt = isDue ? undefined : produceTo(topic, data, producing, undefined);
+  if (typeof attempt === 'object') return attempt;
+  (producing.delayed ??= []).push({ topic, data, prevalidate: attempt });
+  return DELAYED;
+}
+
+/** Appends the batches that were too large or too many for one turn of the event loop. */
+async function appendDelayed(
+  delayed: readonly Delayed[],
+  producing: Producing,
+  topics: readonly TopicAnswer[],
+): Promise<Reply<'produce'>> {
+  const { request, context, appended } = producing;
+  const { connection } = context;
+  const done: Promise<void>[] = [];
+  // An append is watched from its own turn on. Otherwise, a loss of the leadership could go unnoticed.
+  const watchAppended = (): void => {
+    if (appended.length > 0) done.push(new Promise((resolve) => answerWhenDone(appended.splice(0), request, context, resolve)));
+  };
+  const appendEach = async (): Promise<Answer[]> => {
+    watchAppended();
+    const answers: Answer[] = [];
+    for (const one of delayed) answers.push(await appendOne(one, producing, watchAppended));
+    return answers;
+  };
+  // A client with acks=0 may close its connection at once, which would drop the requests that have not started.
+  const resume = connection.pauseReading?.();
+  const appending = appendEach().finally(resume);
+  const queue = (connection.produceQueue ??= new ProduceQueue());
+  const answers = await queue.hold(
+    (release) => void appending.then(release, release),
+    () => appending,
+  );
+  let next = 0;
+  const complete = topics.map((topic) => ({
+    ...topic,
+    partitionResponses: topic.partitionResponses.map((answer) => (answer === DELAYED ? (answers[next++] as Answer) : answer)),
+  }));
+  if (request.acks === 0) return withoutAnswer(complete);
+  await Promise.all(done);
+  return responseOf(complete, context);
+}
+
+/** The thread gets the batch again if the config of the topic has changed meanwhile. */
+async function appendOne({ topic, data, prevalidate }: Delayed, producing: Producing, onAppended: () => void): Promise<Answer> {
+  const { connection, clock } = producing.context;
+  const { loopWork } = connection;
+  if (prevalidate === undefined && loopWork?.isDue === true) {
+    await giveWay(clock);
+    loopWork.reset();
+  }
+  let attempt = prevalidate ?? produceTo(topic, data, producing, undefined);
+  while (typeof attempt === 'function') {
+    const prevalidated = await attempt();
+    loopWork?.reset();
+    if (prevalidated === undefined) return refused(data.index, ErrorCode.NOT_ENOUGH_REPLICAS, THREAD_ENDED);
+    attempt = produceTo(topic, data, producing, prevalidated);
+  }
+  onAppended();
+  return attempt;
 }
 
 /** An error closes the connection, since no response can report it. */
@@ -182,16 +281,13 @@ function responseOf(topics: readonly TopicAnswer[], context: Context): Response<
 function produceTo(
   topic: Topic,
   data: PartitionData,
-  request: Request<'produce'>,
-  context: Context,
-  appended: Appended[],
-  { rejections }: Checked,
-  verified: VerifiedPartitions | undefined,
-): Answer {
+  { request, context, appended, checked, verified }: Producing,
+  prevalidated: Prevalidated | undefined,
+): Answer | Prevalidate {
   const partition = partitionOf(topic, data.index, context);
   if (partition === undefined) return refused(data.index, errorOfAbsent(topic, data.index, context));
   const { records } = data;
-  const rejection = rejections?.get(data);
+  const rejection = checked.rejections?.get(data);
   if (rejection !== undefined || records === null) return refused(data.index, rejection?.error ?? ErrorCode.INVALID_RECORD);
   const verification = verified?.get(partition);
   if (verification !== undefined && verification.error !== ErrorCode.NONE) {
@@ -202,12 +298,16 @@ function produceTo(
     return refused(data.index, ErrorCode.INVALID_REQUIRED_ACKS);
   }
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID) return refused(data.index, ErrorCode.INVALID_TOPIC_EXCEPTION);
+  const recordCheck = context.schemas.validation?.checkOf(partition.topic);
   const result = partition.append(records, {
     requiredAcks: request.acks,
     origin: 'client',
     verificationGuard: verification?.guard,
-    recordCheck: context.schemas.validation?.checkOf(partition.topic),
+    recordCheck,
+    loopWork: context.connection.loopWork,
+    prevalidated,
   });
+  if (!result.ok && result.isLarge === true) return prevalidation(partition, records, recordCheck);
   if (!result.ok && result.isOverOwnLimit === true) {
     context.loggers
       .of('org.apache.kafka.storage.internals.log.LogManager')
@@ -225,6 +325,10 @@ function produceTo(
   };
   if (request.acks !== 0) appended.push({ partition, endOffset: result.lastOffset + 1, answer });
   return answer;
+}
+
+function prevalidation({ log, leaderEpoch }: Partition, records: Buffer, recordCheck: RecordCheck | undefined): Prevalidate {
+  return () => log.prevalidate(records, { leaderEpoch, origin: 'client', recordCheck });
 }
 
 function refused(index: number, errorCode: ErrorCode, errorMessage: string | null = null): Answer {

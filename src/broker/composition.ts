@@ -18,7 +18,9 @@ import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/featur
 import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
+import { getOrAdd } from '../basics/map-entries.ts';
 import { messageOf } from '../basics/thrown.ts';
+import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import type { Guarded } from './security/authorization.ts';
@@ -282,6 +284,8 @@ async function openServices(
 
   const rack = settings.optional('broker.rack');
   const telemetry = new ClientTelemetry(clock, () => services);
+  const threads = new Map<string, WorkThread<unknown, unknown>>();
+  undo.push(() => threads.forEach((thread) => thread.end()));
   const services: Services = {
     clock,
     random,
@@ -317,6 +321,8 @@ async function openServices(
     nextProducerId,
     endpointOf: endpointLookup({ nodeId, rack, image, advertised: addresses.advertised }),
     addressOf: (host) => world.network.addressOf(host),
+    threadFor: <Work, Result>(kind: string) =>
+      getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
     clientMetrics: () => telemetry.load(),
     olderRelease,
     advertisedApis: telemetry.advertising(olderRelease?.advertisedApis ?? advertisedApis(HANDLERS)),

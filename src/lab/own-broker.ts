@@ -7,6 +7,7 @@ import type { Services } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Elsewhere, ElsewhereApi } from '../host/coordinators.ts';
+import { LoopWork } from '../log/loop-work.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';
@@ -165,6 +166,7 @@ function connectionOf({ image, nodeId }: Services): MutableConnection {
     clientSoftwareName: '',
     clientSoftwareVersion: '',
     closed: false,
+    loopWork: new LoopWork(),
     onClosed: () => () => undefined,
     mute: () => undefined,
     destroy: () => undefined,

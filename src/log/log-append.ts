@@ -5,26 +5,36 @@ import type { AppendOptions, AppendResult } from './log-contract.ts';
 import type { LogParts } from './log-parts.ts';
 import { firstOffsetOf } from './producer-entry.ts';
 import type { StagedAppend } from './producer-state.ts';
-import { validateRecords } from './record-validator.ts';
+import { placed, validateRecords } from './record-validator.ts';
 import { roll, shouldRoll } from './segment-keeper.ts';
-import type { Validated } from './validator-contract.ts';
+import type { Prevalidated, Validated, ValidationOptions } from './validator-contract.ts';
 
 const refuse = (error: ErrorCode, message: string | null): AppendResult => ({ ok: false, error, message, recordErrors: [] });
 
+const nameOf = ({ o }: LogParts): string => `${o.topic}-${o.partition}`;
+
+const validationOf = (log: LogParts, o: AppendOptions): ValidationOptions => ({
+  config: log.config,
+  nowMs: log.o.clock.now(),
+  origin: o.origin,
+  topicPartition: nameOf(log),
+  firstOffset: log.writer.queuedOffset,
+  partitionLeaderEpoch: o.leaderEpoch,
+  recordCheck: o.recordCheck,
+  loopWork: log.o.batchThread === undefined ? undefined : o.loopWork,
+});
+
+export const prevalidate = async (log: LogParts, records: Buffer, o: AppendOptions): Promise<Prevalidated | undefined> =>
+  log.o.batchThread?.validate(records, validationOf(log, o));
+
 export function append(log: LogParts, records: Buffer, o: AppendOptions): AppendResult {
-  const topicPartition = `${log.o.topic}-${log.o.partition}`;
   if (log.failure !== undefined || log.closed) {
-    return refuse(ErrorCode.KAFKA_STORAGE_ERROR, log.failure?.message ?? `the log of ${topicPartition} is closed`);
+    return refuse(ErrorCode.KAFKA_STORAGE_ERROR, log.failure?.message ?? `the log of ${nameOf(log)} is closed`);
   }
-  const validated = validateRecords(records, {
-    config: log.config,
-    nowMs: log.o.clock.now(),
-    origin: o.origin,
-    topicPartition,
-    firstOffset: log.writer.queuedOffset,
-    partitionLeaderEpoch: o.leaderEpoch,
-    recordCheck: o.recordCheck,
-  });
+  const { prevalidated } = o;
+  const validation = validationOf(log, o);
+  const validated =
+    prevalidated?.config === log.config ? placed(prevalidated.outcome, validation) : validateRecords(records, validation);
   if (!validated.ok) return validated;
   const { firstOffset, lastOffset, logAppendTimeMs } = validated;
   const appended = {

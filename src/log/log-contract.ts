@@ -4,9 +4,11 @@ import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FileRange, Files, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
+import type { BatchThread } from './batch-thread.ts';
 import type { FileHandles } from './file-handles.ts';
 import type { LogConfig } from './log-config.ts';
-import type { AppendOrigin, RecordError } from './validator-contract.ts';
+import type { LoopWork } from './loop-work.ts';
+import type { AppendOrigin, Prevalidated, RecordError } from './validator-contract.ts';
 import type { TailMemory } from './tail-memory.ts';
 import type { VerificationGuard } from './verification.ts';
 
@@ -39,6 +41,8 @@ export interface LogOptions {
   readonly tailMemory?: TailMemory;
   /** Shared by all logs of a broker. */
   readonly handles?: FileHandles;
+  /** Shared by all logs of a broker. Without it, the event loop also processes large batches. */
+  readonly batchThread?: BatchThread | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
   /** Called after each truncation with the first removed offset. */
@@ -65,6 +69,8 @@ export type AppendResult =
       readonly reason?: string;
       /** Set if the records exceed a limit that Apache Kafka does not have. */
       readonly isOverOwnLimit?: true;
+      /** Only with `loopWork`: nothing is decided yet. Append the records again with the result of `prevalidate`. */
+      readonly isLarge?: true;
     };
 
 export interface AppendOptions {
@@ -76,6 +82,10 @@ export interface AppendOptions {
   /** The transaction.version by which end markers are validated. Default 0. */
   readonly transactionVersion?: number | undefined;
   readonly recordCheck?: RecordCheck | undefined;
+  /** Set by callers that can wait for a worker thread. */
+  readonly loopWork?: LoopWork | undefined;
+  /** Ignored if the config of the log has changed since. */
+  readonly prevalidated?: Prevalidated | undefined;
 }
 
 export type ReadBound = 'logEnd' | 'highWatermark' | 'lastStable';

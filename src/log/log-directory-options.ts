@@ -2,6 +2,7 @@
 import type { Clock } from '../world/clock.ts';
 import type { Files, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
+import type { BatchThread } from './batch-thread.ts';
 import type { MetaProperties } from './meta-properties.ts';
 import type { TailMemory } from './tail-memory.ts';
 
@@ -40,6 +41,8 @@ export interface LogDirectoryOptions {
   readonly producerIdExpirationCheckIntervalMs?: number;
   /** Shared by all directories of a broker. */
   readonly tailMemory?: TailMemory;
+  /** Shared by all directories of a broker. */
+  readonly batchThread?: BatchThread;
   /** Called before the folder of a partition is renamed to `-stray`. */
   readonly onStray?: (folder: string) => void;
   /** Called once if the disk fails; all logs of the directory then refuse all operations. */

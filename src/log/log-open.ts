@@ -106,7 +106,7 @@ function assembled(o: LogOptions, recovered: Recovered, found: Pick<LogParts, 't
     segments,
     producerState,
     writer,
-    reader: new LogReader(segments, writer, tailMemory.budgetBytes),
+    reader: new LogReader(segments, writer, tailMemory.budgetBytes, o.batchThread),
     tail: new LogTail(tailMemory),
     config: o.config,
     directory: o.directory,

@@ -43,7 +43,7 @@ export type OpenLog = (name: string, opening: Opening, tailMemory: TailMemory) =
 export function logOpener(o: LogOpenerOptions): OpenLog {
   return async (name, { cleanShutdown, received, ...opening }, tailMemory) => {
     const { folders, handles, checkpoints, live, onFailure, onTruncated } = o;
-    const { files, clock, random, path } = o.directory;
+    const { files, clock, random, path, batchThread } = o.directory;
     const { producerIdExpirationMs, verifiesTransactions } = live();
     const key = directoryName(opening.topic, opening.partition);
     const directory = `${path}/${name}`;
@@ -69,6 +69,7 @@ export function logOpener(o: LogOpenerOptions): OpenLog {
       producerIdExpirationMs,
       verifiesTransactions,
       tailMemory,
+      batchThread,
       onFailure,
       onTruncated,
     });

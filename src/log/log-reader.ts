@@ -7,9 +7,11 @@
  * no index lookup, and so that the disk can work ahead of it (read-ahead.ts).
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
-import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
+import { eachRecordOf } from '../wire/record.ts';
 import { batchRuns } from './batch-scanner.ts';
 import { isBatchFor, mustBeCutOff } from './batch-search.ts';
+import type { BatchThread } from './batch-thread.ts';
+import { firstWanted, type WantedRecord } from './batch-work.ts';
 import { cacheHeaders, cacheIndex } from './cached-lookup.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
 import type { ReadOptions } from './log-contract.ts';
@@ -47,6 +49,7 @@ const nothingAt = (offset: number): TailRead => ({ chunks: [], sizeInBytes: 0, n
 export class LogReader {
   private readonly segments: Segments;
   private readonly writer: Written;
+  private readonly thread: BatchThread | undefined;
   /** Remembered positions of batches, by the offset at which an earlier read has ended. Most logs are never read. */
   private places: Map<number, Place> | undefined;
   /** This many bytes at the end of the active segment are read synchronously if the last write was recent. */
@@ -57,7 +60,8 @@ export class LogReader {
   private ahead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
-  constructor(segments: Segments, writer: Written, recentBytes: number) {
+  constructor(segments: Segments, writer: Written, recentBytes: number, thread?: BatchThread) {
+    this.thread = thread;
     this.segments = segments;
     this.writer = writer;
     this.recentBytes = Math.min(RECENT_BYTES, recentBytes);
@@ -281,8 +285,9 @@ export class LogReader {
           if (lastOffset < previous || lastOffset >= below) continue;
           previous = lastOffset;
           if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
-          const record = recordIn(segment, end, batch, (each) => each.timestamp >= timestamp && each.offset >= startOffset);
-          if (record !== undefined) return found(batch, record.offset, record.timestamp);
+          const wanted = { minTimestamp: timestamp, maxTimestamp: Number.POSITIVE_INFINITY, minOffset: startOffset };
+          const record = await recordIn(segment, end, batch, wanted, this.thread);
+          if (record !== undefined) return record;
         }
       }
       // Start again if segments were removed meanwhile, since their files can no longer be opened.
@@ -310,8 +315,9 @@ export class LogReader {
       for (const batch of batches) {
         end = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
-        const record = recordIn(segment, end, batch, (each) => each.timestamp === timestamp);
-        if (record !== undefined) return found(batch, record.offset, timestamp);
+        const wanted = { minTimestamp: timestamp, maxTimestamp: timestamp, minOffset: Number.NEGATIVE_INFINITY };
+        const record = await recordIn(segment, end, batch, wanted, this.thread);
+        if (record !== undefined) return record;
       }
     }
     if (generation !== this.generation) return this.offsetOfMaxTimestamp();
@@ -357,23 +363,15 @@ async function greatestBelow(timestamp: number, segment: Segment, size: number):
 }
 
 /** Throws CorruptBatch if the batch, which ends at position `end`, is corrupt and no record can be read. */
-function recordIn(
+async function recordIn(
   { path }: Segment,
   end: number,
   batch: RecordBatch,
-  isWanted: (record: KafkaRecord) => boolean,
-): KafkaRecord | undefined {
-  let hasRecords = false;
-  for (const record of eachRecordOf(batch)) {
-    if (isWanted(record)) return record;
-    hasRecords = true;
-  }
-  if (hasRecords || batch.isValid) return undefined;
+  wanted: WantedRecord,
+  thread: BatchThread | undefined,
+): Promise<TimestampedOffset | undefined> {
+  const found = thread === undefined ? firstWanted(eachRecordOf(batch), wanted) : await thread.find(batch, wanted);
+  if (typeof found === 'object') return { ...found, leaderEpoch: batch.partitionLeaderEpoch };
+  if (found === 'none' || batch.isValid) return undefined;
   throw new CorruptBatch(path, end - batch.sizeInBytes, 'the checksum does not match');
 }
-
-const found = (batch: RecordBatch, offset: number, timestamp: number): TimestampedOffset => ({
-  offset,
-  timestamp,
-  leaderEpoch: batch.partitionLeaderEpoch,
-});

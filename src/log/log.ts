@@ -15,10 +15,11 @@
  * event loop; then the listeners of `onWritten` are called. The partition sets the high watermark; the log only stores it.
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
+import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
 import { read, readQueued } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
-import { append } from './log-append.ts';
+import { append, prevalidate } from './log-append.ts';
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts';
 import { close } from './log-close.ts';
 import type { LogConfig } from './log-config.ts';
@@ -33,6 +34,7 @@ import type { ProducerState } from './producer-state.ts';
 import type { Segment } from './segment.ts';
 import { replaceSegments, roll } from './segment-keeper.ts';
 import type { TailMemory, TailRead } from './tail-memory.ts';
+import type { Prevalidated } from './validator-contract.ts';
 import type { FirstBatch } from './verification.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
@@ -129,6 +131,11 @@ export class Log {
    */
   append(records: Buffer, o: AppendOptions): AppendResult {
     return append(this.parts, records, o);
+  }
+
+  /** Validates a large batch in a worker thread, without changing the log. Resolves with undefined if the thread has ended. */
+  prevalidate(records: Buffer, o: AppendOptions): Promise<Prevalidated | undefined> {
+    return prevalidate(this.parts, records, o);
   }
 
   startVerification(batch: FirstBatch): ReturnType<ProducerState['startVerification']> {
@@ -271,6 +278,11 @@ export class Log {
   /** All written batches in order, starting with the one that contains `from` (default: the log start offset). */
   batches(from: number = this.parts.startOffset): AsyncIterable<RecordBatch> {
     return this.parts.reader.batches(from);
+  }
+
+  /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
+  recordsOf(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
+    return this.parts.o.batchThread?.recordsOf(batch) ?? eachRecordOf(batch);
   }
 
   removeExpiredProducers(): void {

@@ -11,6 +11,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT, NO_TIMESTAMP, RECORDS_AT, type RecordBatch } from '../wire/record-batch.ts';
 import { DEFAULT_MAX_UNPACKED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
+import { hasManyRecords, maxBytesOnLoop } from './loop-work.ts';
 import { newestOfOrdinary } from './ordinary-records.ts';
 import { OverOwnLimit, type RecordError, Rejected, type ValidationOptions } from './validator-contract.ts';
 
@@ -28,7 +29,8 @@ export type CheckedRecords = ReturnType<typeof walk>;
 /** Throws Rejected: a batch that cannot be decoded is INVALID_RECORD. Errors of single records are returned. */
 export function checkRecords(batch: RecordBatch, inPlace: boolean, o: ValidationOptions): CheckedRecords {
   const compressed = batch.codec !== 0;
-  const plain = compressed ? unpack(batch, inPlace, o) : batch.buffer;
+  if (hasManyRecords(batch)) o.loopWork?.giveUp();
+  const plain = compressed ? (o.plain ?? unpack(batch, inPlace, o)) : batch.buffer;
   const from = compressed ? 0 : batch.position + RECORDS_AT;
   const to = compressed ? plain.length : batch.position + batch.sizeInBytes;
   const maxRecordBytes = compressed ? o.config.maxDecompressedMessageBytes : to - from;
@@ -66,11 +68,17 @@ function ordinaryRecords(
 }
 
 /** Decompresses the records. Set `transient` if they are only validated: the next call may reuse the memory. */
-function unpack(batch: RecordBatch, transient: boolean, { topicPartition }: ValidationOptions): Buffer {
+function unpack(batch: RecordBatch, transient: boolean, { topicPartition, loopWork }: ValidationOptions): Buffer {
+  const maxBytes = loopWork === undefined ? DEFAULT_MAX_UNPACKED_BYTES : maxBytesOnLoop(batch.codec);
+  if (batch.sizeInBytes > maxBytes) loopWork?.giveUp();
   try {
     const packed = batch.buffer.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes);
-    return decompress(batch.codec, packed, DEFAULT_MAX_UNPACKED_BYTES, { transient });
+    const plain = decompress(batch.codec, packed, maxBytes, { transient });
+    loopWork?.decompressed(batch, plain.length);
+    return plain;
   } catch (e) {
+    // Which damage a codec reports depends on the limit, so the thread also decides about damaged batches.
+    if (e instanceof DecodeError) loopWork?.giveUp();
     if (e instanceof ExpansionError) {
       throw new OverOwnLimit(
         ErrorCode.MESSAGE_TOO_LARGE,

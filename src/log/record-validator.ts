@@ -14,6 +14,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { BASE_TIMESTAMP_AT, NO_TIMESTAMP, PRODUCER_ID_AT, RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
 import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
 import { recordsOfPlain } from '../wire/record.ts';
+import { LargeBatch } from './loop-work.ts';
 import { type CheckedRecords, checkRecords, rejectedRecords } from './record-check.ts';
 import { readRecordSet, type RecordSet } from './record-set.ts';
 import { type Invalid, OverOwnLimit, Rejected, type Validated, type ValidationOptions } from './validator-contract.ts';
@@ -28,12 +29,45 @@ export function validateRecords(records: Buffer, o: ValidationOptions): Validate
     if (o.origin === 'raft' || o.origin === 'replication') return withGivenOffsets(records, set, o);
     return withAssignedOffsets(records, set, set.first, o);
   } catch (e) {
-    if (!(e instanceof Rejected)) throw e;
-    if (e instanceof OverOwnLimit)
-      return { ok: false, error: e.error, message: e.message, recordErrors: [], reason: e.message, isOverOwnLimit: true };
-    const told = e.recordErrors.length > 0 ? e.message : null;
-    return { ok: false, error: e.error, message: told, recordErrors: e.recordErrors, reason: e.message };
+    return invalidBecause(e);
   }
+}
+
+const UNDECIDED: Invalid = {
+  ok: false,
+  error: ErrorCode.UNKNOWN_SERVER_ERROR,
+  message: null,
+  recordErrors: [],
+  reason: 'The batch is too large to be validated on the event loop',
+  isLarge: true,
+};
+
+function invalidBecause(e: unknown): Invalid {
+  if (e instanceof LargeBatch) return UNDECIDED;
+  if (!(e instanceof Rejected)) throw e;
+  if (e instanceof OverOwnLimit)
+    return { ok: false, error: e.error, message: e.message, recordErrors: [], reason: e.message, isOverOwnLimit: true };
+  const told = e.recordErrors.length > 0 ? e.message : null;
+  return { ok: false, error: e.error, message: told, recordErrors: e.recordErrors, reason: e.message };
+}
+
+/** Repeats the checks of the records with `recordCheck`, for a batch that a worker thread has validated without it. */
+export function refusalByCheck(records: Buffer, o: ValidationOptions): Invalid | undefined {
+  const batch = new RecordBatch(records);
+  try {
+    const checked = checkRecords(batch, batch.codec === targetCodecOf(o.config, batch.codec), o);
+    return checked.errorCount > 0 ? invalidBecause(rejectedRecords(checked)) : undefined;
+  } catch (e) {
+    return invalidBecause(e);
+  }
+}
+
+/** Gives a batch that a worker thread has validated the offsets, the leader epoch and the append time of this moment. */
+export function placed(outcome: Validated | Invalid, o: ValidationOptions): Validated | Invalid {
+  if (!outcome.ok) return outcome;
+  const batch = new RecordBatch(outcome.records);
+  settle(batch, batch.maxTimestamp, o);
+  return validatedAs(outcome.records, batch, outcome.maxTimestamp, o);
 }
 
 function nothingToAppend(o: ValidationOptions): Validated {
@@ -98,14 +132,17 @@ function withAssignedOffsets(records: Buffer, set: RecordSet, batch: RecordBatch
   if (inPlace) checkFitsSegment(set.validBytes, o);
   const settled = inPlace ? settle(batch, checked.maxTimestamp, o) : rebuild(batch, checked, targetCodec as CompressionCodec, o);
   const whole = settled === batch ? trimmed(records, set.validBytes) : settled.buffer;
+  return validatedAs(whole, settled, checked.maxTimestamp, o);
+}
+
+function validatedAs(records: Buffer, batch: RecordBatch, maxTimestamp: number, o: ValidationOptions): Validated {
   const appendTime = o.config.messageTimestampType === 'LogAppendTime';
-  const lastOffset = settled.lastOffset;
   return {
     ok: true,
-    records: whole,
+    records,
     firstOffset: o.firstOffset,
-    lastOffset,
-    maxTimestamp: appendTime ? o.nowMs : checked.maxTimestamp,
+    lastOffset: batch.lastOffset,
+    maxTimestamp: appendTime ? o.nowMs : maxTimestamp,
     logAppendTimeMs: appendTime ? o.nowMs : NO_TIMESTAMP,
   };
 }
@@ -155,6 +192,7 @@ function rebuild(batch: RecordBatch, checked: CheckedRecords, codec: Compression
   const level = compressionLevelOf(o.config);
   const appendTime = messageTimestampType === 'LogAppendTime' ? o.nowMs : undefined;
   const section = batch.codec === NONE ? plain.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes) : plain;
+  o.loopWork?.compressing(codec, level, section.length);
   const header = {
     baseOffset: o.firstOffset,
     partitionLeaderEpoch: o.partitionLeaderEpoch,

@@ -2,6 +2,7 @@
 import type { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { LogConfig } from './log-config.ts';
+import type { LoopWork } from './loop-work.ts';
 
 /**
  * Where an append comes from: a client, a coordinator of this broker, the leader of the metadata quorum, or a replica fetcher.
@@ -36,6 +37,14 @@ export interface Invalid {
   readonly reason: string;
   /** Set if the records exceed a limit that Apache Kafka does not have. */
   readonly isOverOwnLimit?: true;
+  /** Only with `loopWork`: the records may be valid, but a worker thread has to find out. */
+  readonly isLarge?: true;
+}
+
+/** The result of a worker thread. It is valid as long as the log has this config. */
+export interface Prevalidated {
+  readonly config: LogConfig;
+  readonly outcome: Validated | Invalid;
 }
 
 export interface ValidationOptions {
@@ -48,6 +57,10 @@ export interface ValidationOptions {
   readonly firstOffset: number;
   readonly partitionLeaderEpoch: number;
   readonly recordCheck?: RecordCheck | undefined;
+  /** If set, the validation counts its work, and leaves a large batch undecided. */
+  readonly loopWork?: LoopWork | undefined;
+  /** The decompressed records of the batch, if the caller has them. */
+  readonly plain?: Buffer | undefined;
 }
 
 /** Thrown by the validation; `validateRecords` turns it into an `Invalid`. */

@@ -12,7 +12,8 @@
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
-import type { AppendOrigin } from '../log/validator-contract.ts';
+import type { LoopWork } from '../log/loop-work.ts';
+import type { AppendOrigin, Prevalidated } from '../log/validator-contract.ts';
 import type { FirstBatch, VerificationGuard } from '../log/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
@@ -42,6 +43,8 @@ export interface PartitionAppend {
   /** The transaction.version whose rules apply to an end marker. */
   readonly transactionVersion?: number;
   readonly recordCheck?: RecordCheck | undefined;
+  readonly loopWork?: LoopWork | undefined;
+  readonly prevalidated?: Prevalidated | undefined;
 }
 
 export interface Parked {
@@ -189,7 +192,7 @@ export class Partition {
   /** Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or `onCommitted`. */
   append(records: Buffer, options: PartitionAppend): AppendResult {
     const result = this.#append(records, options);
-    this.#traffic?.appended?.(this.topic, records.length, result);
+    if (result.ok || result.isLarge !== true) this.#traffic?.appended?.(this.topic, records.length, result);
     return result;
   }
 
@@ -205,6 +208,8 @@ export class Partition {
       verificationGuard: options.verificationGuard,
       transactionVersion: options.transactionVersion,
       recordCheck: options.recordCheck,
+      loopWork: options.loopWork,
+      prevalidated: options.prevalidated,
     });
   }
 

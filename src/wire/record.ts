@@ -42,11 +42,11 @@ export function recordsOf(batch: RecordBatch, maxBytes = DEFAULT_MAX_UNPACKED_BY
 
 /**
  * As `recordsOf`, but creates one record at a time: a small compressed batch may have more records than fit into the heap. Throws
- * DecodeError only when it reaches the damage.
+ * DecodeError only when it reaches the damage. `section` is the result of `recordBytesOf`, if the caller has it.
  */
-export function* eachRecordOf(batch: RecordBatch): Generator<KafkaRecord> {
+export function* eachRecordOf(batch: RecordBatch, section?: Buffer): Generator<KafkaRecord> {
   if (batch.magic < 2 || batch.count === 0) return yield* recordsOf(batch);
-  const next = readerOf(batch, recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
+  const next = readerOf(batch, section ?? recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
   for (let record = next(); record !== undefined; record = next()) yield record;
 }
 

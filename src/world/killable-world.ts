@@ -156,7 +156,7 @@ export class KillableWorld implements World {
   #threadOver(thread: Thread): Thread {
     this.#threads.add(thread);
     return {
-      post: (message) => void (this.#isKilled || thread.post(message)),
+      post: (message, moved) => void (this.#isKilled || thread.post(message, moved)),
       onMessage: (listener) => thread.onMessage((message) => void (this.#isKilled || listener(message))),
       onEnd: (listener) => thread.onEnd((reason) => void (this.#isKilled || listener(reason))),
       end: () => {

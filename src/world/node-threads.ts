@@ -10,7 +10,7 @@ export const nodeThreads = (urlOf: () => URL): Threads => ({
     const worker = new (workerThreads().Worker)(urlOf());
     let isEnding = false;
     return {
-      post: (message) => worker.postMessage(message, []),
+      post: (message, moved = []) => worker.postMessage(message, moved),
       onMessage: (listener) => void worker.on('message', listener),
       onEnd: (listener) => {
         const tell = (reason: Error): void => {
@@ -32,7 +32,7 @@ export function parentOfThread(): Port {
   const parent = workerThreads().parentPort;
   if (parent === null) throw new Error('this is not a worker thread');
   return {
-    post: (message) => parent.postMessage(message, []),
+    post: (message, moved = []) => parent.postMessage(message, moved),
     onMessage: (listener) => void parent.on('message', listener),
   };
 }

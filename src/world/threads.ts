@@ -1,7 +1,8 @@
 /** Threads for long computations. They share nothing with the event loop; messages are copied and arrive in order. */
 
 export interface Port {
-  post(message: object): void;
+  /** The memory in `moved` is part of the message. It is not copied, and the sender must not use it again. */
+  post(message: object, moved?: readonly ArrayBuffer[]): void;
   /** Sets the listener. It is called from the next turn of the event loop on. */
   onMessage(listener: (message: unknown) => void): void;
 }

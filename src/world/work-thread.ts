@@ -9,22 +9,42 @@ import type { Port, Thread, Threads } from './threads.ts';
 
 const IDLE_MS = 60_000;
 
+/** Bytes travel beside the work and its result. Within a message, a view would be copied twice, with all memory around it. */
+type Moved = readonly (ArrayBuffer | null)[];
+
 interface WorkRequest {
   readonly kind: string;
   readonly number: number;
   readonly work: unknown;
+  readonly moved: Moved;
 }
 
 interface WorkReport {
   readonly number: number;
   readonly result: unknown;
+  readonly moved: Moved;
 }
+
+export interface WorkDone<Result> {
+  readonly result: Result;
+  readonly bytes: readonly (Buffer | null)[];
+}
+
+export interface WorkBytes {
+  readonly given: readonly (Buffer | null)[];
+  /** The computation adds the bytes of its result. */
+  readonly returned: (Buffer | null)[];
+}
+
+const copiesOf = (bytes: readonly (Buffer | null)[]): Moved => bytes.map((one) => one && new Uint8Array(one).buffer);
+const buffersOf = (moved: Moved): (Buffer | null)[] => moved.map((one) => one && Buffer.from(one));
+const memoryIn = (moved: Moved): ArrayBuffer[] => moved.filter((one) => one !== null);
 
 export class WorkThread<Work, Result> {
   readonly #kind: string;
   readonly #threads: Threads;
   readonly #clock: Clock;
-  readonly #pending = new Map<number, (result: Result | undefined) => void>();
+  readonly #pending = new Map<number, (done: WorkDone<Result> | undefined) => void>();
   #thread: Thread | undefined;
   #idle: Timer | undefined;
   #next = 0;
@@ -38,13 +58,19 @@ export class WorkThread<Work, Result> {
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
-  do(work: Work): Promise<Result | undefined> {
+  async do(work: Work): Promise<Result | undefined> {
+    return (await this.doWithBytes(work, []))?.result;
+  }
+
+  /** As `do`. Copies the bytes before it returns, so the caller may reuse their memory. */
+  doWithBytes(work: Work, bytes: readonly (Buffer | null)[]): Promise<WorkDone<Result> | undefined> {
     if (this.#isOver) return Promise.resolve(undefined);
     this.#idle?.cancel();
     const thread = (this.#thread ??= this.#start());
     const number = this.#next++;
-    const done = new Promise<Result | undefined>((resolve) => this.#pending.set(number, resolve));
-    thread.post({ kind: this.#kind, number, work } satisfies WorkRequest);
+    const done = new Promise<WorkDone<Result> | undefined>((resolve) => this.#pending.set(number, resolve));
+    const moved = copiesOf(bytes);
+    thread.post({ kind: this.#kind, number, work, moved } satisfies WorkRequest, memoryIn(moved));
     return done;
   }
 
@@ -57,12 +83,12 @@ export class WorkThread<Work, Result> {
     return thread;
   }
 
-  #take({ number, result }: WorkReport): void {
+  #take({ number, result, moved }: WorkReport): void {
     const resolve = this.#pending.get(number);
     // The last message of a thread may arrive after its end.
     if (resolve === undefined) return;
     this.#pending.delete(number);
-    resolve(result as Result);
+    resolve({ result: result as Result, bytes: buffersOf(moved) });
     if (this.#pending.size === 0) this.#idle = this.#clock.after(IDLE_MS, () => this.#rest());
   }
 
@@ -88,9 +114,17 @@ export class WorkThread<Work, Result> {
 }
 
 /** Serves computations until the thread ends. Ignores other kinds of messages, which have their own listeners. */
-export function serveWork<Work, Result>(port: Port, kind: string, act: (work: Work) => Result | Promise<Result>): void {
-  const serve = async ({ number, work }: WorkRequest): Promise<void> =>
-    port.post({ number, result: await act(work as Work) } satisfies WorkReport);
+export function serveWork<Work, Result>(
+  port: Port,
+  kind: string,
+  act: (work: Work, bytes: WorkBytes) => Result | Promise<Result>,
+): void {
+  const serve = async ({ number, work, moved: given }: WorkRequest): Promise<void> => {
+    const bytes: WorkBytes = { given: buffersOf(given), returned: [] };
+    const result = await act(work as Work, bytes);
+    const moved = copiesOf(bytes.returned);
+    port.post({ number, result, moved } satisfies WorkReport, memoryIn(moved));
+  };
   port.onMessage((message) => {
     const request = message as WorkRequest;
     if (request.kind === kind) void serve(request);

@@ -1,11 +1,14 @@
 /** Large schemas are processed in a worker thread, so that other clients of the broker notice nothing. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import type { SchemaOutcome, SchemaWork } from '../../src/registry/schemas/schema-work.ts';
+import { FORMATS } from '../../src/registry/formats/formats.ts';
+import { Parser } from '../../src/registry/schemas/parsing.ts';
+import type { SchemaOutcome, SchemaSource, SchemaWork } from '../../src/registry/schemas/schema-work.ts';
 import { SCHEMA_WORK, serveSchemaWork } from '../../src/registry/schemas/thread.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { WorkThread } from '../../src/world/work-thread.ts';
+import { GatedThreads } from '../support/gated-threads.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
 /** A schema of about 200 kB, which takes some tenths of a second. */
@@ -62,6 +65,33 @@ describe('large schemas', () => {
         error_code: 42201,
         message: 'Invalid schema of type AVRO, details: Type not supported: unknown',
       });
+  });
+
+  it('include short ones whose comparison is long, with the same result as on the event loop', async () => {
+    const recursive = (branches: number, limit: string): SchemaSource => {
+      const oneOf = Array.from({ length: branches }, (_unused, index) => ({
+        items: { $ref: '#' },
+        type: 'array',
+        [limit]: index,
+      }));
+      const text = JSON.stringify({ oneOf });
+      return { type: 'JSON', text, referenced: new Map(), options: {}, length: text.length, key: text };
+    };
+    const threads = new GatedThreads();
+    const here = new Parser({ formats: FORMATS, clock: new VirtualClock() });
+    const parser = new Parser({ formats: FORMATS, clock: new VirtualClock(), threads });
+    const as = { reader: 'new', writer: 'old', policy: 'STRICT' } as const;
+    const posted = [];
+    for (const branches of [3, 60]) {
+      const reader = recursive(branches, 'maxItems');
+      const writer = recursive(branches, 'minItems');
+      const expected = await here.incompatibilities(reader, writer, as);
+      expect(expected).to.not.deep.equal([]);
+      expect(await parser.incompatibilities(reader, writer, as)).to.deep.equal(expected);
+      posted.push(threads.posted);
+    }
+    parser.close();
+    expect(posted).to.deep.equal([0, 1]);
   });
 
   it('do not end the thread by an error, so that those of other clients are still processed', async () => {

@@ -8,6 +8,10 @@ export class ProduceQueue {
   #isHeld = false;
   readonly #waiting: (() => void)[] = [];
 
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
   /** Calls `go` immediately, or after an earlier request if that one is delayed. */
   enter<T>(go: () => T | Promise<T>): T | Promise<T> {
     if (!this.#isHeld) return go();

@@ -4,8 +4,8 @@
  * Invariants:
  * - Responses leave in the order of their requests.
  * - A request starts when all earlier requests are answered, as in Kafka, so that it sees their effects. Only consecutive Produce
- *   requests overlap. Each handler appends its records before it first awaits, which keeps the order, and a single write covers
- *   all of these requests.
+ *   requests overlap. Their handler appends the records in the order of the requests, usually at once, and a single write
+ *   covers all of these requests.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next request.
  * - No request starts while the peer does not read its responses, or while the connection is muted because the client is over a
  *   quota (KIP-219).
@@ -13,6 +13,8 @@
  *   as if partitions had no leader, so every request gets a response.
  */
 import type { Authentication } from '../../api/context.ts';
+import type { ProduceQueue } from '../../api/shared/produce-queue.ts';
+import { LoopWork } from '../../log/loop-work.ts';
 import type { ClientErrors, Closing } from '../../lab/client-errors.ts';
 import type { Struct } from '../../lab/decoding.ts';
 import { FrameReader } from '../../wire/frame.ts';
@@ -117,6 +119,8 @@ export class ClientConnection implements SessionClient {
   askedGroup: string | undefined;
   askedTopic: string | undefined;
   deniedOperation: number | undefined;
+  readonly loopWork = new LoopWork();
+  produceQueue: ProduceQueue | undefined;
   /** Whether the client has sent a request that clients send only to advertised addresses. */
   hasArrived = false;
   clientSoftwareName = 'unknown';
@@ -148,6 +152,7 @@ export class ClientConnection implements SessionClient {
   #flushing = false;
   #working = false;
   #paused = false;
+  #readPauses = 0;
   #peerSlow = false;
   /** The connection's `takenBytes` at the last progress check. */
   #takenBytes: number | undefined;
@@ -225,6 +230,15 @@ export class ClientConnection implements SessionClient {
     if (this.closed) run();
     else this.#closers.add(run);
     return () => void this.#closers.delete(run);
+  }
+
+  pauseReading(): () => void {
+    this.#readPauses++;
+    this.#workSoon();
+    return () => {
+      this.#readPauses--;
+      this.#workSoon();
+    };
   }
 
   authenticate(reader: FrameReader): void {
@@ -498,7 +512,7 @@ export class ClientConnection implements SessionClient {
   }
 
   #readOrWait(): void {
-    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow;
+    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow || this.#readPauses > 0;
     if (enough === this.#paused) return;
     this.#paused = enough;
     if (enough) this.#o.connection.pause();

@@ -13,6 +13,7 @@ import { type MetaProperties, readMetaProperties } from '../../log/meta-properti
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { DiskNames } from '../../machine/metadata/topic-operations.ts';
+import type { BatchThread } from '../../log/batch-thread.ts';
 import { TailMemory } from '../../log/tail-memory.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -77,6 +78,7 @@ export async function openDirectories(
   world: World,
   settings: BrokerConfigs,
   clusterId: string | (() => Promise<string>) | undefined,
+  batchThread: BatchThread,
   heard: DirectoryEvents,
 ): Promise<DataDirectories> {
   const { all: paths, metadata } = directoryPaths(settings);
@@ -94,7 +96,7 @@ export async function openDirectories(
     for (const one of surveyed) {
       const directoryId = one.meta?.directoryId || randomUuid(world.random);
       const identity = { clusterId: cluster, nodeId, directoryId };
-      const options = { ...optionsFor(world, settings, one.path, identity, heard), tailMemory };
+      const options = { ...optionsFor(world, settings, one.path, identity, heard), tailMemory, batchThread };
       opened.set(one.path, await openOne(options, one, one.path === metadata));
     }
     refuseIfNoneCanBeUsed(paths, opened);

@@ -13,6 +13,7 @@ import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
+import { BatchThread } from '../../log/batch-thread.ts';
 import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
 import type { StorageFailure } from '../../world/files.ts';
@@ -46,7 +47,9 @@ export async function openStorage(
   const clusterId =
     options.clusterId ??
     (isMember(settings) ? async () => (await import('../clusters/member.ts')).clusterIdFor(options) : undefined);
-  const directories = await openDirectories(world, settings, clusterId, {
+  const batchThread = new BatchThread(world.threads, world.clock);
+  undo.push(() => batchThread.end());
+  const directories = await openDirectories(world, settings, clusterId, batchThread, {
     onFailure: (path, failure) => onFailure(path, failure),
     onStray: (folder) =>
       directoriesLog(options).warn(

@@ -1,5 +1,7 @@
 /** The program of worker threads. Each thread handles the tasks that its owner sends. */
 import { serveGroupWork } from '../../host/groups/group-work.ts';
+import { serveFilterWork } from '../../inspect/filter/filter-work.ts';
+import { serveBatchWork } from '../../log/batch-work.ts';
 import { serveCompaction } from '../../log/compaction/thread-worker.ts';
 import { serveSchemaWork } from '../../registry/schemas/thread.ts';
 import type { Files } from '../../world/files.ts';
@@ -7,6 +9,8 @@ import type { Port } from '../../world/threads.ts';
 
 export function serveThread(port: Port, files: Files): void {
   serveCompaction(port, files);
+  serveBatchWork(port);
+  serveFilterWork(port);
   serveGroupWork(port);
   serveSchemaWork(port);
 }

@@ -13,7 +13,8 @@ import { remotePartitions } from '../../inspect/messages/remote-partitions.ts';
 import { shown } from '../../inspect/shown.ts';
 import type { DecodedRecord, RecordDecoder } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
-import { type Choice, chosenBy, undecidedIn } from '../../inspect/filter/found-filter.ts';
+import { FILTER_WORK } from '../../inspect/filter/filter-work.ts';
+import { type Choice, chosenBy, type FilterThread, undecidedIn } from '../../inspect/filter/found-filter.ts';
 import { readsPart } from '../../inspect/filter/message-filter.ts';
 import { operation, stream } from '../operation.ts';
 import { type Pace, Slices } from '../../world/slices.ts';
@@ -191,12 +192,15 @@ interface Source {
   partitions(topic: string, indexes: readonly number[] | undefined): Promise<Followed>;
   decoder(): Promise<RecordDecoder>;
   pause(ms: number): Promise<void>;
+  /** Only a broker has clients that a filter could delay. */
+  readonly filterThread?: FilterThread;
 }
 
 const sourceHere = (laboratory: Laboratory): Source => ({
   partitions: async (topic, indexes) => followedHere(laboratory.services, topic, indexes),
   decoder: () => laboratory.decoder,
   pause: laboratory.pause,
+  filterThread: laboratory.services.threadFor(FILTER_WORK),
 });
 
 /** A decoder remembers the schemas that it has read. */
@@ -232,12 +236,17 @@ async function* liveLines(
 ): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number }> {
   const followed = await source.partitions(parameters.topic, partitionsIn(parameters.partition));
   const { clock } = followed;
-  const matches = chosenBy(parameters);
+  const matches = chosenBy(parameters, source.filterThread);
   const most = matches === undefined ? MOST_OF_LINE : MOST_FILTERED;
   let isFirst = true;
   for await (const { found, skipped, workMs } of foundLater(followed, { signal, most })) {
     const startedMs = clock.monotonic();
-    const matching = matches === undefined ? found : found.filter(matches);
+    const matching: Found[] = [];
+    const pace = new Slices(clock, { areItemsLarge: true });
+    for (const one of found) {
+      if ((await matches?.(one)) ?? true) matching.push(one);
+      if (pace.isDue()) await pace.rest();
+    }
     const newest = matching.slice(-MOST_OF_LINE);
     const decoded = await decodedIn(newest, parameters, source);
     const messages = newest.map((one, index) => sent(one, parameters, decoded[index]));
@@ -278,7 +287,7 @@ async function pageFor(source: Source, parameters: PageParameters, isForward: bo
     maxBytes,
     isolation,
     pace,
-    matches: chosenBy(parameters),
+    matches: chosenBy(parameters, source.filterThread),
   });
 }
 

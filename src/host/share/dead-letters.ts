@@ -17,7 +17,7 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
 import { buildBatch, packRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
 import { batchesOf, RECORDS_AT } from '../../wire/record-batch.ts';
-import { type KafkaRecord, recordsOf } from '../../wire/record.ts';
+import type { KafkaRecord } from '../../wire/record.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -197,7 +197,7 @@ async function originalsFrom(partition: Partition, offset: number, lastOffset: n
     const read = await partition.log.read(offset, { maxBytes, minOneBatch: true, upTo: 'highWatermark' });
     const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
     for (const batch of chunks.flatMap(batchesOf)) {
-      for (const record of recordsOf(batch)) {
+      for (const record of await partition.log.recordsOf(batch)) {
         if (record.offset >= offset && record.offset <= lastOffset) records.set(record.offset, record);
       }
     }

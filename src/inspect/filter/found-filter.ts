@@ -1,10 +1,12 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
+import { contentBytesOf } from '../messages/answer-memory.ts';
 import type { Found } from '../messages/records.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import { shown } from '../shown.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
+import type { WorkThread } from '../../world/work-thread.ts';
 import { InvalidExpression } from './expression.ts';
 import { type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
 
@@ -15,9 +17,47 @@ export interface Choice extends Filters {
   readonly encoded?: string | undefined;
 }
 
-/** Returns undefined if there is no filter. */
-export function chosenBy(choice: Choice): ((found: Found) => boolean) | undefined {
+/** The key, the value and the values of the headers travel beside the work, in this order. */
+export interface FilterWork extends Pick<KafkaRecord, 'offset' | 'timestamp'> {
+  readonly choice: Choice;
+  readonly partition: number;
+  readonly headerKeys: readonly string[];
+}
+
+export type FilterOutcome = { readonly matches: boolean } | { readonly failure: unknown };
+
+export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
+
+type Placed = Pick<Found, 'partition' | 'record'>;
+
+/** Filters take some milliseconds for a record of this size. */
+const LARGE_BYTES = 128 * 1024;
+
+/** Returns undefined if there is no filter. The result is a promise only for a large record, which the thread examines. */
+export function chosenBy(choice: Choice, thread?: FilterThread): ((found: Found) => boolean | Promise<boolean>) | undefined {
   if (!hasFilter(choice)) return undefined;
+  const matches = matcherOf(choice);
+  if (thread === undefined) return matches;
+  return (found) => (contentBytesOf(found.record) < LARGE_BYTES ? matches(found) : matchesIn(thread, choice, found));
+}
+
+async function matchesIn(thread: FilterThread, choice: Choice, { partition, record }: Placed): Promise<boolean> {
+  const { offset, timestamp, key, value, headers } = record;
+  const work = { choice, partition, offset, timestamp, headerKeys: headers.map((one) => one.key) };
+  const done = await thread.doWithBytes(work, [key, value, ...headers.map((one) => one.value)]);
+  if (done === undefined) throw new Refusal('unavailable', 'the thread that filters large records has ended; try again');
+  if ('failure' in done.result) throw done.result.failure as Error;
+  return done.result.matches;
+}
+
+export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): boolean {
+  const { choice, partition, offset, timestamp, headerKeys } = work;
+  const [key = null, value = null, ...values] = bytes;
+  const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
+  return matcherOf(choice)({ partition, record: { offset, timestamp, key, value, headers } });
+}
+
+function matcherOf(choice: Choice): (found: Placed) => boolean {
   const { topic, key, exactKey, value, header, undecided } = choice;
   const matches = checkedFilterOf(choice);
   if (undecided === undefined) return (found) => matches(new DecodedText(topic, found));
@@ -63,11 +103,11 @@ const textOf = (bytes: Buffer | null): string | null => bytes && bytes.toString(
 /** Decodes only what a filter reads. */
 class DecodedText implements Filtered {
   readonly #topic: string;
-  readonly #found: Found;
+  readonly #found: Placed;
   #decoded: DecodedRecord | undefined;
   #isDecoded = false;
 
-  constructor(topic: string, found: Found) {
+  constructor(topic: string, found: Placed) {
     this.#topic = topic;
     this.#found = found;
   }

@@ -20,7 +20,7 @@ export interface PageOptions {
   readonly maxBytes?: number | undefined;
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
-  readonly matches?: ((found: Found) => boolean) | undefined;
+  readonly matches?: ((found: Found) => boolean | Promise<boolean>) | undefined;
   readonly pace: Pace;
 }
 
@@ -71,9 +71,9 @@ export async function pageOf(o: PageOptions): Promise<Page> {
   const remaining = o.partitions.filter(({ index }) => places?.has(index) ?? true);
   const readers = await Promise.all(remaining.map(open));
   const aheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
-  const examined = (found: Found): Examined => {
-    const { offset, timestamp } = found.record;
-    return { offset, timestamp, found: (matches?.(found) ?? true) ? found : undefined };
+  const examined = (found: Found): Examined | Promise<Examined> => {
+    const isMatch = matches?.(found) ?? true;
+    return isMatch instanceof Promise ? isMatch.then((later) => examinedAs(found, later)) : examinedAs(found, isMatch);
   };
   const nextOf = async ({ partition, offset, end, size }: PartitionReader): Promise<readonly Examined[]> => {
     if (isNewestFirst)
@@ -85,7 +85,8 @@ export async function pageOf(o: PageOptions): Promise<Page> {
     let readBytes = 0;
     for await (const one of recordsIn(partition, range, isolation, pace)) {
       readBytes += contentBytesOf(one.record);
-      if (records.push(examined(one)) >= size || readBytes >= aheadBytes) break;
+      const next = examined(one);
+      if (records.push(next instanceof Promise ? await next : next) >= size || readBytes >= aheadBytes) break;
     }
     return records;
   };
@@ -124,6 +125,11 @@ export async function pageOf(o: PageOptions): Promise<Page> {
     .map(({ partition, offset, end }) => `${partition.index}.${offset}${isNewestFirst ? '' : `.${end}`}`)
     .join('_');
   return { found, next: left.length === 0 ? undefined : next, searched };
+}
+
+function examinedAs(found: Found, isMatch: boolean): Examined {
+  const { offset, timestamp } = found.record;
+  return { offset, timestamp, found: isMatch ? found : undefined };
 }
 
 /** The reader whose next record comes first by timestamp. */

@@ -24,6 +24,8 @@ export interface ReadablePartition {
     readonly highWatermark: number;
     readonly lastStableOffset: number;
     batches(from: number): AsyncIterable<RecordBatch>;
+    /** As `eachRecordOf`, without blocking the event loop for a large batch. */
+    recordsOf?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
   };
   /** The returned function takes the batches that `log.batches` returns for these offsets. */
@@ -50,7 +52,8 @@ export async function* recordsIn(
     if (batch.baseOffset >= to) return;
     const transaction = transactionOf(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
-    for (const record of eachRecordOf(batch)) {
+    const records = log.recordsOf?.(batch) ?? eachRecordOf(batch);
+    for (const record of records instanceof Promise ? await records : records) {
       if (record.offset >= from && record.offset < to) yield { partition: index, record, batch, transaction };
       if (pace.isDue()) await pace.rest();
     }
@@ -70,7 +73,7 @@ export async function newestIn<T>(
   { to, limit, maxBytes = Number.POSITIVE_INFINITY }: Newest,
   isolation: Isolation,
   pace: Pace,
-  take: (found: Found) => T,
+  take: (found: Found) => T | Promise<T>,
 ): Promise<readonly T[]> {
   const first = partition.log.logStartOffset;
   let end = Math.min(to, endOf(partition, isolation));
@@ -82,7 +85,8 @@ export async function newestIn<T>(
     const earlier: ({ readonly taken: T; readonly bytes: number } | undefined)[] = [];
     let oldest = 0;
     for await (const one of recordsIn(partition, { from: start, to: end }, isolation, pace)) {
-      const entry = { taken: take(one), bytes: contentBytesOf(one.record) };
+      const taken = take(one);
+      const entry = { taken: taken instanceof Promise ? await taken : taken, bytes: contentBytesOf(one.record) };
       earlier.push(entry);
       bytes += entry.bytes;
       for (let dropped = earlier[oldest]; dropped !== undefined && bytes - dropped.bytes >= maxBytes; dropped = earlier[oldest]) {

@@ -34,8 +34,14 @@ export interface SchemaFormat {
   readonly type: SchemaType;
   /** Throws an `InvalidSchema` with a message for the user. */
   parse(text: string, referenced: Referenced, options?: ParseOptions): ParsedSchema;
-  /** The reasons why a reader with one schema cannot read data written with the other, as Confluent's registry words them. */
-  incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs): readonly string[];
+  /**
+   * The reasons why a reader with one schema cannot read data written with the other, as Confluent's registry words them. With
+   * `isBrief`, throws `LongComparison` after a few milliseconds of work.
+   */
+  incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief?: boolean): readonly string[];
 }
 
 export class InvalidSchema extends Error {}
+
+/** Even short schemas can have very many pairs of parts to compare. */
+export class LongComparison extends Error {}

@@ -1,4 +1,4 @@
-/** Parses and compares schemas with their references. Large ones are processed in a worker thread. */
+/** Parses and compares schemas with their references. A worker thread processes large ones, and does long comparisons. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../world/clock.ts';
 import type { Threads } from '../../world/threads.ts';
@@ -90,12 +90,17 @@ export class Parser {
   }
 
   async #do<K extends SchemaWork['kind']>(work: SchemaWork & { readonly kind: K }): Promise<SchemaWorkResults[K]> {
-    const isLarge = this.#thread !== undefined && lengthOf(work) >= LARGE_LENGTH;
-    const outcome = isLarge ? await this.#thread.do(work) : this.#here.do(work);
+    const outcome = this.#doHere(work) ?? (await this.#thread?.do(work));
     if (outcome === undefined) throw new Error('the thread that processes large schemas has ended');
     if ('invalid' in outcome) throw invalidSchema(outcome.invalid);
     if ('failure' in outcome) throw outcome.failure as Error;
     return outcome.result as SchemaWorkResults[K];
+  }
+
+  /** Undefined if the thread has to do the work. */
+  #doHere(work: SchemaWork): SchemaOutcome | undefined {
+    if (this.#thread === undefined) return this.#here.do(work);
+    return lengthOf(work) < LARGE_LENGTH ? this.#here.doIfBrief(work) : undefined;
   }
 
   /** Lets other work of the process run between two comparisons: a subject may have many versions. */

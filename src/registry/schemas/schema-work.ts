@@ -3,7 +3,14 @@
  * registration needs the parsed schema several times, and the next registration compares its schema with this one.
  */
 import { messageOf } from '../../basics/thrown.ts';
-import { type ComparedAs, InvalidSchema, type ParsedSchema, type ParseOptions, type Referenced } from '../formats/format.ts';
+import {
+  type ComparedAs,
+  InvalidSchema,
+  LongComparison,
+  type ParsedSchema,
+  type ParseOptions,
+  type Referenced,
+} from '../formats/format.ts';
 import type { SchemaFormat } from '../formats/format.ts';
 
 /** Everything that determines a parsed schema. */
@@ -62,16 +69,26 @@ export class SchemaWorker {
     return [...this.#formats.keys()];
   }
 
-  do(work: SchemaWork): SchemaOutcome {
+  /** Undefined if the work is a comparison that takes more than a few milliseconds. */
+  doIfBrief(work: SchemaWork): SchemaOutcome | undefined {
     try {
-      return { result: this.#resultOf(work) };
+      return this.do(work, true);
+    } catch (error) {
+      if (error instanceof LongComparison) return undefined;
+      throw error;
+    }
+  }
+
+  do(work: SchemaWork, isBrief = false): SchemaOutcome {
+    try {
+      return { result: this.#resultOf(work, isBrief) };
     } catch (error) {
       if (error instanceof InvalidSchema) return { invalid: error.message };
       throw error;
     }
   }
 
-  #resultOf(work: SchemaWork): SchemaWorkResults[SchemaWork['kind']] {
+  #resultOf(work: SchemaWork, isBrief: boolean): SchemaWorkResults[SchemaWork['kind']] {
     switch (work.kind) {
       case 'text':
         return this.#parsed(work.schema).text;
@@ -83,7 +100,7 @@ export class SchemaWorker {
         return this.#parsed(work.schema).identity() === this.#parsed(work.other).identity();
       case 'compare': {
         const { reader, writer, as } = work;
-        return this.#format(reader.type).incompatibilities(this.#parsed(reader), this.#parsed(writer), as);
+        return this.#format(reader.type).incompatibilities(this.#parsed(reader), this.#parsed(writer), as, isBrief);
       }
     }
   }

@@ -1,6 +1,6 @@
 /** Avro schemas as Confluent's registry stores and compares them. */
 import { messageOf } from '../../../basics/thrown.ts';
-import type { ComparedAs, ParsedSchema, ParseOptions, SchemaFormat } from '../format.ts';
+import { type ComparedAs, LongComparison, type ParsedSchema, type ParseOptions, type SchemaFormat } from '../format.ts';
 import { type Difference, differences } from './compatibility.ts';
 import { NORMALIZED } from './normalize.ts';
 import { type AllowedNames, type Parsed, parseSchema } from './parse.ts';
@@ -44,10 +44,13 @@ class AvroSchema implements ParsedSchema {
   }
 }
 
-function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs): readonly string[] {
+function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief = false): readonly string[] {
   try {
-    return differences((reader as AvroSchema).type, (writer as AvroSchema).type).map((difference) => message(difference, as));
+    return differences((reader as AvroSchema).type, (writer as AvroSchema).type, isBrief).map((difference) =>
+      message(difference, as),
+    );
   } catch (error) {
+    if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
   }
 }

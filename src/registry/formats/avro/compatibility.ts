@@ -1,5 +1,6 @@
 /** Whether a reader with one schema can read data written with another, by the rules of Avro for Java. */
 import { appendTo, getOrAdd } from '../../../basics/map-entries.ts';
+import { LongComparison } from '../format.ts';
 import { printSchema } from './print.ts';
 import {
   type AvroType,
@@ -27,8 +28,8 @@ export interface Difference {
   readonly detail: string;
 }
 
-export function differences(reader: AvroType, writer: AvroType): readonly Difference[] {
-  return new Comparison().compare(reader, writer, undefined);
+export function differences(reader: AvroType, writer: AvroType, isBrief = false): readonly Difference[] {
+  return new Comparison(isBrief).compare(reader, writer, undefined);
 }
 
 /** Where a type is in the schema. The root has no place. */
@@ -39,6 +40,7 @@ interface Place {
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_PAIRS = 1_000_000;
+const BRIEF_PAIRS = 2000;
 const MAX_NESTED_PAIRS = 500;
 
 /** The same difference may appear once for each path to it. Their number can grow exponentially. */
@@ -52,11 +54,17 @@ class Comparison {
   readonly #branches = new Map<UnionType, ReadonlyMap<string, readonly AvroType[]>>();
   #pairs = 0;
   #depth = 0;
+  readonly #isBrief: boolean;
+
+  constructor(isBrief: boolean) {
+    this.#isBrief = isBrief;
+  }
 
   compare(reader: AvroType, writer: AvroType, place: Place | undefined): readonly Difference[] {
     const results = this.#compared.get(reader) ?? new Map<AvroType, readonly Difference[]>();
     const known = results.get(writer);
     if (known !== undefined) return known;
+    if (this.#isBrief && this.#pairs > BRIEF_PAIRS) throw new LongComparison();
     if (++this.#pairs > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS)
       throw new Error('the schemas are too complex to be compared');
     this.#compared.set(reader, results);

@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { isLargePattern, type Re2Pattern, re2Pattern } from '../../../wire/re2-pattern.ts';
-import type { ComparedAs } from '../format.ts';
+import { type ComparedAs, LongComparison } from '../format.ts';
 import { mapOrder, setOrder } from '../set-order.ts';
 import { type Difference, difference, type DifferenceType, PERMITTED_IF_LENIENT } from './differences.ts';
 import { compareMaximum, compareMinimum, compareNumbers, compareStrings } from './limits.ts';
@@ -14,9 +14,14 @@ import type { ArraySchema, CombinedSchema, ContentModel, JsonSchema, ObjectSchem
 type Differences = readonly Difference[];
 type Pairs = Map<JsonSchema, Map<JsonSchema, Differences>>;
 
-export function differences(reader: JsonSchema, writer: JsonSchema, policy: ComparedAs['policy']): Differences {
+interface Budget {
+  steps: number;
+  readonly isBrief: boolean;
+}
+
+export function differences(reader: JsonSchema, writer: JsonSchema, policy: ComparedAs['policy'], isBrief = false): Differences {
   const permitted = policy === 'LENIENT' ? PERMITTED_IF_LENIENT : new Set<DifferenceType>();
-  const budget = { steps: MAX_STEPS };
+  const budget = { steps: isBrief ? BRIEF_STEPS : MAX_STEPS, isBrief };
   let incompatible: Pairs = new Map();
   // In a recursive schema, a pair is assumed to be compatible while it is compared. If that was wrong, other results may be wrong
   // too, and all pairs are compared again, with the incompatible pairs found so far.
@@ -31,6 +36,7 @@ export function differences(reader: JsonSchema, writer: JsonSchema, policy: Comp
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_STEPS = 2_000_000;
+const BRIEF_STEPS = 10_000;
 const STEPS_FOR_PAIR = 10;
 const STEPS_FOR_PATTERN = 20;
 const MAX_NESTED_PAIRS = 500;
@@ -43,14 +49,14 @@ const size = (pairs: Pairs): number => [...pairs.values()].reduce((sum, { size: 
 class Comparison {
   readonly #permitted: ReadonlySet<DifferenceType>;
   readonly #incompatible: Pairs;
-  readonly #budget: { steps: number };
+  readonly #budget: Budget;
   readonly #compared: Pairs = new Map();
   readonly #current = new Map<JsonSchema, Set<JsonSchema>>();
   readonly #patterns = new Patterns();
   #depth = 0;
   isAssumed = false;
 
-  constructor(permitted: ReadonlySet<DifferenceType>, incompatible: Pairs, budget: { steps: number }) {
+  constructor(permitted: ReadonlySet<DifferenceType>, incompatible: Pairs, budget: Budget) {
     this.#permitted = permitted;
     this.#incompatible = incompatible;
     this.#budget = budget;
@@ -87,6 +93,7 @@ class Comparison {
 
   #spend(steps: number): void {
     this.#budget.steps -= steps;
+    if (this.#budget.steps < 0 && this.#budget.isBrief) throw new LongComparison();
     if (this.#budget.steps < 0 || this.#depth > MAX_NESTED_PAIRS) throw new Error('the schemas are too complex to be compared');
   }
 

@@ -1,6 +1,6 @@
 /** JSON schemas as Confluent's registry stores and compares them. */
 import { messageOf } from '../../../basics/thrown.ts';
-import type { ComparedAs, ParsedSchema, Referenced, SchemaFormat } from '../format.ts';
+import { type ComparedAs, LongComparison, type ParsedSchema, type Referenced, type SchemaFormat } from '../format.ts';
 import { type Json, parseJson, printJson } from '../json-text.ts';
 import { differences } from './compatibility.ts';
 import { printNumber } from './decimal.ts';
@@ -39,11 +39,12 @@ class ParsedJsonSchema implements ParsedSchema {
   }
 }
 
-function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs): readonly string[] {
+function incompatibilities(reader: ParsedSchema, writer: ParsedSchema, as: ComparedAs, isBrief = false): readonly string[] {
   try {
-    const found = differences((reader as ParsedJsonSchema).schema, (writer as ParsedJsonSchema).schema, as.policy);
+    const found = differences((reader as ParsedJsonSchema).schema, (writer as ParsedJsonSchema).schema, as.policy, isBrief);
     return found.map((difference) => describeDifference(difference, as));
   } catch (error) {
+    if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
   }
 }

@@ -1,0 +1,17 @@
+/** Applies filters to a large record in a worker thread. The first record loads the code of the filters. */
+import type { Port } from '../../world/threads.ts';
+import { serveWork } from '../../world/work-thread.ts';
+import type { FilterOutcome, FilterWork } from './found-filter.ts';
+
+/** The kind of these messages to a worker thread. */
+export const FILTER_WORK = 'filterWork';
+
+export function serveFilterWork(port: Port): void {
+  serveWork(port, FILTER_WORK, async (work: FilterWork, { given }): Promise<FilterOutcome> => {
+    try {
+      return { matches: (await import('./found-filter.ts')).doFilterWork(work, given) };
+    } catch (failure) {
+      return { failure };
+    }
+  });
+}

@@ -1,0 +1,63 @@
+/**
+ * Estimates how long the work on a batch blocks the event loop. Estimates need no clock, so the same batch always takes the same
+ * path, also in simulations.
+ */
+import { GZIP, LZ4, SNAPPY, ZSTD } from '../wire/compression/codec.ts';
+import type { RecordBatch } from '../wire/record-batch.ts';
+
+/** Longer work on one batch is left to a worker thread. */
+const LONGEST_NS = 4 * 1024 * 1024;
+const RECORD_NS = 20;
+const FAST_LZ4_LEVEL = 9;
+const LAST_FAST_ZSTD_LEVEL = 3;
+const FIRST_SLOW_ZSTD_LEVEL = 10;
+
+const decompressionNsPerByte = (codec: number): number => (codec === GZIP ? 2 : 1);
+
+function compressionNsPerByte(codec: number, level = 0): number {
+  if (codec === GZIP) return 64;
+  if (codec === SNAPPY) return 4;
+  if (codec === LZ4) return level === FAST_LZ4_LEVEL ? 4 : 64;
+  if (codec !== ZSTD) return 1;
+  if (level <= LAST_FAST_ZSTD_LEVEL) return 16;
+  return level < FIRST_SLOW_ZSTD_LEVEL ? 64 : 512;
+}
+
+/** Few codecs declare the decompressed size, so the event loop begins, and gives up at this size. */
+export const maxBytesOnLoop = (codec: number): number => LONGEST_NS / decompressionNsPerByte(codec);
+
+export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * RECORD_NS > LONGEST_NS;
+
+/** Ends the validation of a batch that a worker thread has to validate. */
+export class LargeBatch extends Error {}
+
+/** The work that the batches of one connection have caused since the connection last gave way. */
+export class LoopWork {
+  #ns = 0;
+
+  /** Whether other clients should be served before the next batch. */
+  get isDue(): boolean {
+    return this.#ns >= LONGEST_NS;
+  }
+
+  reset(): void {
+    this.#ns = 0;
+  }
+
+  decompressed(batch: RecordBatch, bytes: number): void {
+    this.#ns += bytes * decompressionNsPerByte(batch.codec) + batch.count * RECORD_NS;
+  }
+
+  /** Throws LargeBatch if the compression would take too long. */
+  compressing(codec: number, level: number | undefined, bytes: number): void {
+    const ns = bytes * compressionNsPerByte(codec, level);
+    if (ns > LONGEST_NS) this.giveUp();
+    this.#ns += ns;
+  }
+
+  /** The attempt may have taken a whole slice. */
+  giveUp(): never {
+    this.#ns = LONGEST_NS;
+    throw new LargeBatch();
+  }
+}
