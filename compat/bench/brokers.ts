@@ -1,7 +1,7 @@
 /** Starts the brokers for the benchmark, and measures their CPU time from another process. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { Broker, type BrokerName, type Directory, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
@@ -143,6 +143,7 @@ export function machineCpuSeconds(): number {
   return (user + nice + system + irq + softIrq + steal) / TICKS_PER_SECOND;
 }
 
+/** Uses `rm`, which is faster than Node.js with the files of thousands of partitions. */
 export function remove(folder: string): void {
-  rmSync(folder, { recursive: true, force: true });
+  execFileSync('rm', ['-rf', folder]);
 }

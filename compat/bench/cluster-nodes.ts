@@ -13,7 +13,7 @@ import { cpuSecondsOf, residentMbOf } from './brokers.ts';
 
 const CONTROLLER_ID = 100;
 const BROKER_IDS: readonly number[] = [1, 2, 3];
-const PATIENCE_MS = 120_000;
+const PATIENCE_MS = 300_000;
 
 /**
  * Settings for both brokers. All other settings have Apache Kafka's defaults, because Blumfeld's defaults for clusters are

@@ -74,7 +74,7 @@ const javaWrites = (cluster: ClusterNodes): Promise<Measured> =>
 /** Writes at half the maximum rate of the slower cluster. */
 function pacedWrites(cluster: ClusterNodes): Promise<Measured> {
   const rates = journal.valuesOf(GO_WRITES, RATE).map((values) => Math.max(...values));
-  const pace = rates.length === 0 ? 10_000 : Math.floor(Math.min(...rates) / 2);
+  const pace = rates.length === 0 ? 10_000 : Math.ceil(Math.min(...rates) / 2);
   return onNewTopic(cluster, (topic) =>
     withCost(
       cluster,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { pause } from '../until.ts';
 import type { BenchedBroker } from './brokers.ts';
 import type { Figures } from './clients.ts';
-import { scaled, SECONDS } from './options.ts';
+import { scaled } from './options.ts';
 
 export interface Target {
   readonly broker: BenchedBroker;
@@ -23,8 +23,8 @@ interface Done {
 
 export interface HeavyLoad {
   readonly name: string;
-  /** True if Apache Kafka has no such function. */
-  readonly isOurs?: boolean;
+  /** How many rounds Apache Kafka runs: none if it has no such function, and one if it needs long. Default: all. */
+  readonly kafkaRounds?: number;
   /** Runs before the measurement. */
   prepare?(target: Target): Promise<unknown>;
   run(target: Target): Promise<Done>;
@@ -34,6 +34,7 @@ const LARGE_BYTES = 10e6;
 const LARGE_TOPIC = `max.message.bytes=${2 * LARGE_BYTES}`;
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
 const PARTITIONS_OF_TOPIC = 100;
+const FLOOR_MS = 2000;
 const HTTP_LIMIT_MS = 60_000;
 /** The recursive schema has about 10 KB with this number of definitions. */
 const DEFINITIONS = 17;
@@ -93,7 +94,7 @@ function recursiveSchema(description: string): object {
 }
 
 export const HEAVY_LOADS: readonly HeavyLoad[] = [
-  { name: 'no heavy load', run: () => pause(SECONDS * 1000).then(() => ({})) },
+  { name: 'no heavy load', run: () => pause(FLOOR_MS).then(() => ({})) },
   ...CODECS.map(
     (codec): HeavyLoad => ({
       name: `a record of 10 MB that the broker compresses with ${codec}`,
@@ -108,7 +109,7 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
   },
   {
     name: 'a filter of the console on records of 10 MB',
-    isOurs: true,
+    kafkaRounds: 0,
     prepare: async (target) => {
       await target.go('create', { topic: 'documents', configs: LARGE_TOPIC });
       await target.go('large', { topic: 'documents', records: 2, size: scaled(LARGE_BYTES) });
@@ -125,7 +126,7 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
   },
   {
     name: 'comparing a recursive JSON Schema of 10 KB',
-    isOurs: true,
+    kafkaRounds: 0,
     prepare: (target) => request(target, 'POST', `${target.registryUrl}/subjects/tree/versions`, recursiveSchema('old')),
     run: async (target) => {
       const url = `${target.registryUrl}/compatibility/subjects/tree/versions/latest?verbose=true`;
@@ -137,23 +138,30 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
   { name: 'creating 2,000 partitions', run: (target) => create(target, FEW) },
   {
     name: 'a snapshot of 2,000 partitions',
-    isOurs: true,
+    kafkaRounds: 0,
     prepare: async (target) => {
       await ensure(target, FEW);
       await request(target, 'GET', `${target.controlUrl}/api/snapshots`);
     },
     run: (target) => request(target, 'PUT', `${target.controlUrl}/api/snapshots/bench`).then(() => ({})),
   },
-  { name: 'creating 20,000 partitions', run: (target) => create(target, manyOf(target)) },
+  { name: 'creating 20,000 partitions', kafkaRounds: 1, run: (target) => create(target, manyOf(target)) },
   {
     name: 'offsets by time of 10,000 partitions',
+    kafkaRounds: 1,
     prepare: ensureMany,
     run: (target) => onTopics(target, 'offsetsByTime', ADMINISTERED),
   },
   {
     name: 'other administration of 10,000 partitions',
+    kafkaRounds: 1,
     prepare: ensureMany,
     run: (target) => onTopics(target, 'administer', ADMINISTERED),
   },
-  { name: 'deleting 20,000 partitions', prepare: ensureMany, run: (target) => onTopics(target, 'deleteMany', manyOf(target)) },
+  {
+    name: 'deleting 20,000 partitions',
+    kafkaRounds: 1,
+    prepare: ensureMany,
+    run: (target) => onTopics(target, 'deleteMany', manyOf(target)),
+  },
 ];

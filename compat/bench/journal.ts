@@ -109,7 +109,8 @@ async function outcomeOf(run: () => Promise<Measured>): Promise<Measured & { rea
   try {
     const measured = await run();
     for (const [name, value] of Object.entries(measured.figures))
-      if (!Number.isFinite(value)) throw new Error(`the figure '${name}' is ${value}`);
+      if (!Number.isFinite(value) || (value === 0 && name.startsWith('rate')))
+        throw new Error(`the figure '${name}' is ${value}`);
     return measured;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);

@@ -73,11 +73,11 @@ async function startTarget(folder: string, name: BrokerName): Promise<Target> {
   };
 }
 
-async function measureRound(name: BrokerName): Promise<void> {
+async function measureRound(name: BrokerName, round: number): Promise<void> {
   const folder = temporaryFolder('bench');
   let target: Target | undefined;
   let light: Light | undefined;
-  for (const load of HEAVY_LOADS.filter(({ isOurs }) => name === 'Blumfeld' || isOurs !== true))
+  for (const load of HEAVY_LOADS.filter(({ kafkaRounds = round }) => name === 'Blumfeld' || round <= kafkaRounds))
     await journal.measure(load.name, name, async () => {
       target ??= await startTarget(folder, name);
       light ??= await startLight(target);
@@ -95,6 +95,6 @@ async function measureRound(name: BrokerName): Promise<void> {
 
 for (const round of ROUNDS) {
   journal.say(`round ${round} of ${ROUNDS.length}`);
-  for (const name of inTurn(round, BOTH)) await measureRound(name);
+  for (const name of inTurn(round, BOTH)) await measureRound(name, round);
 }
 journal.end();

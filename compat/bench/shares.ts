@@ -12,7 +12,7 @@ import { java } from '../apache-kafka/java.ts';
 import { type Broker, type BrokerName, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { cpuSecondsOf } from './brokers.ts';
-import { number, spread, verdict } from './report.ts';
+import { aboutCells, number, spread, verdict } from './report.ts';
 import { median } from './samples.ts';
 
 const RESULTS = 'compat/bench/SHARES.md';
@@ -105,7 +105,7 @@ try {
 const text = [
   '# What share groups cost',
   '',
-  `Written by \`compat/bench/run shares\` on ${begun.toISOString().slice(0, 16)}Z: ${rounds} round(s), one broker after another on one machine of ${availableParallelism()} cores that the client shares. Medians (least–most).`,
+  `Written by \`compat/bench/run shares\` on ${begun.toISOString().slice(0, 16)}Z: ${rounds} round(s), one broker after another on one machine of ${availableParallelism()} cores that the client shares. ${aboutCells(rounds)}`,
   `One share consumer of Java (\`kafka-share-consumer-perf-test\`) reads and acknowledges ${RECORDS.toLocaleString('en-US')} records of ${RECORD_BYTES} bytes in ${PARTITIONS} partitions.`,
   '',
   '| figure | Apache Kafka | Blumfeld | ratio | wanted |',

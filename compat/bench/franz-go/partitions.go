@@ -24,6 +24,7 @@ const (
 	// partitionsAtOnce is below Apache Kafka's limit of 10,000 metadata records for a request.
 	partitionsAtOnce = 5000
 	patience         = 100 * time.Second
+	removalAtMost    = 5 * time.Second
 	nextLook         = 5 * time.Millisecond
 	zstdAttribute    = 4
 	lengthAt         = 8
@@ -127,7 +128,7 @@ func createMany(o options) figures {
 }
 
 // deleteMany deletes topics, and measures the time until their names are free in the metadata and in the data directory. Then it
-// waits until the broker has removed the renamed folders, so that this does not disturb the next load.
+// gives the broker some seconds to remove the renamed folders, so that this does not disturb the next load.
 func deleteMany(o options) figures {
 	client, admin := administrator(o)
 	defer client.Close()
@@ -155,10 +156,12 @@ func deleteMany(o options) figures {
 		})
 	})
 	out := since(begin)
-	await("the folders are removed", 250*time.Millisecond, func() bool {
+	for end := time.Now().Add(removalAtMost); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		entries, _ := os.ReadDir(o.folder)
-		return !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), o.topic+"-") })
-	})
+		if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), o.topic+"-") }) {
+			break
+		}
+	}
 	return out
 }
 
