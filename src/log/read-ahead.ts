@@ -2,8 +2,8 @@
  * Keeps the disk ahead of the sequential readers of one log, by loading the next bytes into the page cache in another thread.
  * A reader is sequential if its read begins where an earlier read has ended. Consumers and followers are not told apart.
  *
- * Invariants: a single read causes no read-ahead. The window before a reader grows with the bytes that it has read, up to a limit
- * for each reader and a limit for each log directory. A failure only ends the read-ahead: the reader reports it when it arrives.
+ * Invariants: a single read causes no read-ahead. A reader's window grows with the bytes that it has read, up to a limit for each
+ * reader and a limit for each log directory. A failure only ends the read-ahead: the reader reports it when it arrives there.
  */
 import { type OpenFile, StorageFailure } from '../world/files.ts';
 import type { FileHandles } from './file-handles.ts';

@@ -6,6 +6,7 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { Arrivals } from './arrivals.ts';
 import { type FileStat, type Files, type OpenFile, type OpenMode, StorageFailure } from './files.ts';
 import { countFile, diskJob, forgetFile, type Suspendable } from './node-descriptors.ts';
 import { attempt, codeOf, failure, later } from './node-failures.ts';
@@ -24,8 +25,6 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
 };
 /** The maximum number of chunks in one writev call (IOV_MAX). */
 const CHUNKS_PER_WRITE = 1024;
-/** After a read, the system reads ahead by itself. Even a busy disk has delivered those bytes after this time. */
-const ARRIVAL_MS = 2000;
 
 /** Works like `attempt`, for operations that change the disk. */
 function change<T>(operation: string, path: string, run: () => T): T {
@@ -56,8 +55,8 @@ export class NodeFile implements OpenFile, Suspendable {
   /** The number of reasons to keep the descriptor: running disk jobs, and the removal of the file's name. */
   private needs = 0;
   private isClosed = false;
-  /** Until this time, the page cache may have pages of this file that the disk is still filling. 0 if it has none. */
-  private arrivingUntilMs = 0;
+  /** Set while the file is being read from the disk. */
+  private arrivals: Arrivals | undefined;
 
   constructor(path: string, descriptor: number, mode: OpenMode = 'write') {
     this.path = path;
@@ -144,12 +143,18 @@ export class NodeFile implements OpenFile, Suspendable {
     });
   }
 
-  private async readJob(start: (descriptor: number, then: (error: Error | null, size: number) => void) => void): Promise<number> {
-    this.arrivingUntilMs = Number.POSITIVE_INFINITY;
+  private async readJob(
+    position: number,
+    start: (descriptor: number, then: (error: Error | null, size: number) => void) => void,
+  ): Promise<number> {
+    const arrivals = (this.arrivals ??= new Arrivals());
+    let size = 0;
+    arrivals.readBegins(position);
     try {
-      return await this.job('read', start);
+      size = await this.job('read', start);
+      return size;
     } finally {
-      this.arrivingUntilMs = performance.now() + ARRIVAL_MS;
+      arrivals.readEnds(position, size, performance.now());
     }
   }
 
@@ -173,7 +178,7 @@ export class NodeFile implements OpenFile, Suspendable {
     let done = 0;
     while (done < target.length) {
       const at = done;
-      const read = await this.readJob((descriptor, then) =>
+      const read = await this.readJob(position + at, (descriptor, then) =>
         fs.read(descriptor, target, at, target.length - at, position + at, then),
       );
       if (read === 0) break;
@@ -185,9 +190,12 @@ export class NodeFile implements OpenFile, Suspendable {
   isInMemory(position: number, size: number): boolean {
     const calls = systemCalls();
     if (calls === null) return false;
-    if (this.arrivingUntilMs > 0 && !this.isBusy && performance.now() > this.arrivingUntilMs) this.arrivingUntilMs = 0;
-    const { descriptor } = this;
-    return this.arrivingUntilMs > 0 ? calls.hasArrived(descriptor, position, size) : calls.isInMemory(descriptor, position, size);
+    if (this.arrivals?.areOver(performance.now()) === true) this.arrivals = undefined;
+    const { arrivals, descriptor } = this;
+    if (arrivals?.mayBePending(position, size) !== true) return calls.isInMemory(descriptor, position, size);
+    const hasArrived = calls.hasArrived(descriptor, position, size);
+    if (hasArrived) arrivals.noteArrived(position, size);
+    return hasArrived;
   }
 
   async cacheLater(position: number, size: number): Promise<boolean> {
@@ -195,7 +203,9 @@ export class NodeFile implements OpenFile, Suspendable {
     if (calls === null) return false;
     for (let done = 0; done < size; ) {
       const at = done;
-      const cached = await this.readJob((descriptor, then) => calls.cache(descriptor, position + at, size - at, then));
+      const cached = await this.readJob(position + at, (descriptor, then) =>
+        calls.cache(descriptor, position + at, size - at, then),
+      );
       if (cached === 0) return false;
       done += cached;
     }
