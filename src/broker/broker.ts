@@ -20,6 +20,7 @@ import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeFiles } from '../world/node-files.ts';
+import { nodeTurnMeter } from '../world/node-turn-meter.ts';
 import { forgetTemporary, isTemporary, temporaryPath } from '../world/node-temporary.ts';
 import { pause } from '../world/pause.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
@@ -187,6 +188,7 @@ export class Broker {
             actorsHere(new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]])),
           circumstances: () => circumstancesOf(settings),
         });
+      const turnMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
       const assemble: Assemble = (more = []) =>
         compose({
           world: { ...machine, network: options.world?.network ?? networkOf(settings, options.published) },
@@ -198,6 +200,7 @@ export class Broker {
           clusterId: options.clusterId,
           onFatal: (reason) => options.onFatal?.(reason),
           onTransactionStep: options.onTransactionStep,
+          turnMeter,
         });
       const running = await assemble();
       onRunning(running);

@@ -20,6 +20,7 @@ import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { messageOf } from '../basics/thrown.ts';
+import type { TurnMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
@@ -36,6 +37,7 @@ import type { ControllerListener } from './clusters/controller-listener.ts';
 import { interceptionOf } from './laboratory/interception.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from './connections/listener-config.ts';
 import { Listeners, type ListenersOptions } from './connections/listeners.ts';
+import { LongTurns } from './long-turns.ts';
 import { producerIdsFrom } from './producer-ids.ts';
 import { clientQuotasBy, mutationsOfBroker } from './quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
@@ -53,6 +55,8 @@ import { undoAll, type Undo } from './undo.ts';
 
 export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
   readonly topics: readonly TopicToCreate[];
+  /** If set, the broker warns of long turns of the event loop. */
+  readonly turnMeter?: TurnMeter | undefined;
   /** Lets tests stop a broker in the middle of a transaction. */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
 }
@@ -130,7 +134,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     };
     followSchemaValidation({ services, ownDispatch, elsewhere });
     const interception = interceptionOf(loggers.logRequests(dispatch, world.clock));
-    listeners.serve(interception.dispatch, services.quotas);
+    listeners.serve(watched(interception.dispatch, options, listeners, undo), services.quotas);
     let isStopped = false;
     if ((isMember(settings) || !isBroker(settings)) && options.topics.length > 0) {
       const { createClusterTopics } = await import('./clusters/cluster-topics.ts');
@@ -163,6 +167,17 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     await undoAll(undo);
     throw error;
   }
+}
+
+function watched(dispatch: Dispatch, { turnMeter: meter, loggers }: CompositionOptions, listeners: Listeners, undo: Undo[]): Dispatch {
+  if (meter === undefined) return dispatch;
+  const turns = new LongTurns({
+    meter,
+    log: loggers.of('kafka.server.BrokerServer'),
+    activeApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.activeApi(withinMs) ?? []),
+  });
+  undo.push(turns.stop);
+  return turns.around(dispatch);
 }
 
 /** Returns the check that reads a changed key store before the new config is stored; undefined without TLS listeners. */

@@ -202,6 +202,12 @@ export class ClientConnection implements SessionClient {
     return this.#inFlight[0]?.head.served.name === 'fetch';
   }
 
+  /** The API of the latest request, if it waits for its response or got it within this time. */
+  activeApi(withinMs: number): string | undefined {
+    const isActive = this.#inFlight.length > 0 || this.#o.clock.monotonic() - this.activeAtMs <= withinMs;
+    return isActive ? this.api?.replace(/^./, (first) => first.toUpperCase()) : undefined;
+  }
+
   /** Counts progress as activity: a client that reads a response slowly is not idle. */
   noteProgress(): void {
     const { takenBytes } = this.#o.connection;

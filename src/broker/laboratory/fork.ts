@@ -34,8 +34,8 @@ function check(options: object, allowed: readonly string[]): void {
 }
 
 function inherited(first: BrokerSources, clock: Clock, { settings = {}, ...given }: Omit<ForkOptions, 'port'>): BrokerSources {
-  // Callbacks belong to the original broker alone.
-  const { onFatal: _fatal, onTransactionStep: _step, ...heard } = first;
+  // Callbacks and the process belong to the original broker alone.
+  const { onFatal: _fatal, onTransactionStep: _step, ownsProcess: _owns, ...heard } = first;
   const { port: _port, dataDir: _dataDir, published: _published, control: _control, faults: _faults, ...shared } = heard;
   const { schemaRegistry, ...others } = shared;
   const own = new Map<string, string>();

@@ -61,7 +61,7 @@ export const START = command({
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
       fail(1);
     };
-    const broker = await Broker.startFrom({ ...options, sources, onFatal });
+    const broker = await Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true });
     isStarted = true;
     graceTimer?.cancel();
     try {
