@@ -7,24 +7,25 @@
  *   REQUEST_TIMED_OUT.
  * - The low watermark is the lowest log start offset among the live replicas.
  */
+import { mapped } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Partition, Response } from './context.ts';
+import type { Context, Partition, Response } from './context.ts';
 import { hostedPartition } from './shared/hosted-partition.ts';
 import { mergedTopics } from './shared/merged-topics.ts';
+import { sliced } from './shared/sliced.ts';
 
-export const deleteRecords: Handler<'deleteRecords'> = (request, context) => {
+export const deleteRecords = sliced<'deleteRecords'>(function* (request, context) {
   const waiting: Promise<void>[] = [];
-  const answer = {
-    throttleTimeMs: 0,
-    topics: mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex).map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.map(({ partitionIndex, offset }) =>
-        deleteBefore(name, partitionIndex, Number(offset), request.timeoutMs, context, waiting),
-      ),
-    })),
-  };
+  const topics = [];
+  for (const { name, partitions } of mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
+    const answers = yield* mapped(partitions, ({ partitionIndex, offset }) =>
+      deleteBefore(name, partitionIndex, Number(offset), request.timeoutMs, context, waiting),
+    );
+    topics.push({ name, partitions: answers });
+  }
+  const answer = { throttleTimeMs: 0, topics };
   return waiting.length === 0 ? answer : Promise.all(waiting).then(() => answer);
-};
+});
 
 type Answer = { -readonly [K in keyof Result]: Result[K] };
 type Result = Response<'deleteRecords'>['topics'][number]['partitions'][number];

@@ -9,11 +9,13 @@
  * - Configs are sorted by name. In Apache Kafka they have the order of a hash table.
  * - From version 3 on, the documentation of a config describes its effect on this broker.
  */
+import { mapped } from '../basics/stepwise.ts';
 import type { EffectiveConfig } from '../config/sources.ts';
 import { documentationOf } from '../config/documentation.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { Context, Request, Response } from './context.ts';
+import { sliced } from './shared/sliced.ts';
 
 type Result = Response<'describeConfigs'>['results'][number];
 type ConfigAnswer = Result['configs'][number];
@@ -22,13 +24,13 @@ const DESCRIBABLE: ReadonlySet<number> = new Set(
   Object.values(ConfigResourceType).filter((type) => type !== ConfigResourceType.UNKNOWN),
 );
 
-export const describeConfigs: Handler<'describeConfigs'> = (request, context) => {
-  const results = request.resources.map((resource) => resourceAnswer(resource, request, context));
+export const describeConfigs = sliced<'describeConfigs'>(function* (request, context) {
+  const results = yield* mapped(request.resources, (resource) => resourceAnswer(resource, request, context));
   const stranger = results.find(({ resourceType }) => !DESCRIBABLE.has(resourceType));
   if (stranger === undefined) return { throttleTimeMs: 0, results };
   const { errorCode, errorMessage } = stranger;
   return { throttleTimeMs: 0, results: results.map((one) => ({ ...one, errorCode, errorMessage, configs: [] })) };
-};
+});
 
 function resourceAnswer(
   { resourceType, resourceName, configurationKeys }: Request<'describeConfigs'>['resources'][number],

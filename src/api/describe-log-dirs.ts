@@ -6,9 +6,11 @@
  * - A replica that is being moved is listed in both directories. In the new directory it is a future replica, with its lag.
  * - Cordoned directories are marked from version 5 on (KIP-1066).
  */
+import type { Stepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { Context, Request, Response } from './context.ts';
+import { sliced } from './shared/sliced.ts';
 
 type Directory = Context['logDirectories'][number];
 type Result = Response<'describeLogDirs'>['results'][number];
@@ -17,10 +19,12 @@ type PartitionInDirectory = Result['topics'][number]['partitions'][number];
 /** The lag of a future replica whose current replica is offline. */
 const NO_LAG = -1;
 
-export const describeLogDirs: Handler<'describeLogDirs'> = (request, context) => {
+export const describeLogDirs = sliced<'describeLogDirs'>(function* (request, context) {
   const wanted = wantedBy(request);
-  return { throttleTimeMs: 0, results: context.logDirectories.map((directory) => describe(directory, wanted, context)) };
-};
+  const results: Result[] = [];
+  for (const directory of context.logDirectories) results.push(yield* describe(directory, wanted, context));
+  return { throttleTimeMs: 0, results };
+});
 
 type Wanted = (topic: string, index: number) => boolean;
 
@@ -31,7 +35,7 @@ function wantedBy(request: Request<'describeLogDirs'>): Wanted {
   return (topic, index) => wanted.has(`${topic}/${index}`);
 }
 
-function describe(directory: Directory, wanted: Wanted, context: Context): Result {
+function* describe(directory: Directory, wanted: Wanted, context: Context): Stepwise<Result> {
   if (directory.failure !== undefined) return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: directory.path, topics: [] };
   let space: { readonly totalBytes: number; readonly usableBytes: number };
   try {
@@ -40,7 +44,8 @@ function describe(directory: Directory, wanted: Wanted, context: Context): Resul
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, logDir: directory.path, topics: [] };
   }
   const found: (PartitionInDirectory & { readonly topic: string })[] = [];
-  for (const partition of context.partitions.in(directory)) {
+  for (const partition of Array.from(context.partitions.in(directory))) {
+    yield;
     const { topic, index } = partition;
     if (partition.failure !== ErrorCode.NONE || !wanted(topic, index)) continue;
     found.push({ topic, partitionIndex: index, partitionSize: partition.log.sizeInBytes, offsetLag: 0, isFutureKey: false });

@@ -1,24 +1,25 @@
 /** DescribeProducers, version 0 (KIP-664): returns the active producers of a partition. */
+import { mapped } from '../basics/stepwise.ts';
 import { topicNameError } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
 import { writableInt64 } from '../wire/int64.ts';
-import type { Context, Handler, Response } from './context.ts';
+import type { Context, Response } from './context.ts';
 import { hostedPartition } from './shared/hosted-partition.ts';
+import { sliced } from './shared/sliced.ts';
 
-export const describeProducers: Handler<'describeProducers'> = (request, context) => ({
-  throttleTimeMs: 0,
-  topics: request.topics.map(({ name, partitionIndexes }) => {
+export const describeProducers = sliced<'describeProducers'>(function* (request, context) {
+  const topics = [];
+  for (const { name, partitionIndexes } of request.topics) {
     const nameError = topicNameError(name);
-    return {
-      name,
-      partitions: partitionIndexes.map((index) =>
-        nameError === null
-          ? describe(name, index, context)
-          : { partitionIndex: index, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: nameError, activeProducers: [] },
-      ),
-    };
-  }),
+    const partitions = yield* mapped(partitionIndexes, (index) =>
+      nameError === null
+        ? describe(name, index, context)
+        : { partitionIndex: index, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: nameError, activeProducers: [] },
+    );
+    topics.push({ name, partitions });
+  }
+  return { throttleTimeMs: 0, topics };
 });
 
 function describe(

@@ -11,6 +11,7 @@
  * - There is no tiered storage. Therefore -4 returns the earliest offset, -5 and -6 return no offset, and timeoutMs (KIP-1075,
  *   version 10) has no effect.
  */
+import { mapped, type Stepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
@@ -21,9 +22,11 @@ import {
   MAX_TIMESTAMP,
 } from '../wire/list-offsets-timestamp.ts';
 import { writableInt64 } from '../wire/int64.ts';
-import type { Context, Handler, LookedUp, ReadBound, Request, Response } from './context.ts';
+import { inLanes } from '../world/slices.ts';
+import type { Context, LookedUp, ReadBound, Request, Response } from './context.ts';
 import { hostedPartition } from './shared/hosted-partition.ts';
 import { mergedTopics } from './shared/merged-topics.ts';
+import { sliced } from './shared/sliced.ts';
 
 type Wanted = Request<'listOffsets'>['topics'][number]['partitions'][number];
 type Answer = Response<'listOffsets'>['topics'][number]['partitions'][number];
@@ -41,24 +44,28 @@ const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
   [EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11],
 ]);
 
-export const listOffsets: Handler<'listOffsets'> = (request, context) => {
-  const repeated = repeatedIn(request);
-  const later: Promise<void>[] = [];
-  const topics = mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex).map(
-    ({ name, partitions }) => ({
-      name,
-      partitions: partitions.map((wanted): Answer => {
-        if (repeated.has(`${name}/${wanted.partitionIndex}`)) return refused(wanted, ErrorCode.INVALID_REQUEST);
-        const answer = answerTo(name, wanted, request, context);
-        if (!(answer instanceof Promise)) return answer;
-        const place = refused(wanted, ErrorCode.NONE);
-        later.push(answer.then((found) => void Object.assign(place, found)));
-        return place;
-      }),
-    }),
-  );
-  return later.length === 0 ? { topics } : Promise.all(later).then(() => ({ topics }));
-};
+export const listOffsets = sliced<'listOffsets'>(function* (request, context) {
+  const repeated = yield* repeatedIn(request);
+  const searches: { readonly name: string; readonly wanted: Wanted; readonly answer: Answer }[] = [];
+  const topics = [];
+  for (const { name, partitions } of mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
+    const answers = yield* mapped(partitions, (wanted): Answer => {
+      if (repeated.has(`${name}/${wanted.partitionIndex}`)) return refused(wanted, ErrorCode.INVALID_REQUEST);
+      const timestamp = Number(wanted.timestamp);
+      // Only a search of the log returns a promise.
+      if (timestamp < 0 && timestamp !== MAX_TIMESTAMP) return answerTo(name, wanted, request, context) as Answer;
+      const answer = refused(wanted, ErrorCode.NONE);
+      searches.push({ name, wanted, answer });
+      return answer;
+    });
+    topics.push({ name, partitions: answers });
+  }
+  const response = { topics };
+  if (searches.length === 0) return response;
+  return inLanes(searches, context.clock, async ({ name, wanted, answer }) =>
+    Object.assign(answer, await answerTo(name, wanted, request, context)),
+  ).then(() => response);
+});
 
 function answerTo(topic: string, wanted: Wanted, request: Request<'listOffsets'>, context: Context): Answer | Promise<Answer> {
   const timestamp = Number(wanted.timestamp);
@@ -98,7 +105,7 @@ function refused(wanted: Wanted, errorCode: ErrorCode): Answer {
   return { partitionIndex: wanted.partitionIndex, errorCode, timestamp: -1, offset: -1 };
 }
 
-function repeatedIn(request: Request<'listOffsets'>): ReadonlySet<string> {
+function* repeatedIn(request: Request<'listOffsets'>): Stepwise<ReadonlySet<string>> {
   const seen = new Set<string>();
   const repeated = new Set<string>();
   for (const { name, partitions } of request.topics) {
@@ -106,6 +113,7 @@ function repeatedIn(request: Request<'listOffsets'>): ReadonlySet<string> {
       const key = `${name}/${partitionIndex}`;
       if (seen.has(key)) repeated.add(key);
       seen.add(key);
+      yield;
     }
   }
   return repeated;

@@ -4,15 +4,17 @@
  *
  * Only the leader serves this request. For an unknown epoch, the response contains epoch -1 and offset -1 without an error.
  */
+import { mapped } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { Context, Request, Response } from './context.ts';
 import { hostedPartition } from './shared/hosted-partition.ts';
+import { sliced } from './shared/sliced.ts';
 
-export const offsetForLeaderEpoch: Handler<'offsetForLeaderEpoch'> = (request, context) => ({
-  topics: request.topics.map(({ partitions, topic }) => ({
-    topic,
-    partitions: partitions.map((wanted) => endOffset(topic, wanted, context)),
-  })),
+export const offsetForLeaderEpoch = sliced<'offsetForLeaderEpoch'>(function* (request, context) {
+  const topics = [];
+  for (const { partitions, topic } of request.topics)
+    topics.push({ topic, partitions: yield* mapped(partitions, (wanted) => endOffset(topic, wanted, context)) });
+  return { topics };
 });
 
 function endOffset(

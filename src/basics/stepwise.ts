@@ -15,3 +15,12 @@ export function* forEach<T>(items: Iterable<T>, run: (item: T) => void): Stepwis
     yield;
   }
 }
+
+export function* mapped<T, R>(items: Iterable<T>, resultOf: (item: T) => R): Stepwise<R[]> {
+  const results: R[] = [];
+  for (const item of items) {
+    results.push(resultOf(item));
+    yield;
+  }
+  return results;
+}

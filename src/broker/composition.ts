@@ -169,7 +169,12 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   }
 }
 
-function watched(dispatch: Dispatch, { turnMeter: meter, loggers }: CompositionOptions, listeners: Listeners, undo: Undo[]): Dispatch {
+function watched(
+  dispatch: Dispatch,
+  { turnMeter: meter, loggers }: CompositionOptions,
+  listeners: Listeners,
+  undo: Undo[],
+): Dispatch {
   if (meter === undefined) return dispatch;
   const turns = new LongTurns({
     meter,

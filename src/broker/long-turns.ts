@@ -89,7 +89,8 @@ export class LongTurns {
   /** The work of a request that continues in a later turn cannot be told from other work. */
   #suspects(computedMs: number, nowMs: number): Facts {
     const slowest = this.#slowest;
-    if (slowest !== undefined && this.#slowestMs >= computedMs / 2) return { api: slowest.served.api.name, clientId: slowest.clientId };
+    if (slowest !== undefined && this.#slowestMs >= computedMs / 2)
+      return { api: slowest.served.api.name, clientId: slowest.clientId };
     const apis = [...new Set(this.#o.activeApis(nowMs - this.#turnAtMs))].sort();
     return { inProgress: apis.length === 0 ? 'none' : apis.join(',') };
   }

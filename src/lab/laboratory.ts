@@ -144,10 +144,11 @@ export class Laboratory {
   get snapshotStore(): Promise<Snapshots> {
     this.#snapshotStore ??= import('./snapshots/snapshots.ts').then(({ Snapshots: Loaded }) => {
       const dataDirs = this.services.logDirectories.map(({ path }) => path);
-      return new Loaded(this.#broker.files, dataDirs, async () => {
+      const nodes = async () => {
         const node = await this.nodeSnapshots;
         return { controller: node, brokers: [node] };
-      });
+      };
+      return new Loaded(this.#broker.files, dataDirs, nodes, this.services.clock);
     });
     return this.#snapshotStore;
   }

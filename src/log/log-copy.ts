@@ -1,6 +1,6 @@
 /**
  * Copies a log that is in use, as it would be after a crash at this moment. Everything that may change is copied before the
- * function returns, so all logs that are copied in one turn have the state of the same moment.
+ * function returns.
  */
 import { formatCheckpoint } from './checkpoint-file.ts';
 import { copyNow, share } from './opened-file.ts';

@@ -31,7 +31,8 @@ function fromScheduler(): (() => number) | undefined {
   try {
     const file = openSync('/proc/thread-self/schedstat', 'r');
     const bytes = Buffer.alloc(64);
-    const read = (): number => Number.parseInt(bytes.toString('latin1', 0, readSync(file, bytes, 0, bytes.length, 0)), 10) / NS_PER_MS;
+    const read = (): number =>
+      Number.parseInt(bytes.toString('latin1', 0, readSync(file, bytes, 0, bytes.length, 0)), 10) / NS_PER_MS;
     return read() > 0 ? read : undefined;
   } catch {
     return undefined;

@@ -29,6 +29,7 @@ const SLICE_MS = 3;
 const SLICE_ITEMS = 2000;
 /** The time of the first slice counts from this item. */
 const FEW_ITEMS = 16;
+const LANES = 8;
 
 /** The pace of one piece of work. */
 export class Slices implements Pace {
@@ -81,6 +82,24 @@ async function runRest<T>(work: Stepwise<T>, pace: Pace): Promise<T> {
     const step = runSlice(work, pace);
     if (step.done === true) return step.value;
   }
+}
+
+/**
+ * Calls `run` for each item, for a few items at once, in slices. For work that may wait for the disk, but often does not. Rejects
+ * only when all calls have ended.
+ */
+export async function inLanes<T>(items: readonly T[], clock: SliceClock, run: (item: T) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const lane = async (): Promise<void> => {
+    const pace = new Slices(clock, { areItemsLarge: true });
+    while (next < items.length) {
+      await run(items[next++] as T);
+      if (next < items.length && pace.isDue()) await pace.rest();
+    }
+  };
+  const lanes = Array.from({ length: Math.min(LANES, items.length) }, lane);
+  await Promise.allSettled(lanes);
+  await Promise.all(lanes);
 }
 
 const resting = new WeakMap<object, (() => void)[]>();

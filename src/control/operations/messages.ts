@@ -1,4 +1,5 @@
 /** Reads the messages of topics, and follows new ones. */
+import { isUtf8 } from 'node:buffer';
 import { type Static, Type } from 'typebox';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -318,8 +319,7 @@ function sent(
   const textOf = (given: Buffer | null): Message['key'] => {
     if (given === null) return null;
     if (bytes === 'base64') return given.toString('base64');
-    const text = given.toString();
-    return Buffer.from(text).equals(given) ? text : { base64: given.toString('base64') };
+    return isUtf8(given) ? given.toString() : { base64: given.toString('base64') };
   };
   const { baseOffset, codec, partitionLeaderEpoch, producerId, producerEpoch, isTransactional } = batch;
   return {

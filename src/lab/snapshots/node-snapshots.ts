@@ -4,6 +4,7 @@
  */
 import type { Group } from '../../admin/group-kinds.ts';
 import { sleep } from '../../basics/sleep.ts';
+import type { Stepwise } from '../../basics/stepwise.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
@@ -13,6 +14,7 @@ import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { inLanes, inSlices, Slices } from '../../world/slices.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEnd } from '../clearing/clearing.ts';
 import { removeMembers } from '../members.ts';
@@ -38,6 +40,7 @@ import {
   putInPlace,
   readContents,
   type SnapshotContents,
+  textOf,
   unfinishedOf,
   writeContents,
 } from './snapshot-folder.ts';
@@ -138,7 +141,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#letGo();
     this.#isReplaced = isReplaced;
     // Most records are then on disk before clients have to wait.
-    if (!isReplaced) await Promise.all(Array.from(this.#services.partitions.all(), flushed));
+    if (!isReplaced) await inLanes([...this.#services.partitions.all()], this.#services.clock, flushed);
     const recover = isReplaced ? prepareRecovery(this.#broker.running(), this.#broker.machineClock) : undefined;
     const { ready, release } = holdRequests(this.#broker.running(), isReplaced);
     const endReplacing = isReplaced ? startReplacing(this.#broker.running()) : undefined;
@@ -196,7 +199,7 @@ export class NodeSnapshots implements SnapshotNode {
       );
     for (const partition of partitions.all()) checkOnline(partition);
     const unfinished = folders.map(unfinishedOf);
-    const copied = await copyLogs(logs, files, unfinished);
+    const copied = await copyLogs(logs, files, this.#services.clock, unfinished);
     await files.replaceFile(`${unfinished[0]}/${nodeId}-${part}.json`, JSON.stringify(copied));
   }
 
@@ -212,35 +215,37 @@ export class NodeSnapshots implements SnapshotNode {
           throw new Refusal('conflict', `${topic}-${index} has no running leader; a snapshot needs a leader for each partition`);
     const partitions = parts.flatMap((file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[]);
     for (const file of parts) files.remove(`${folder}/${file}`);
-    await writeContents(files, folder, { createdMs: clock.now(), records: recordsOf(image), partitions });
+    const contents = { createdMs: clock.now(), records: recordsOf(image), partitions };
+    await writeContents(files, folder, await this.#inSlices(textOf(contents)));
     await putInPlace(files, folders);
   }
 
   async receive(folders: readonly string[]): Promise<Places> {
-    const contents = this.#contents(folders);
+    const contents = await this.#inSlices(this.#contents(folders));
     const needed = 1 + Math.max(0, ...contents.partitions.map(({ place }) => place));
     if (needed > folders.length)
       throw new Refusal(
         'conflict',
         `the snapshot needs ${needed} data directories, and this broker has ${folders.length}; start it with ${needed} directories`,
       );
-    const then = imageOf(contents);
+    const then = await this.#inSlices(imageOf(contents));
     const places: Places = {};
-    for (const copied of contents.partitions) {
+    await inLanes(contents.partitions, this.#services.clock, async (copied) => {
       const partition = then.topicsByName.get(copied.topic)?.partitions.get(copied.index);
-      if (partition === undefined || !this.#replicasOf(partition).includes(this.id)) continue;
+      if (partition === undefined || !this.#replicasOf(partition).includes(this.id)) return;
       places[`${this.id}/${directoryName(copied.topic, copied.index)}`] = await receiveLog(
         this.#broker.files,
         this.#services,
         folders,
         copied,
       );
-    }
+    });
     return places;
   }
 
-  replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void> {
-    const then = imageOf(this.#contents(folders));
+  async replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void> {
+    const contents = await this.#inSlices(this.#contents(folders));
+    const then = await this.#inSlices(imageOf(contents));
     return replaceTopics(this.#controller, then, (partition) => this.#replicasOf(partition), places);
   }
 
@@ -338,8 +343,12 @@ export class NodeSnapshots implements SnapshotNode {
     );
   }
 
-  #contents(folders: readonly string[]): SnapshotContents {
-    const contents = readContents(this.#broker.files, folders);
+  #inSlices<T>(work: Stepwise<T>): T | Promise<T> {
+    return inSlices(work, new Slices(this.#services.clock));
+  }
+
+  *#contents(folders: readonly string[]): Stepwise<SnapshotContents> {
+    const contents = yield* readContents(this.#broker.files, folders);
     if (contents === undefined) throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
     return contents;
   }

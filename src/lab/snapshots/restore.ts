@@ -3,6 +3,7 @@
  * truncated, so that no producer id is assigned twice.
  */
 import type { Services } from '../../api/context.ts';
+import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { copyAgain } from '../../log/log-copy.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
@@ -19,9 +20,9 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 
-export function imageOf({ records }: SnapshotContents): MetadataImage {
+export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage> {
   const then = new MetadataImage();
-  for (const record of records) then.apply(record, new MetadataChanges());
+  yield* forEach(records, (record) => void then.apply(record, new MetadataChanges()));
   return then;
 }
 

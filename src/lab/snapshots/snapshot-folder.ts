@@ -2,6 +2,7 @@
  * Manages the files of snapshots. Each data directory has a folder for snapshots next to it, with the same name and the suffix
  * `.snapshots`. There, a snapshot can share files with the data directory, and Apache Kafka finds no unknown files in `log.dirs`.
  */
+import { mapped, type Stepwise } from '../../basics/stepwise.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { LogOffsets } from '../../log/log-copy.ts';
 import {
@@ -95,27 +96,30 @@ function takeBack(files: Files, folders: readonly string[]): void {
   }
 }
 
-/** Writes the contents file. This is the last step, because a folder without this file does not count as a snapshot. */
-export function writeContents(
-  files: Files,
-  folder: string,
-  { createdMs, records, partitions }: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] },
-): Promise<void> {
-  const encoded = records.map((record) => writeMetadataRecord(record, 0).toString('base64'));
-  return files.replaceFile(
-    `${folder}/${CONTENTS_FILE}`,
-    JSON.stringify({ format: FORMAT, createdMs, partitions, records: encoded }),
-  );
+/** The text of the contents file. */
+export function* textOf({
+  createdMs,
+  records,
+  partitions,
+}: Omit<SnapshotContents, 'records'> & { readonly records: readonly MetadataRecordDraft[] }): Stepwise<string> {
+  const encoded = yield* mapped(records, (record) => writeMetadataRecord(record, 0).toString('base64'));
+  return JSON.stringify({ format: FORMAT, createdMs, partitions, records: encoded });
 }
+
+/** Writes the contents file. This is the last step, because a folder without this file does not count as a snapshot. */
+export const writeContents = (files: Files, folder: string, text: string): Promise<void> =>
+  files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
 
 /** Returns undefined for an unknown snapshot. */
-export function readContents(files: Files, folders: readonly string[]): SnapshotContents | undefined {
+export function* readContents(files: Files, folders: readonly string[]): Stepwise<SnapshotContents | undefined> {
   // An earlier rollback may have failed on a disk error.
   takeBack(files, folders);
-  return contentsIn(files, folders[0] as string);
+  const stored = storedIn(files, folders[0] as string);
+  if (stored === undefined) return undefined;
+  return { ...stored, records: yield* mapped(stored.records, (record) => readMetadataRecord(Buffer.from(record, 'base64'))) };
 }
 
-function contentsIn(files: Files, folder: string): SnapshotContents | undefined {
+function storedIn(files: Files, folder: string) {
   const path = `${folder}/${CONTENTS_FILE}`;
   if (files.stat(path) === undefined) return undefined;
   const stored = JSON.parse(files.readFile(path).toString('utf8')) as {
@@ -126,19 +130,20 @@ function contentsIn(files: Files, folder: string): SnapshotContents | undefined 
   };
   if (stored.format !== FORMAT)
     throw new Refusal('conflict', `${path} was written by another release of Blumfeld; take the snapshot again`);
-  return { ...stored, records: stored.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) };
+  return stored;
 }
 
-export function listSnapshots(files: Files, dataDirs: readonly string[]): readonly SnapshotInfo[] {
+export function* listSnapshots(files: Files, dataDirs: readonly string[]): Stepwise<readonly SnapshotInfo[]> {
   const [first = ''] = dataDirs;
   if (files.stat(snapshotsOf(first)) === undefined) return [];
-  const found = files.list(snapshotsOf(first)).flatMap(({ name }) => {
-    if (name.includes('~')) return [];
-    const contents = contentsIn(files, `${snapshotsOf(first)}/${name}`);
-    if (contents === undefined) return [];
-    const sizeBytes = dataDirs.reduce((sum, dataDir) => sum + sizeOf(files, `${snapshotsOf(dataDir)}/${name}`), 0);
-    return [{ name, createdMs: contents.createdMs, sizeBytes }];
-  });
+  const found: SnapshotInfo[] = [];
+  for (const { name } of files.list(snapshotsOf(first))) {
+    const stored = name.includes('~') ? undefined : storedIn(files, `${snapshotsOf(first)}/${name}`);
+    if (stored === undefined) continue;
+    let sizeBytes = 0;
+    for (const dataDir of dataDirs) sizeBytes += yield* sizeOf(files, `${snapshotsOf(dataDir)}/${name}`);
+    found.push({ name, createdMs: stored.createdMs, sizeBytes });
+  }
   return found.sort((a, b) => a.createdMs - b.createdMs);
 }
 
@@ -147,12 +152,13 @@ export function missingSnapshot(name: string, known: readonly SnapshotInfo[]): R
   return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${existing}`);
 }
 
-function sizeOf(files: Files, folder: string): number {
+function* sizeOf(files: Files, folder: string): Stepwise<number> {
   let size = 0;
   for (const { name } of files.list(folder)) {
     if (parseDirectoryName(name) === undefined) continue;
     for (const file of files.list(`${folder}/${name}`))
       if (file.name.endsWith('.log')) size += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;
+    yield;
   }
   return size;
 }

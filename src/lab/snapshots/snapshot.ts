@@ -1,13 +1,13 @@
 /** Copies the logs and the metadata of a node into a snapshot. */
 import { imageRecords } from '../../machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import type { LogCopy } from '../../log/log-copy.ts';
 import type { Log } from '../../log/log.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
+import { inLanes, type SliceClock } from '../../world/slices.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
 
@@ -29,37 +29,35 @@ export function checkOnline({ failure, name }: Partition): void {
     throw new Refusal('conflict', `the log directory of ${name} is offline; a snapshot needs all log directories`);
 }
 
-/** Copies all logs in one turn of the event loop. */
+/**
+ * Copies the logs in slices. Clients are held meanwhile, and what coordinators still write is as harmless as between the copies
+ * of the brokers of a cluster.
+ */
 export function copyLogs(
   logsNow: () => readonly PlacedLog[],
   files: Files,
+  clock: SliceClock,
   folders: readonly string[],
 ): Promise<CopiedPartition[]> {
   const logs = logsNow().map(({ log }) => log);
   return whileUncompacted(logs, async () => {
-    for (const log of logs) if ((log.segmentList().at(-1)?.size ?? 0) > COPIED_BYTES) log.roll();
-    // Closed segments have to be on disk before they are shared.
-    await Promise.all(logs.map((log) => log.flush()));
-    const copies = copyAll(logsNow(), files, folders);
-    const shared = copies.map((copy) => copy.shared);
-    // After a failure the folder is removed, so all writes to it have to end first.
-    await Promise.allSettled(shared);
-    await Promise.all(shared);
-    return copies.map(({ shared: _done, ...copied }) => copied);
-  });
-}
-
-/** Copies the logs synchronously, so that the copies are consistent. Skips empty partitions. */
-function copyAll(logs: readonly PlacedLog[], files: Files, folders: readonly string[]): (CopiedPartition & LogCopy)[] {
-  for (const folder of folders) files.makeDirectory(folder);
-  return logs
-    .filter(({ log }) => log.logEndOffset > 0)
-    .map(({ topic, index, place, log }) => {
-      const copy = log.copyTo(`${folders[place]}/${directoryName(topic, index)}`);
-      // Avoids an unhandled rejection if copying the next log throws.
-      copy.shared.catch(() => undefined);
-      return { topic, index, place, ...copy };
+    await inLanes(logs, clock, async (log) => {
+      if (log.isClosed) return;
+      if ((log.segmentList().at(-1)?.size ?? 0) > COPIED_BYTES) log.roll();
+      // Closed segments have to be on disk before they are shared.
+      await log.flush();
     });
+    for (const folder of folders) files.makeDirectory(folder);
+    const copied: CopiedPartition[] = [];
+    await inLanes(logsNow(), clock, async ({ topic, index, place, log }) => {
+      if (log.isClosed) throw new Refusal('conflict', `${topic}-${index} was deleted or moved during the snapshot; try again`);
+      if (log.logEndOffset === 0) return;
+      const { shared, ...offsets } = log.copyTo(`${folders[place]}/${directoryName(topic, index)}`);
+      copied.push({ topic, index, place, ...offsets });
+      await shared;
+    });
+    return copied;
+  });
 }
 
 export const recordsOf = (image: MetadataImage): readonly MetadataRecordDraft[] =>

@@ -2,8 +2,10 @@
  * Resets a broker or a cluster, takes snapshots of it and restores them. A single broker is a cluster of one, and its own
  * controller. The steps of each node run in this process or in another. Runs one operation at a time.
  */
+import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
+import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
 import type { Part, Places, SnapshotNode } from './node-snapshots.ts';
 import { imageOf, remainingReplicas } from './restore.ts';
 import type { SnapshotStore, Truncation } from './restorable.ts';
@@ -32,13 +34,16 @@ const PARTS: readonly Part[] = ['transactions', 'others'];
 
 export class Snapshots implements SnapshotStore {
   readonly #files: Files;
+  /** Absent if no broker with other clients shares the event loop. */
+  readonly #clock: SliceClock | undefined;
   readonly #dataDirs: readonly string[];
   readonly #nodes: () => Promise<Nodes>;
   #last: Promise<unknown>;
 
   /** `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in folders next to them. */
-  constructor(files: Files, dataDirs: readonly string[], nodes: () => Promise<Nodes>) {
+  constructor(files: Files, dataDirs: readonly string[], nodes: () => Promise<Nodes>, clock?: SliceClock) {
     this.#files = files;
+    this.#clock = clock;
     this.#dataDirs = dataDirs;
     this.#nodes = nodes;
     this.#last = clearAllUnfinished(files, dataDirs).catch(() => undefined);
@@ -95,19 +100,19 @@ export class Snapshots implements SnapshotStore {
   }
 
   restore(name: string): Promise<void> {
-    return this.restoreFrom(foldersOf(this.#dataDirs, name), () => missingSnapshot(name, this.#list()));
+    return this.restoreFrom(foldersOf(this.#dataDirs, name), async () => missingSnapshot(name, await this.#list()));
   }
 
   /** A failure before the first deletion of a topic changes nothing. */
   restoreFrom(
     folders: readonly string[],
-    missing = () => new Refusal('missing', `${folders[0]} has no snapshot`),
+    missing: () => Refusal | Promise<Refusal> = () => new Refusal('missing', `${folders[0]} has no snapshot`),
   ): Promise<void> {
     return this.#exclusively(async () => {
-      const contents = readContents(this.#files, folders);
-      if (contents === undefined) throw missing();
+      const contents = await this.#inSlices(readContents(this.#files, folders));
+      if (contents === undefined) throw await missing();
       const nodes = await this.#nodes();
-      checkReplicas(contents, nodes);
+      await this.#inSlices(checkReplicas(contents, nodes));
       await released(nodes, async () => {
         const places: Places = {};
         await each(nodes.brokers, async (broker) => void Object.assign(places, await broker.receive(folders)));
@@ -117,11 +122,15 @@ export class Snapshots implements SnapshotStore {
   }
 
   snapshots(): Promise<readonly SnapshotInfo[]> {
-    return this.#exclusively(() => Promise.resolve(this.#list()));
+    return this.#exclusively(() => this.#list());
   }
 
-  #list(): readonly SnapshotInfo[] {
-    return listSnapshots(this.#files, this.#dataDirs);
+  #list(): Promise<readonly SnapshotInfo[]> {
+    return this.#inSlices(listSnapshots(this.#files, this.#dataDirs));
+  }
+
+  async #inSlices<T>(work: Stepwise<T>): Promise<T> {
+    return this.#clock === undefined ? atOnce(work) : inSlices(work, new Slices(this.#clock));
   }
 
   /**
@@ -189,9 +198,9 @@ async function each(brokers: readonly SnapshotNode[], step: (broker: SnapshotNod
 }
 
 /** A broker that is its own controller gets all partitions. */
-function checkReplicas(contents: SnapshotContents, { controller, brokers }: Nodes): void {
+function* checkReplicas(contents: SnapshotContents, { controller, brokers }: Nodes): Stepwise {
   if (brokers.includes(controller)) return;
-  const { topicsByName } = imageOf(contents);
+  const { topicsByName } = yield* imageOf(contents);
   const running = new Set(brokers.map(({ id }) => id));
   for (const { topic, index } of contents.partitions) {
     const partition = topicsByName.get(topic)?.partitions.get(index);
