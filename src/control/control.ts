@@ -1,4 +1,5 @@
 /** The control interface: an HTTP handler for the operations in the table. */
+import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
@@ -186,5 +187,10 @@ async function bodyOf(operation: Operation, request: HttpRequest): Promise<unkno
 const json = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
-  body: `${JSON.stringify(value)}\n`,
+  body: hasLongTexts(value) ? piecesOf(value) : `${JSON.stringify(value)}\n`,
 });
+
+async function* piecesOf(value: unknown): AsyncGenerator<string> {
+  yield* jsonPieces(value);
+  yield '\n';
+}

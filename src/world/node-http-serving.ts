@@ -7,6 +7,9 @@ import type { TlsPeer } from './network.ts';
 import { plainAddress } from './node-addresses.ts';
 import type { HttpTls } from './node-http-tls.ts';
 
+/** Saved when the module loads, because test runners may replace timers by fake ones. */
+const { setImmediate } = globalThis;
+
 const LIMITS = {
   maxHeaderSize: 16 * 1024,
   headersTimeout: 10_000,
@@ -138,7 +141,12 @@ async function send(response: ServerResponse, { status, headers, body }: HttpAns
   response.writeHead(status, headers);
   if (!isHead) {
     response.flushHeaders();
-    for await (const piece of body) if (!response.write(piece)) await once(response, 'drain', { signal: request.signal });
+    for await (const piece of body) {
+      if (response.write(piece)) continue;
+      await once(response, 'drain', { signal: request.signal });
+      // With a fast client, the socket drains within the same turn of the event loop.
+      await new Promise((resolve) => setImmediate(resolve));
+    }
   }
   response.end();
 }
