@@ -23,7 +23,7 @@ function textLength(value: unknown, most: number): number {
 export const hasLongTexts = (value: unknown): boolean => textLength(value, PIECE_LENGTH) > PIECE_LENGTH;
 
 /** Together, the pieces are the result of `JSON.stringify`. */
-export function* jsonPieces(value: unknown): Generator<string> {
+export function* jsonPieces(value: unknown): Generator<string, void, undefined> {
   let piece = '';
   for (const part of partsOf(value)) {
     piece += part;
@@ -34,7 +34,7 @@ export function* jsonPieces(value: unknown): Generator<string> {
   if (piece !== '') yield piece;
 }
 
-function* partsOf(value: unknown): Generator<string> {
+function* partsOf(value: unknown): Generator<string, void, undefined> {
   if (!hasLongTexts(value)) return yield JSON.stringify(value) ?? 'null';
   if (typeof value === 'string') return yield* partsOfText(value);
   const isArray = Array.isArray(value);
@@ -48,7 +48,7 @@ function* partsOf(value: unknown): Generator<string> {
   yield isArray ? ']' : '}';
 }
 
-function* partsOfText(text: string): Generator<string> {
+function* partsOfText(text: string): Generator<string, void, undefined> {
   yield '"';
   for (let start = 0; start < text.length; ) {
     const splitsPair = (text.codePointAt(start + PIECE_LENGTH - 1) ?? 0) > 0xffff;

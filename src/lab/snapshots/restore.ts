@@ -22,7 +22,7 @@ import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 
 export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage> {
   const then = new MetadataImage();
-  yield* forEach(records, (record) => void then.apply(record, new MetadataChanges()));
+  yield* forEach(records, (record) => then.apply(record, new MetadataChanges()));
   return then;
 }
 

@@ -36,7 +36,7 @@ export function differences(reader: JsonSchema, writer: JsonSchema, policy: Comp
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_STEPS = 2_000_000;
-const BRIEF_STEPS = 10_000;
+const BRIEF_STEPS = 5000;
 const STEPS_FOR_PAIR = 10;
 const STEPS_FOR_PATTERN = 20;
 const MAX_NESTED_PAIRS = 500;
