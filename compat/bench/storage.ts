@@ -89,7 +89,7 @@ function past(bench: Bench): Promise<void> {
       await franzGo(installed, address, 'fill', { topic, size: RECORD_BYTES, records });
     }
     await franzGo(installed, address, 'evict', { folder: join(dataDir, `${topic}-0`) });
-    const flags = { topic, size: RECORD_BYTES, records, pace: Math.floor(50e6 / RECORD_BYTES), seconds: SECONDS };
+    const flags = { topic, size: RECORD_BYTES, records, pace: scaled(Math.floor(50e6 / RECORD_BYTES)), seconds: SECONDS };
     const { rate = Number.NaN, p99 = Number.NaN, alone = Number.NaN } = await franzGo(installed, address, 'past', flags);
     const figures = {
       'rate, MB/s': (rate * RECORD_BYTES) / 1e6,

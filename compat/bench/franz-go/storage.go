@@ -64,7 +64,7 @@ func past(o options) figures {
 	like := value(o.size)
 	go func() {
 		for n := 0; !isOver.Load(); time.Sleep(time.Millisecond) {
-			for ; float64(n) < time.Since(begin).Seconds()*float64(o.pace); n++ {
+			for ; !isOver.Load() && float64(n) < time.Since(begin).Seconds()*float64(o.pace); n++ {
 				phase, sent := 0, time.Now()
 				if isBeside.Load() {
 					phase = 1
