@@ -56,8 +56,8 @@ export function changeOf({ release, current }: Pairs): Change {
 export const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
 
 /**
- * Returns the report, and whether a figure has grown too much. RESULTS.md contains the values of the current build already, so its
- * section has only the changes.
+ * Returns the report, and whether a figure has grown too much. RESULTS.md contains the values of the current build already, so
+ * its section has only the changes.
  */
 export function releaseReport(
   release: string,
