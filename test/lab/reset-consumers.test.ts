@@ -20,6 +20,7 @@ function consumerOf(broker: Broker, clientId: string) {
   return {
     coordinator,
     leader,
+    findCoordinator,
     async join() {
       await findCoordinator();
       const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
@@ -198,6 +199,26 @@ describe('a consumer that outlives a reset', () => {
     const request = { groups: [{ groupId, topics: [{ topicId, partitionIndexes: [0] }] }] };
     const [found] = (await coordinator.call('offsetFetch', request, 10, 'application')).groups[0]?.topics ?? [];
     expect([found?.topicId, Number(found?.partitions[0]?.committedOffset)]).to.deep.equal([topicId, 2]);
+  });
+
+  it('gets one member id for joins that overlap on its connection, as those of kafkajs do', async () => {
+    await consumer.join();
+    await broker.reset();
+    await consumer.findCoordinator();
+    const protocols = [{ name: 'range', metadata: subscriptionBytes({ topics: ['orders'] }) }];
+    const request = { groupId, protocolType: 'consumer', protocols, sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
+    const join = (memberId: string) => consumer.coordinator.call('joinGroup', { ...request, memberId }, 5, 'application');
+    const { memberId } = await join('');
+    const { generationId } = await join(memberId);
+    await consumer.coordinator.call('syncGroup', { groupId, memberId, generationId, assignments: [] }, 2, 'application');
+    const second = await join('');
+    // With another id, this join would wait for the next one, which waits behind it on the connection.
+    expect((await join(memberId)).errorCode).to.equal(ErrorCode.NONE);
+    expect((await join(second.memberId)).members.map((member) => member.memberId)).to.deep.equal([memberId]);
+
+    await broker.expel(groupId);
+    expect((await join(memberId)).errorCode).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
+    expect((await join((await join('')).memberId)).errorCode).to.equal(ErrorCode.NONE);
   });
 
   it('has its commits of former positions confirmed, but not stored', async () => {

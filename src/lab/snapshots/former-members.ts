@@ -6,7 +6,7 @@
 import type { Answer, Dispatch, Layer } from '../../api/dispatching.ts';
 import { refusalOf } from '../../api/refusals/table.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { JoinGroupRequest } from '../../wire/generated/join-group.ts';
+import type { JoinGroupRequest, JoinGroupResponse } from '../../wire/generated/join-group.ts';
 import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
 import { type RequestHead, responseFrame } from '../../wire/header.ts';
 import { requestOf, responseOf, withRequest } from '../decoding.ts';
@@ -29,23 +29,29 @@ interface OfMember {
 }
 
 export function formerMembers(survivors: Survivors): Layer {
-  const { groups } = survivors.running.services;
   const memberships = Array.from(survivors.byClient.values()).flatMap((survivor) => survivor.memberships);
   const formerIds = new Set(memberships.flatMap(({ memberIds }) => memberIds));
   /** Connections and groups on which a former member has not got a new assignment yet. */
   const unassigned = new Set<string>();
-  /** The latest member id by connection and group. */
-  const joined = new Map<string, string>();
+  /** The member id that the coordinator has assigned, by connection and group. */
+  const assignedIds = new Map<string, string>();
 
   /**
-   * kafkajs joins once for each broker that reports the deleted topics, each time with a new member id. The group would wait for
-   * the earlier ids until their sessions time out.
+   * kafkajs joins once for each broker that reports the deleted topics. If each join got its own member id, the group would wait
+   * for the other ids until the rebalance times out. So a connection keeps its id as long as the coordinator knows it.
    */
-  async function leaveEarlier(place: string, { groupId, memberId }: OfMember): Promise<void> {
-    const earlier = joined.get(place) ?? memberId;
-    joined.set(place, memberId);
-    if (earlier === memberId) return;
-    await groups.leaveGroup({ groupId, memberId: '', members: [{ memberId: earlier, groupInstanceId: null, reason: null }] });
+  async function join(place: string, head: RequestHead, request: OfMember, pass: () => ReturnType<Dispatch>) {
+    const memberId = assignedIds.get(place);
+    if (request.memberId === '' && memberId !== undefined) {
+      const refusal = refusalOf('joinGroup', request as never, ErrorCode.MEMBER_ID_REQUIRED, head.apiVersion);
+      return answerWith(head, { ...refusal, memberId });
+    }
+    const answer = await pass();
+    if (answer === undefined) return answer;
+    const response = (await responseOf(head, answer)) as unknown as JoinGroupResponse;
+    if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) assignedIds.set(place, response.memberId);
+    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.memberId === memberId) assignedIds.delete(place);
+    return answerWith(head, response);
   }
 
   /** In groups with member epochs, a member keeps its id when it joins again. */
@@ -84,6 +90,7 @@ export function formerMembers(survivors: Survivors): Layer {
     if (isFormer && membership.type === 'classic') unassigned.add(place);
     const leaving = leavingIn(head, request);
     membership.memberIds = membership.memberIds.filter((id) => !leaving.includes(id));
+    if (leaving.some((id) => id === assignedIds.get(place))) assignedIds.delete(place);
     switch (head.served.name) {
       case 'heartbeat':
       case 'leaveGroup':
@@ -95,7 +102,7 @@ export function formerMembers(survivors: Survivors): Layer {
         // kafka-go would wait five seconds after an error.
         if (isFormer && head.apiVersion < COOPERATIVE_FROM_VERSION)
           return next(withRequest(head, { ...(request as unknown as JoinGroupRequest), memberId: '' }), connection, isLate);
-        return isFormer || request.memberId === '' ? pass() : leaveEarlier(place, request).then(pass);
+        return isFormer ? pass() : join(place, head, request, pass);
       case 'offsetCommit':
         // aiokafka forgets its member id, and then commits its positions as a consumer without a group does.
         if (!isFormer && !unassigned.has(place)) return pass();
