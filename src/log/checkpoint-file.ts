@@ -33,5 +33,4 @@ export interface PartitionOffset {
   readonly offset: number;
 }
 
-export const formatOffsetCheckpoint = (offsets: readonly PartitionOffset[]): string =>
-  formatCheckpoint(offsets.map(({ topic, partition, offset }) => `${topic} ${partition} ${offset}`));
+export const offsetLine = ({ topic, partition, offset }: PartitionOffset): string => `${topic} ${partition} ${offset}`;

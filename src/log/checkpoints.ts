@@ -5,7 +5,9 @@
  * metadata log. Source: Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
-import { formatOffsetCheckpoint, type PartitionOffset, readOffsetCheckpoint } from './checkpoint-file.ts';
+import { inSlices, type SliceClock, Slices } from '../world/slices.ts';
+import { forEach } from '../basics/stepwise.ts';
+import { formatCheckpoint, offsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
 import { directoryName } from './partition-directory-name.ts';
 
@@ -16,6 +18,7 @@ export const CLEANER_FILE = 'cleaner-offset-checkpoint';
 
 export interface CheckpointsOptions {
   readonly files: Files;
+  readonly clock: SliceClock;
   readonly path: string;
   /** False if the disk has failed, so that the files cannot be read. */
   readonly readable: boolean;
@@ -124,12 +127,13 @@ export class Checkpoints {
     const next = this.saving.then(() =>
       this.o.guarded(async () => {
         const { deletions } = this;
-        const offsets: PartitionOffset[] = [];
-        for (const log of this.o.logs()) {
+        const lines: string[] = [];
+        const listing = forEach([...this.o.logs()], (log) => {
           const offset = offsetOf(log);
-          if (offset !== undefined) offsets.push({ topic: log.topic, partition: log.partition, offset });
-        }
-        const text = formatOffsetCheckpoint(offsets);
+          if (offset !== undefined) lines.push(offsetLine({ topic: log.topic, partition: log.partition, offset }));
+        });
+        await inSlices(listing, new Slices(this.o.clock));
+        const text = formatCheckpoint(lines);
         const path = `${this.o.path}/${name}`;
         // The `stat` detects a failed disk even if nothing else is written.
         if (this.written.get(name) !== text || this.o.files.stat(path) === undefined) await this.o.files.replaceFile(path, text);

@@ -7,7 +7,6 @@
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
-import { type Pace, Slices } from '../world/slices.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { takeCleanShutdown, writeCleanShutdown } from './clean-shutdown.ts';
 import { DirectoryLogs } from './directory-logs.ts';
@@ -23,7 +22,7 @@ import { type MetaProperties, settleIdentity } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
 import { NewFolders } from './new-folders.ts';
 import { directoryName, futureName, partitionFolders, retiredName } from './partition-directory-name.ts';
-import { type ConfigOf, openPartitions } from './partition-loading.ts';
+import { type ConfigOf, openPartitions, type WasDeleted } from './partition-loading.ts';
 import { TailMemory } from './tail-memory.ts';
 
 /** Locked while a broker uses the directory, as in Apache Kafka. */
@@ -49,8 +48,6 @@ export class LogDirectory {
   private readonly checkpoints: Checkpoints;
   private live: LiveSettings;
   private readonly jobs: Jobs;
-  /** Thousands of partitions may be created or deleted at once. */
-  private readonly pace: Pace;
   failure: StorageFailure | undefined;
   /** True when all existing logs have been opened. See `isWhole`. */
   private allOpened = false;
@@ -79,17 +76,17 @@ export class LogDirectory {
     this.unlock = unlock;
     this.cleanShutdown = shutdown !== undefined;
     this.previousBrokerEpoch = shutdown ?? -1;
-    this.folders = new NewFolders(o.files, o.path, (run) => o.clock.endOfTurn(() => this.unlessStopped(run)));
+    this.folders = new NewFolders(o.files, o.path, o.clock, (run) => this.unlessStopped(run));
     this.handles = new FileHandles(this.folders);
     this.jobs = new Jobs({
       clock: o.clock,
       isStopped: () => this.failure !== undefined,
       onFailure: (error) => this.failWith(error),
     });
-    this.pace = new Slices(o.clock);
     this.checkpoints = new Checkpoints({
       readable: failure === undefined,
       files: o.files,
+      clock: o.clock,
       path: o.path,
       logs: () => this.all.ofReplicas(),
       guarded: (run) => this.guarded(run),
@@ -144,14 +141,19 @@ export class LogDirectory {
 
   /**
    * Opens all current and future logs, and starts the background jobs. `configOf` returns the config of the topic with this id;
-   * if there is none, the directory of the partition is renamed to `-stray`. A power failure may leave a directory without a
-   * topic id; it gets the id of the topic with the same name. A disk failure takes the directory offline.
+   * if there is none, the directory of the partition is deleted if `wasDeleted` says so, and otherwise renamed to `-stray`. A
+   * power failure may leave a directory without a topic id; it gets the id of the topic with the same name. A disk failure takes
+   * the directory offline.
    */
-  openLogs(configOf: ConfigOf, topicIdOf: (topic: string) => string | undefined = () => undefined): Promise<void> {
+  openLogs(
+    configOf: ConfigOf,
+    topicIdOf: (topic: string) => string | undefined = () => undefined,
+    wasDeleted: WasDeleted = () => Promise.resolve(false),
+  ): Promise<void> {
     const { o, jobs, folders, checkpoints, cleanShutdown, all } = this;
     return this.guarded(async () => {
       const retireLater = (path: string): void => this.removeLater(path, this.live.directoryDeleteDelayMs);
-      await openPartitions({ o, jobs, folders, logs: all, cleanShutdown, retireLater, configOf, topicIdOf });
+      await openPartitions({ o, jobs, folders, logs: all, cleanShutdown, retireLater, configOf, topicIdOf, wasDeleted });
       this.allOpened = true;
       startUpkeep(o, jobs, all, checkpoints);
     });
@@ -177,11 +179,7 @@ export class LogDirectory {
     const key = directoryName(topic, partition);
     const received = this.received.get(key);
     this.received.delete(key);
-    return this.guarded(async () => {
-      const log = await this.all.open({ topic, partition, topicId, config, cleanShutdown, received });
-      if (this.pace.isDue()) await this.pace.rest();
-      return log;
-    });
+    return this.guarded(() => this.all.open({ topic, partition, topicId, config, cleanShutdown, received }));
   }
 
   /** Creates an empty future log, which will replace the partition's log in another directory. */
@@ -260,11 +258,10 @@ export class LogDirectory {
     return isMade ? path : undefined;
   }
 
-  /** Runs `remove` after all earlier removals. Pauses from time to time, since thousands of partitions may be deleted at once. */
+  /** Runs `remove` after all earlier removals. */
   private inTurn(remove: () => Promise<void>): Promise<void> {
     const removed = this.givingUp.then(remove);
-    const pause = (): Promise<void> | undefined => (this.pace.isDue() ? this.pace.rest() : undefined);
-    this.givingUp = removed.then(pause, pause);
+    this.givingUp = removed.catch(() => undefined);
     return removed;
   }
 
@@ -371,13 +368,15 @@ export class LogDirectory {
     }
   }
 
-  private unlessStopped(run: () => void): void {
-    if (this.stopped || this.failure !== undefined) return;
+  /** Returns false if the directory is stopped or has failed. */
+  private unlessStopped(run: () => void): boolean {
+    if (this.stopped || this.failure !== undefined) return false;
     try {
       run();
     } catch (error) {
       this.failWith(error);
     }
+    return true;
   }
 
   private failWith(error: unknown): void {

@@ -10,6 +10,7 @@
  * (Apache Kafka syncs the small files of each partition before it acknowledges the first write to it.)
  */
 import type { Files, FileStat, OpenFile, OpenMode } from '../world/files.ts';
+import { type Pace, type SliceClock, Slices } from '../world/slices.ts';
 import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
 import { syncFile } from './opened-file.ts';
 import { PARTITION_METADATA_FILE, writePartitionMetadata } from './partition-metadata.ts';
@@ -21,7 +22,7 @@ interface Held {
 
 const NONE: readonly Held[] = [];
 
-/** Number of directories that are created without a pause, which takes a few milliseconds. */
+/** Number of directories that are created before the response. */
 const MADE_AT_ONCE = 50;
 
 /** A directory that is not created yet, and the empty files to create in it. */
@@ -42,39 +43,47 @@ export class NewFolders implements Files {
   /** First syncs that are running, by directory. */
   readonly #syncing = new Map<string, Promise<unknown>>();
   readonly #coming = new Map<string, Coming>();
-  /** Number of directories that were requested or created since the last pause. */
-  #made = 0;
-  /** Whether a directory was requested in this turn of the event loop. */
+  /** Number of directories that were requested since `#makeRest` began. */
+  #asked = 0;
+  /** Whether a directory was requested since `#makeRest` last gave way. */
   #isAsked = false;
-  /** Calls `run` at the end of the turn, unless the log directory is closed. */
-  readonly #later: (run: () => void) => void;
+  readonly #clock: SliceClock;
+  /** Calls `run` and returns true, unless the log directory is closed. */
+  readonly #unlessClosed: (run: () => void) => boolean;
 
-  constructor(files: Files, path: string, later: (run: () => void) => void) {
+  constructor(files: Files, path: string, clock: SliceClock, unlessClosed: (run: () => void) => boolean) {
     this.#files = files;
     this.#path = path;
-    this.#later = later;
+    this.#clock = clock;
+    this.#unlessClosed = unlessClosed;
   }
 
   /** If many directories are requested at once, the rest are created after the last request. */
   make(folder: string, topicId: string | null): void {
     this.#new.set(folder, NONE);
     this.#coming.set(folder, { topicId, files: [] });
-    if (this.#made === 0) this.#later(this.#makeSome);
     this.#isAsked = true;
-    if (this.#made++ < MADE_AT_ONCE) this.#makeNow(folder);
+    if (this.#asked++ === 0) void this.#makeRest();
+    if (this.#asked <= MADE_AT_ONCE) this.#makeNow(folder);
   }
 
-  readonly #makeSome = (): void => {
-    if (!this.#isAsked) {
-      this.#made = 0;
-      for (const folder of this.#coming.keys()) {
-        if (this.#made++ === MADE_AT_ONCE) break;
-        this.#makeNow(folder);
-      }
+  async #makeRest(): Promise<void> {
+    const pace = new Slices(this.#clock);
+    await this.#restWhileAsked(pace);
+    for (const folder of this.#coming.keys()) {
+      if (!this.#unlessClosed(() => this.#makeNow(folder))) return;
+      if (pace.isDue()) await this.#restWhileAsked(pace);
     }
-    this.#isAsked = false;
-    if (this.#made > 0) this.#later(this.#makeSome);
-  };
+    this.#asked = 0;
+  }
+
+  /** A client waits for the work that requests directories, so that work goes first. */
+  async #restWhileAsked(pace: Pace): Promise<void> {
+    do {
+      this.#isAsked = false;
+      await pace.rest();
+    } while (this.#isAsked);
+  }
 
   makeAll(): void {
     for (const folder of this.#coming.keys()) this.#makeNow(folder);

@@ -14,6 +14,9 @@ const OPENED_AT_ONCE = 8;
 /** Returns the config of the partition's topic, or undefined if the topic does not exist. */
 export type ConfigOf = (topic: string, partition: number, topicId: string | null) => LogConfig | undefined;
 
+/** Whether the metadata log has recorded the deletion of this topic. */
+export type WasDeleted = (topicId: string) => Promise<boolean>;
+
 export interface PartitionLoading {
   readonly o: LogDirectoryOptions;
   readonly jobs: Jobs;
@@ -24,6 +27,7 @@ export interface PartitionLoading {
   readonly retireLater: (path: string) => void;
   readonly configOf: ConfigOf;
   readonly topicIdOf: (topic: string) => string | undefined;
+  readonly wasDeleted: WasDeleted;
 }
 
 export async function openPartitions(loading: PartitionLoading): Promise<void> {
@@ -35,8 +39,7 @@ export async function openPartitions(loading: PartitionLoading): Promise<void> {
     if (folder.state === 'delete') loading.retireLater(`${path}/${folder.name}`);
     if (folder.state === 'delete' || folder.state === 'stray') continue;
     const opening = await open(loading, folder);
-    if (opening === undefined) continue;
-    pending.push(opening.log);
+    if (opening !== undefined) pending.push(opening.log);
     if (pending.length >= OPENED_AT_ONCE) await Promise.all(pending.splice(0));
     if (pace.isDue()) await pace.rest();
   }
@@ -49,7 +52,7 @@ export async function openPartitions(loading: PartitionLoading): Promise<void> {
 }
 
 async function open(
-  { o, logs, folders, cleanShutdown, configOf, topicIdOf }: PartitionLoading,
+  { o, logs, folders, cleanShutdown, configOf, topicIdOf, wasDeleted, retireLater }: PartitionLoading,
   { topic, partition, name, state }: PartitionFolder,
 ): Promise<{ readonly log: Promise<unknown> } | undefined> {
   const { files, random } = o;
@@ -58,6 +61,12 @@ async function open(
   const hasMetadata = names.includes(PARTITION_METADATA_FILE);
   let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
   const config = configOf(topic, partition, topicId);
+  if (config === undefined && topicId !== null && (await wasDeleted(topicId))) {
+    const retired = `${o.path}/${retiredName(topic, partition, 'delete', random)}`;
+    files.rename(directory, retired);
+    retireLater(retired);
+    return undefined;
+  }
   if (config === undefined) {
     o.onStray?.(directory);
     files.rename(directory, `${o.path}/${retiredName(topic, partition, 'stray', random)}`);

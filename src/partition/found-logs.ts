@@ -10,6 +10,7 @@
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
+import type { WasDeleted } from '../log/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
 import { StorageFailure } from '../world/files.ts';
@@ -19,6 +20,7 @@ export interface FoundLogsOptions {
   readonly image: MetadataImage;
   readonly nodeId: number;
   logConfigOf(topic: string): LogConfig;
+  readonly wasDeleted: WasDeleted;
 }
 
 /** A future log that has not yet replaced the current log. */
@@ -59,7 +61,7 @@ export async function despiteDiskFailure(run: () => Promise<void>): Promise<void
   }
 }
 
-async function open(directory: LogDirectory, { image, nodeId, logConfigOf }: FoundLogsOptions): Promise<void> {
+async function open(directory: LogDirectory, { image, nodeId, logConfigOf, wasDeleted }: FoundLogsOptions): Promise<void> {
   if (directory.failure !== undefined) return;
   await directory.openLogs(
     (topic, index, topicId) => {
@@ -68,6 +70,7 @@ async function open(directory: LogDirectory, { image, nodeId, logConfigOf }: Fou
       return ours && (topicId === null || topicId === known.id) ? logConfigOf(topic) : undefined;
     },
     (topic) => image.topicsByName.get(topic)?.id,
+    async (topicId) => !image.topicsById.has(topicId) && (await wasDeleted(topicId)),
   );
 }
 

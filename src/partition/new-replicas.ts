@@ -9,6 +9,7 @@ import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image
 import { DIRECTORY_LOST, directoryOf } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { StorageFailure } from '../world/files.ts';
+import type { Pace } from '../world/slices.ts';
 import { Partition, type ReplicaControl } from './partition.ts';
 import type { ReplicaHomes } from './replica-homes.ts';
 import type { TrafficWatch } from './traffic.ts';
@@ -22,33 +23,40 @@ export interface NewReplicasOptions {
   assignDirectory(partition: Partition, directoryId: string): void;
 }
 
-const keyOf = (topicId: string, index: number): string => `${topicId}-${index}`;
-
 export class NewReplicas {
   readonly #o: NewReplicasOptions;
-  readonly #made = new Map<string, Partition>();
+  /** By topic id and index. */
+  readonly #made = new Map<string, Map<number, Partition>>();
 
   constructor(options: NewReplicasOptions) {
     this.#o = options;
   }
 
   /** Creates the logs that do not exist yet. One at a time is enough, because creating a log does not wait for the disk. */
-  async make(topic: TopicImage, images: Iterable<PartitionImage>, config: LogConfig): Promise<void> {
+  async make(topic: TopicImage, images: Iterable<PartitionImage>, config: LogConfig, pace: Pace): Promise<void> {
     for (const image of images) {
-      const key = keyOf(topic.id, image.index);
-      if (!this.#made.has(key)) this.#made.set(key, await this.#make(topic, image, config));
+      if (this.#made.get(topic.id)?.has(image.index) === true) continue;
+      const partition = await this.#make(topic, image, config);
+      // This shortens the one step in which all new partitions become visible. A later state may not be committed yet.
+      if (image.partitionEpoch === 0) partition.lead(image);
+      this.#made.set(topic.id, (this.#made.get(topic.id) ?? new Map<number, Partition>()).set(image.index, partition));
+      if (pace.isDue()) await pace.rest();
     }
   }
 
-  has(topicId: string, index: number): boolean {
-    return this.#made.has(keyOf(topicId, index));
-  }
-
-  take(topicId: string, index: number): Partition | undefined {
-    const key = keyOf(topicId, index);
-    const partition = this.#made.get(key);
-    this.#made.delete(key);
-    return partition;
+  /** Hands over the partitions, each with the leader of its image. Takes none and returns undefined if one is not made yet. */
+  takeAll(topicId: string, images: readonly PartitionImage[]): readonly Partition[] | undefined {
+    const made = this.#made.get(topicId);
+    const partitions: Partition[] = [];
+    for (const { index } of images) {
+      const partition = made?.get(index);
+      if (partition === undefined) return undefined;
+      partitions.push(partition);
+    }
+    for (const image of images) if (image.partitionEpoch > 0) made?.get(image.index)?.lead(image);
+    if (made?.size === images.length) this.#made.delete(topicId);
+    else for (const { index } of images) made?.delete(index);
+    return partitions;
   }
 
   async #make(topic: TopicImage, image: PartitionImage, config: LogConfig): Promise<Partition> {

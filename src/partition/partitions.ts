@@ -9,6 +9,7 @@
  */
 import { appendTo } from '../basics/map-entries.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
+import type { Log } from '../log/log.ts';
 import { futureNameFits } from '../log/partition-directory-name.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
@@ -19,6 +20,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import { Deadlines } from './deadlines.ts';
+import { deletedTopics } from './deleted-topics.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions } from './fetch.ts';
 import { despiteDiskFailure, type FoundCopy, foundCopies, openFoundLogs } from './found-logs.ts';
@@ -30,6 +32,7 @@ import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
 import type { Replication } from './replication.ts';
 import type { TrafficWatch } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
+import { type Pace, Slices } from '../world/slices.ts';
 
 /** Receives the leader changes of one topic. Coordinators use it for their internal topics. */
 export interface LeadershipListener {
@@ -54,7 +57,12 @@ export interface PartitionsOptions {
   maxMoveBytesPerSecond?(): number;
 }
 
+/** The reply to a larger deletion does not wait until the directories are renamed. In Apache Kafka, no reply does. */
+const RENAMED_BEFORE_REPLY = 50;
+const LED_AT_ONCE = 100;
+
 export class Partitions {
+  readonly #clock: Clock;
   readonly deadlines: Deadlines;
   readonly nodeId: number;
   readonly traffic: TrafficWatch = {};
@@ -71,6 +79,7 @@ export class Partitions {
   #applying: Promise<void> = Promise.resolve();
 
   constructor(options: PartitionsOptions) {
+    this.#clock = options.clock;
     this.deadlines = new Deadlines(options.clock);
     this.nodeId = options.nodeId;
     this.#homes = new ReplicaHomes(options.directories);
@@ -131,11 +140,18 @@ export class Partitions {
   }
 
   /** Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has logs in two of them. */
-  async start(image: MetadataImage): Promise<void> {
+  async start(image: MetadataImage, metadataLog?: Log): Promise<void> {
+    const pace = new Slices(this.#clock);
     const { directories } = this.#homes;
-    const found = { directories, image, nodeId: this.nodeId, logConfigOf: (topic: string) => this.#configs.of(topic) };
+    const found = {
+      directories,
+      image,
+      nodeId: this.nodeId,
+      logConfigOf: (topic: string) => this.#configs.of(topic),
+      wasDeleted: deletedTopics(metadataLog, pace),
+    };
     await openFoundLogs(found);
-    for (const topic of image.topicsByName.values()) await this.#applyPartitions(topic, topic.partitions.values());
+    for (const topic of image.topicsByName.values()) await this.#applyPartitions(topic, topic.partitions.values(), pace);
     for (const copy of foundCopies(found)) await this.#resumeMove(copy);
   }
 
@@ -210,30 +226,37 @@ export class Partitions {
   prepare(changes: readonly MetadataChange[], ahead: MetadataImage): Promise<void> {
     const configOf = this.#configs.ofNewTopics(ahead);
     this.#applying = this.#applying.then(async () => {
+      const pace = new Slices(this.#clock);
       for (const { topic, partitions } of changes.map(newPartitionsIn)) {
         if (topic === undefined || this.#byName.get(topic.name)?.some((one) => one?.topicId !== topic.id)) continue;
-        await this.#new.make(topic, this.#ours(partitions), configOf(topic.name));
+        await this.#new.make(topic, this.#ours(partitions), configOf(topic.name), pace);
       }
     });
     return this.#applying;
   }
 
-  /** Resolves once new logs exist and deleted ones are renamed. Later changes also wait until the renames are synced. */
+  /**
+   * Resolves once new logs exist and deleted partitions are offline. Later changes also wait until the directories of deleted
+   * partitions are renamed and synced. If the broker dies before that, the next startup deletes them.
+   */
   apply(changes: readonly MetadataChange[]): Promise<void> {
-    const rest = changes.filter((change) => !this.#leadNow(change));
-    const applied = this.#applying.then(async () => {
-      const removals: Promise<void>[] = [];
-      for (const change of rest) {
-        if (change.kind === 'topicDeleted') removals.push(...this.#drop(change.topic));
-        else {
-          await Promise.all(removals);
-          await this.#applyOne(change);
-        }
-      }
-      await Promise.all(removals);
-    });
-    this.#applying = applied.then(() => this.#homes.deletionsSynced());
-    return applied;
+    const rest = changes.filter((change) => !this.#showNow(change));
+    const pace = new Slices(this.#clock);
+    const applied = this.#applying.then(() => this.#applyAll(rest, pace));
+    const renamed = applied.then((dropped) => this.#deleteLogs(dropped, pace));
+    this.#applying = renamed.then(() => this.#homes.deletionsSynced());
+    return applied.then((dropped) => (dropped.length > RENAMED_BEFORE_REPLY ? undefined : renamed));
+  }
+
+  /** Returns the deleted partitions that still have their logs. */
+  async #applyAll(changes: readonly MetadataChange[], pace: Pace): Promise<readonly Partition[]> {
+    const deleted = changes.flatMap((change) => (change.kind === 'topicDeleted' ? [change.topic] : []));
+    const dropped = await this.#drop(deleted, pace);
+    if (deleted.length === changes.length) return dropped;
+    // A new topic may have the name of a deleted one.
+    await this.#deleteLogs(dropped, pace);
+    for (const change of changes) await this.#applyOne(change, pace);
+    return [];
   }
 
   /** Takes the partitions of a failed log directory offline. They then return KAFKA_STORAGE_ERROR. */
@@ -246,15 +269,14 @@ export class Partitions {
     }
   }
 
-  async #applyOne(change: MetadataChange): Promise<void> {
+  async #applyOne(change: MetadataChange, pace: Pace): Promise<void> {
     switch (change.kind) {
       case 'topicCreated':
-        return this.#applyPartitions(change.topic, change.topic.partitions.values());
       case 'partitionsAdded':
-        return this.#applyPartitions(change.topic, change.partitions);
+        return this.#applyNew(change.topic, [...newPartitionsIn(change).partitions], pace);
       case 'partitionChanged':
         if (!change.partition.replicas.includes(this.nodeId)) return this.#removeReplica(change.topic, change.partition.index);
-        return this.#applyPartitions(change.topic, [change.partition]);
+        return this.#applyPartitions(change.topic, [change.partition], pace);
       case 'configsChanged':
         return this.#configure(change.resource.type === ConfigResourceType.TOPIC ? change.resource.name : undefined);
       default:
@@ -262,10 +284,21 @@ export class Partitions {
     }
   }
 
-  async #applyPartitions(topic: TopicImage, images: Iterable<PartitionImage>): Promise<void> {
+  async #applyNew(topic: TopicImage, images: readonly PartitionImage[], pace: Pace): Promise<void> {
+    for (let at = 0; at < images.length; at += LED_AT_ONCE) {
+      const some = images.slice(at, at + LED_AT_ONCE);
+      await this.#applyPartitions(topic, some, pace);
+      if (pace.isDue(some.length)) await pace.rest();
+    }
+  }
+
+  async #applyPartitions(topic: TopicImage, images: Iterable<PartitionImage>, pace: Pace): Promise<void> {
     const ours = this.#ours(images);
     const missing = ours.filter(({ index }) => this.findById(topic.id, index) === undefined);
-    if (missing.length > 0) await this.#new.make(topic, missing, this.#configs.of(topic.name));
+    if (missing.length > 0) {
+      await this.#new.make(topic, missing, this.#configs.of(topic.name), pace);
+      this.#register(topic, this.#new.takeAll(topic.id, missing) ?? []);
+    }
     const truncating = (): readonly Promise<void>[] =>
       ours.map(({ index }) => this.findById(topic.id, index)?.truncating).filter((one) => one !== undefined);
     while (truncating().length > 0) await Promise.allSettled(truncating());
@@ -276,20 +309,27 @@ export class Partitions {
     return [...images].filter((image) => image.replicas.includes(this.nodeId));
   }
 
-  /** Applies the change synchronously if all logs that it needs exist. Otherwise, returns false. */
-  #leadNow(change: MetadataChange): boolean {
+  /**
+   * Lets handlers find new partitions in the same step as the image has them, if all their logs exist. Returns true if the whole
+   * change is applied, which coordinators need. For other topics, replication and directory assignments follow in slices.
+   */
+  #showNow(change: MetadataChange): boolean {
     const { topic, partitions } = newPartitionsIn(change);
     if (topic === undefined) return false;
     const ours = this.#ours(partitions);
-    const areMade = ours.every(({ index }) => this.#new.has(topic.id, index) || this.findById(topic.id, index) !== undefined);
-    if (areMade) this.#lead(topic, ours);
-    return areMade;
+    const made = this.#new.takeAll(topic.id, ours);
+    if (made === undefined) return false;
+    this.#register(topic, made);
+    if (!this.#listeners.has(topic.name)) return false;
+    this.#lead(topic, ours);
+    return true;
   }
 
   /** Applies the leaders and ISRs. The logs of the partitions must exist. */
   #lead(topic: TopicImage, images: readonly PartitionImage[]): void {
     for (const image of images) {
-      const partition = this.findById(topic.id, image.index) ?? this.#register(topic, image.index);
+      const partition = this.findById(topic.id, image.index);
+      if (partition === undefined) throw new Error(`partition ${topic.name}-${image.index} was not created`);
       this.#recordDirectory(partition, image);
       const epochBefore = partition.leaderEpoch;
       partition.lead(image);
@@ -302,12 +342,10 @@ export class Partitions {
     }
   }
 
-  #register({ id, name }: TopicImage, index: number): Partition {
-    const partition = this.#new.take(id, index);
-    if (partition === undefined) throw new Error(`partition ${name}-${index} was not created`);
-    register(this.#byName, name, partition);
-    register(this.#byId, id, partition);
-    return partition;
+  #register({ id, name }: TopicImage, partitions: readonly Partition[]): void {
+    if (partitions.length === 0) return;
+    register(this.#byName, name, partitions);
+    register(this.#byId, id, partitions);
   }
 
   /** Does nothing if the metadata log already names the destination of a move, which is then about to complete. */
@@ -323,15 +361,34 @@ export class Partitions {
     void this.#assign({ topicId, partitionIndex: index, directoryId });
   }
 
-  /** The logs of a deleted topic are removed in parallel, so that they share the syncs of the log directories. */
-  #drop(topic: TopicImage): Promise<void>[] {
-    this.#configs.forget(topic.name);
-    const partitions = this.#byId.get(topic.id) ?? [];
-    this.#byId.delete(topic.id);
-    this.#byName.delete(topic.name);
-    return partitions.flatMap((partition) =>
-      partition === undefined ? [] : [this.#remove(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)],
-    );
+  /** Handlers lose all the partitions in one step. Requests that already wait for a partition then fail in slices. */
+  async #drop(topics: readonly TopicImage[], pace: Pace): Promise<readonly Partition[]> {
+    const found = topics.map(({ id, name }) => {
+      const partitions = this.#byId.get(id) ?? [];
+      this.#configs.forget(name);
+      this.#byId.delete(id);
+      this.#byName.delete(name);
+      return partitions;
+    });
+    const dropped: Partition[] = [];
+    for (const partitions of found) {
+      for (const partition of partitions) {
+        if (partition === undefined) continue;
+        dropped.push(partition);
+        await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+        if (pace.isDue()) await pace.rest();
+      }
+    }
+    return dropped;
+  }
+
+  async #deleteLogs(partitions: readonly Partition[], pace: Pace): Promise<void> {
+    // The reply goes first.
+    if (partitions.length > RENAMED_BEFORE_REPLY) await pace.rest();
+    for (const partition of partitions) {
+      await this.#deleteLog(partition);
+      if (pace.isDue()) await pace.rest();
+    }
   }
 
   /** Removes the replica of a partition that was reassigned to other brokers. */
@@ -339,14 +396,18 @@ export class Partitions {
     const partition = this.findById(id, index);
     if (partition === undefined) return;
     for (const partitions of [this.#byId.get(id), this.#byName.get(name)]) delete partitions?.[index];
-    await this.#remove(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    await this.#takeOffline(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    await this.#deleteLog(partition);
   }
 
-  async #remove(partition: Partition, failure: ErrorCode): Promise<void> {
+  async #takeOffline(partition: Partition, failure: ErrorCode): Promise<void> {
     partition.fail(failure);
     this.#replication?.drop(partition);
     this.#resign(partition);
     await this.#moves.cancel(partition);
+  }
+
+  async #deleteLog(partition: Partition): Promise<void> {
     const directory = this.#homes.of(partition);
     this.#homes.set(partition, undefined);
     if (directory === undefined || directory.failure !== undefined) return;
@@ -378,8 +439,8 @@ function newPartitionsIn(change: MetadataChange): { readonly topic?: TopicImage;
   return change.kind === 'partitionsAdded' ? change : { partitions: [] };
 }
 
-function register(map: Map<string, (Partition | undefined)[]>, key: string, partition: Partition): void {
+function register(map: Map<string, (Partition | undefined)[]>, key: string, added: readonly Partition[]): void {
   const partitions = map.get(key) ?? [];
-  partitions[partition.index] = partition;
+  for (const partition of added) partitions[partition.index] = partition;
   map.set(key, partitions);
 }

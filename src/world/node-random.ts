@@ -5,6 +5,8 @@ import type { Random } from './random.ts';
 const KERNEL = '/dev/urandom';
 /** 48 bits make the modulo bias negligible. */
 const BYTES_BELOW = 6;
+/** Reading takes three system calls, and each new or deleted partition needs a few bytes. */
+const READ_AHEAD_BYTES = 1024;
 
 function ofKernel(size: number): Buffer | undefined {
   let descriptor: number;
@@ -23,8 +25,17 @@ function ofKernel(size: number): Buffer | undefined {
 }
 
 export class NodeRandom implements Random {
+  #unused: Buffer = Buffer.alloc(0);
+
   bytes(size: number): Buffer {
-    return ofKernel(size) ?? process.getBuiltinModule('node:crypto').randomBytes(size);
+    if (size > this.#unused.length) {
+      const wanted = Math.max(size, READ_AHEAD_BYTES);
+      this.#unused = ofKernel(wanted) ?? process.getBuiltinModule('node:crypto').randomBytes(wanted);
+    }
+    const bytes = Buffer.alloc(size);
+    this.#unused.copy(bytes, 0, 0, size);
+    this.#unused = this.#unused.fill(0, 0, size).subarray(size);
+    return bytes;
   }
 
   below(bound: number): number {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { formatCheckpoint, formatOffsetCheckpoint, readCheckpoint, readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
+import { formatCheckpoint, offsetLine, readCheckpoint, readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 
 describe('Checkpoint files', () => {
@@ -11,10 +11,12 @@ describe('Checkpoint files', () => {
   }
 
   it('have the same format as in Apache Kafka', () => {
-    const written = formatOffsetCheckpoint([
-      { topic: 'codecs', partition: 4, offset: 20 },
-      { topic: 'with-dash', partition: 0, offset: 0 },
-    ]);
+    const written = formatCheckpoint(
+      [
+        { topic: 'codecs', partition: 4, offset: 20 },
+        { topic: 'with-dash', partition: 0, offset: 0 },
+      ].map(offsetLine),
+    );
     expect(written).to.equal('0\n2\ncodecs 4 20\nwith-dash 0 0\n');
     expect([...readOffsetCheckpoint(holding(written), '/d/f')]).to.deep.equal([
       ['codecs-4', 20],

@@ -119,23 +119,116 @@ describe('Partitions', () => {
     expect(broker.partition('returns').isLeader).to.equal(true);
   });
 
-  it('have renamed directories once the deletion of hundreds is acknowledged, so that a killed broker leaves no strays', async () => {
-    const world = new SmallWorld(new FakeFiles(() => 1_700_000_000_000), 1);
-    await world.start({});
-    const topics = [{ name: 'many', numPartitions: 300, replicationFactor: 1, assignments: [], configs: [] }];
-    await world.ask('createTopics', 7, { topics, timeoutMs: 1000, validateOnly: false });
-    const namesOf = (): string[] => world.files.list(DATA).flatMap(({ name }) => (name.startsWith('many-') ? [name] : []));
-    while (namesOf().length < 300) await new Promise((resolve) => setImmediate(resolve));
-    await world.ask('deleteTopics', 5, { topicNames: ['many'], timeoutMs: 1000 });
-    expect(namesOf().filter((name) => !name.endsWith('-delete'))).to.deep.equal([]);
-    await world.stop();
-  });
-
   it('start a leader epoch in the log when they become leader', async () => {
     await broker.createTopic('orders');
     await broker.append('orders', ['a']);
     await broker.applyRecords([{ kind: 'PartitionChangeRecord', value: { topicId: idOf('orders'), partitionId: 0, leader: 1 } }]);
     expect(broker.partition('orders').epochStartOffset).to.equal(1);
     expect(broker.partition('orders').log.leaderEpochs.latest).to.deep.equal({ epoch: 1, startOffset: 1 });
+  });
+});
+
+describe('Hundreds of partitions', () => {
+  const COUNT = 300;
+  const SLICE_ITEMS = 10;
+  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const foldersIn = ({ files }: SmallWorld): string[] =>
+    files.list(DATA).flatMap(({ name }) => (name.startsWith('many-') ? [name] : []));
+  const liveIn = (world: SmallWorld): number => foldersIn(world).filter((name) => /^many-\d+$/.test(name)).length;
+  const remove = (world: SmallWorld) => world.ask('deleteTopics', 5, { topicNames: ['many'], timeoutMs: 1000 });
+  const create = (world: SmallWorld, numPartitions = COUNT) => {
+    const topics = [{ name: 'many', numPartitions, replicationFactor: 1, assignments: [], configs: [] }];
+    return world.ask('createTopics', 7, { topics, timeoutMs: 1000, validateOnly: false });
+  };
+  const produce = async (world: SmallWorld, index: number) => {
+    const topicData = [{ name: 'many', partitionData: [{ index, records: batchOf(['a']) }] }];
+    const response = await world.ask('produce', 9, { transactionalId: null, acks: 1, timeoutMs: 1000, topicData });
+    const partition = response?.responses[0]?.partitionResponses[0];
+    return [partition?.errorCode, partition?.baseOffset];
+  };
+
+  async function started(files = new FakeFiles(() => 1_700_000_000_000)): Promise<SmallWorld> {
+    const world = new SmallWorld(files, 1);
+    Object.assign(world.clock, { sliceItems: SLICE_ITEMS });
+    await world.start({});
+    return world;
+  }
+
+  async function filled(): Promise<SmallWorld> {
+    const world = await started();
+    await create(world);
+    while (liveIn(world) < COUNT) await turn();
+    return world;
+  }
+
+  /** The most folders that have appeared or disappeared in one turn, until there are `wanted`. */
+  async function largestStep(world: SmallWorld, wanted: number): Promise<number> {
+    let largest = 0;
+    for (let live = liveIn(world); live !== wanted; live = liveIn(world)) {
+      await turn();
+      largest = Math.max(largest, Math.abs(liveIn(world) - live));
+    }
+    return largest;
+  }
+
+  it('get and lose their directories a slice at a time', async () => {
+    const world = await started();
+    const [created] = await Promise.all([largestStep(world, COUNT), create(world)]);
+    const [deleted] = await Promise.all([largestStep(world, 0), remove(world)]);
+    expect(created).to.be.within(1, SLICE_ITEMS);
+    expect(deleted).to.be.within(1, SLICE_ITEMS);
+    await world.stop();
+  });
+
+  it('all accept records in the first turn in which the metadata has them', async () => {
+    const world = await started();
+    const { image, partitions } = world.broker.services;
+    const leaders = (): number => [...partitions.all()].filter(({ isLeader }) => isLeader).length;
+    const created = create(world);
+    while (!image.topicsByName.has('many')) {
+      expect(leaders()).to.equal(0);
+      await turn();
+    }
+    expect(leaders()).to.equal(COUNT);
+    await created;
+    const deleted = remove(world);
+    while (image.topicsByName.has('many')) await turn();
+    expect([...partitions.all()]).to.deep.equal([]);
+    await deleted;
+    await world.stop();
+  });
+
+  it('leave no strays if the broker is killed while it renames their directories', async () => {
+    const first = await filled();
+    await remove(first);
+    while (liveIn(first) === COUNT) await turn();
+    const files = first.files.kill();
+    const left = files.list(DATA).filter(({ name }) => /^many-\d+$/.test(name));
+    expect(left.length).to.be.within(1, COUNT - 1);
+    const second = await started(files);
+    expect(foldersIn(second).filter((name) => !name.endsWith('-delete'))).to.deep.equal([]);
+    await second.clock.advance(61_000);
+    while (foldersIn(second).length > 0) await turn();
+    await second.stop();
+    await first.stop().catch(() => undefined);
+  });
+
+  it('have renamed directories after a shutdown that follows their deletion', async () => {
+    const world = await filled();
+    await remove(world);
+    expect(liveIn(world)).to.be.above(0);
+    await world.stop();
+    expect(liveIn(world)).to.equal(0);
+  });
+
+  it('start empty if their topic is created again while the old directories are being renamed', async () => {
+    const world = await filled();
+    expect(await produce(world, COUNT - 1)).to.deep.equal([ErrorCode.NONE, 0n]);
+    await remove(world);
+    expect(liveIn(world)).to.be.above(0);
+    await create(world);
+    expect(await produce(world, COUNT - 1)).to.deep.equal([ErrorCode.NONE, 0n]);
+    await world.stop();
+    expect([liveIn(world), world.errors]).to.deep.equal([COUNT, []]);
   });
 });

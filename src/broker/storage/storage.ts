@@ -81,7 +81,7 @@ export async function openStorage(
   for (const sentence of removedTopics) directoriesLog(options).warn(sentence);
   await node.hold(async () => {
     if (isMember(settings)) warnOfMissing(options, directories, controller.image);
-    await partitions.start(controller.image);
+    await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
     await followMetadata(options, affected);

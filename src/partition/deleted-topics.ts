@@ -1,0 +1,33 @@
+/**
+ * The deleted topics that the metadata log still knows. A broker may die before it has renamed their directories, or be down
+ * while they are deleted. Apache Kafka keeps such directories as strays.
+ */
+import type { Log } from '../log/log.ts';
+import type { WasDeleted } from '../log/partition-loading.ts';
+import { readMetadataRecord } from '../wire/metadata-record.ts';
+import { eachRecordOf } from '../wire/record.ts';
+import type { Pace } from '../world/slices.ts';
+
+/** Reads the log at the first question. An ordinary startup asks none. */
+export function deletedTopics(metadataLog: Log | undefined, pace: Pace): WasDeleted {
+  let ids: Promise<ReadonlySet<string>> | undefined;
+  return async (topicId) => {
+    if (metadataLog === undefined) return false;
+    // Damage before the newest snapshot must not prevent the startup. The directories then become strays, with a warning.
+    ids ??= removedIds(metadataLog, pace).catch(() => new Set<string>());
+    return (await ids).has(topicId);
+  };
+}
+
+async function removedIds(metadataLog: Log, pace: Pace): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  for await (const batch of metadataLog.batches()) {
+    if (batch.lastOffset >= metadataLog.highWatermark) break;
+    for (const { value } of batch.isControl ? [] : eachRecordOf(batch)) {
+      const record = value === null ? undefined : readMetadataRecord(value);
+      if (record?.kind === 'RemoveTopicRecord') ids.add(record.value.topicId);
+      if (pace.isDue()) await pace.rest();
+    }
+  }
+  return ids;
+}
