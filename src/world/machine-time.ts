@@ -48,10 +48,10 @@ export class MachineTime extends VirtualClock {
   }
 
   /** Moves the clock. Concurrent calls run one after the other. */
-  protected override move(ms: number): Promise<void> {
+  protected override move(ms: number, onRealTime: (ms: number) => void): Promise<void> {
     const moved = this.#moving.then(async () => {
       const { moveClock } = await import('./moved-clock.ts');
-      await moveClock(this.#clock, ms, this.#options);
+      await moveClock(this.#clock, ms, this.#options, onRealTime);
     });
     this.#moving = moved.catch(() => undefined);
     return moved;

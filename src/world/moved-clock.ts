@@ -19,18 +19,31 @@ const STEP = 1 / 200;
 const PATIENCE_MS = 30_000;
 /** All work is considered done after this many idle turns of the event loop. */
 const QUIET_TURNS = 3;
+/** Real time is reported in pieces of at least this length, since each report visits all members of groups. */
+const REPORTED_MS = 100;
 
 /** These functions are saved when the module loads, since test runners may replace timers by fake ones. */
 const { setImmediate, setTimeout } = globalThis;
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-export async function moveClock(clock: NodeClock, ms: number, { isBusy, hold }: MoveOptions): Promise<void> {
+export async function moveClock(
+  clock: NodeClock,
+  ms: number,
+  { isBusy, hold }: MoveOptions,
+  onRealTime: (ms: number) => void,
+): Promise<void> {
   const untilMs = Date.now() + PATIENCE_MS;
   const isWorking = (): boolean => isBusy() && Date.now() < untilMs;
   const release = hold();
+  let reportedUntilMs = clock.monotonic();
   try {
     for (let skippedMs = 0; skippedMs < ms; ) {
+      const realMs = Math.floor(clock.monotonic() - skippedMs - reportedUntilMs);
+      if (realMs >= REPORTED_MS) {
+        onRealTime(realMs);
+        reportedUntilMs += realMs;
+      }
       const toNextMs = (clock.nextAt() ?? Number.POSITIVE_INFINITY) - clock.monotonic();
       const stepMs = Math.ceil(Math.min(ms - skippedMs, Math.max(0, toNextMs, skippedMs * STEP)));
       clock.skip(stepMs);

@@ -81,12 +81,13 @@ export class VirtualClock implements Clock {
   advance(duration: string, options?: AdvanceOptions): Promise<Advanced>;
   async advance(by: number | string, { keepMembers = false }: AdvanceOptions = {}): Promise<unknown> {
     const advancedMs = durationMs(by);
-    if (keepMembers) {
-      // Connections that clients have closed by now are noticed first.
-      for (let turns = 0; turns < 2; turns++) await this.turn();
-      for (const keep of this.keepers) keep(advancedMs);
-    }
-    await this.move(advancedMs);
+    const keepFor = (ms: number): void => {
+      if (keepMembers) for (const keep of this.keepers) keep(ms);
+    };
+    // Connections that clients have closed by now are noticed first.
+    if (keepMembers) for (let turns = 0; turns < 2; turns++) await this.turn();
+    keepFor(advancedMs);
+    await this.move(advancedMs, keepFor);
     return { now: this.now(), advancedMs, note: noteOn(this.aheadMs) } satisfies Advanced;
   }
 
@@ -110,7 +111,8 @@ export class VirtualClock implements Clock {
     return this.elapsedMs - this.setBackMs;
   }
 
-  protected async move(ms: number): Promise<void> {
+  /** A clock that also follows the real time reports how much of it passes during the move. */
+  protected async move(ms: number, _onRealTime: (ms: number) => void): Promise<void> {
     const target = this.elapsedMs + ms;
     let turn: Promise<void> | undefined;
     for (;;) {

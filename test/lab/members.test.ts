@@ -6,6 +6,7 @@ import { Cluster } from '../../src/broker/cluster.ts';
 import { findGroup } from '../../src/admin/groups.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import type { NodeClock } from '../../src/world/node-clock.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
@@ -111,6 +112,9 @@ describe('members of groups', () => {
     await producer.send({ topic: 'orders', messages: [{ value: 'one' }] });
     await broker.waitFor({ group: 'idle', lag: 0 });
     const ids = await idsOf('idle');
+    // For the move, this looks like a minute of real time that passes on a slow machine.
+    const clock = broker.services.clock as NodeClock;
+    clock.after(86_400_000, () => clock.skip(60_000));
     await broker.time.advance('8d', { keepMembers: true });
     expect(await idsOf('idle')).to.deep.equal(ids);
     await producer.send({ topic: 'orders', messages: [{ value: 'two' }] });

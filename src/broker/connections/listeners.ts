@@ -324,9 +324,9 @@ export class Listeners {
     return true;
   }
 
-  /** Counts all connections as active until the clock has advanced by this time. */
+  /** Counts all connections as active while the clock advances by this time. Calls add up. */
   keepOpen(ms: number): void {
-    this.#keptUntilMs = this.#o.clock.monotonic() + ms;
+    this.#keptUntilMs = Math.max(this.#o.clock.monotonic(), this.#keptUntilMs) + ms;
   }
 
   /** One timer for all connections: for the longest idle one, and for checks of slow readers. */
