@@ -88,7 +88,7 @@ describe('a restart', function () {
       await Promise.all([broker.stop(), cluster.stop()]);
       process.on('exit', () => console.log(brokers[0].isRunning));`;
     const args = ['--input-type=module', '--eval', program];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 20_000 });
+    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: this.timeout() });
     expect(stdout).to.equal('false\n');
   });
 

@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import { THOROUGH } from '../support/property.ts';
 import { type ClusterGroupOutcome, simulateClusterGroups } from './cluster-groups.ts';
 import { type ClusterTransactionOutcome, simulateClusterTransactions } from './cluster-transactions.ts';
+import { covered } from './coverage.ts';
 
 const ONLY = process.env['CLUSTER_SEED'];
 const SEEDS = ONLY === undefined ? Number(process.env['CLUSTER_SEEDS'] ?? (THOROUGH ? 200 : 2)) : 1;
@@ -31,19 +32,23 @@ describe('simulated clusters with transactions and groups', function () {
   }
   if (ONLY !== undefined) return;
 
-  it('include commits and aborts over several leaders, and coordinator changes', () => {
-    const sumOf = <T>(all: readonly T[], count: (one: T) => number): number => all.reduce((sum, one) => sum + count(one), 0);
-    expect(sumOf(transactions, ({ committed }) => committed)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(transactions, ({ aborted }) => aborted)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(transactions, ({ spread }) => spread)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(groups, ({ generations }) => generations)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(groups, ({ moves }) => moves)).to.be.greaterThan(SEEDS / 2);
-  });
+  const runBoth = async (seed: number): Promise<void> => {
+    transactions.push(await simulateClusterTransactions(seed));
+    groups.push(await simulateClusterGroups(seed));
+  };
+
+  it('include commits and aborts over several leaders, and coordinator changes', () =>
+    covered(FIRST + SEEDS, runBoth, () => {
+      const sumOf = <T>(all: readonly T[], count: (one: T) => number): number => all.reduce((sum, one) => sum + count(one), 0);
+      expect(sumOf(transactions, ({ committed }) => committed)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(transactions, ({ aborted }) => aborted)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(transactions, ({ spread }) => spread)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(groups, ({ generations }) => generations)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(groups, ({ moves }) => moves)).to.be.greaterThan(SEEDS / 2);
+    }));
 
   it('give the same result for the same seed', async () => {
-    // Repeats the last seed, because the broker still loads modules during the first one.
-    const last = FIRST + SEEDS - 1;
-    expect((await simulateClusterTransactions(last)).hash).to.equal(transactions.at(-1)?.hash);
-    expect((await simulateClusterGroups(last)).hash).to.equal(groups.at(-1)?.hash);
+    expect((await simulateClusterTransactions(FIRST)).hash).to.equal(transactions[0]?.hash);
+    expect((await simulateClusterGroups(FIRST)).hash).to.equal(groups[0]?.hash);
   });
 });

@@ -5,6 +5,7 @@
 import { expect } from 'chai';
 import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 import { THOROUGH } from '../support/property.ts';
+import { covered } from './coverage.ts';
 import { type Outcome, simulate } from './simulation.ts';
 
 const SEEDS = Number(process.env['BROKER_SEEDS'] ?? (THOROUGH ? 400 : 14));
@@ -25,20 +26,22 @@ describe('a simulated broker', function () {
   }
 
   const happened = new Map<string, number>();
+  const run = async (seed: number) => note(happened, await simulate(seed));
   for (let first = 1; first <= SEEDS; first += SEEDS_PER_TEST) {
     const last = Math.min(SEEDS, first + SEEDS_PER_TEST - 1);
     it(`loses and reorders no records, with seeds ${first} to ${last}`, async () => {
-      for (let seed = first; seed <= last; seed++) note(happened, await simulate(seed));
+      for (let seed = first; seed <= last; seed++) await run(seed);
     });
   }
 
-  it('has every kind of fault at least once', () => {
-    for (const event of ['kill', 'power cut', 'clean stop', 'connections cut', 'clock set', 'machine stalled']) {
-      expect(happened.get(event) ?? 0, event).to.be.greaterThan(SEEDS / 20);
-    }
-    expect(happened.get('kill, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
-    expect(happened.get('power cut, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
-  });
+  it('has every kind of fault at least once', () =>
+    covered(SEEDS + 1, run, () => {
+      for (const event of ['kill', 'power cut', 'clean stop', 'connections cut', 'clock set', 'machine stalled']) {
+        expect(happened.get(event) ?? 0, event).to.be.greaterThan(SEEDS / 20);
+      }
+      expect(happened.get('kill, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
+      expect(happened.get('power cut, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
+    }));
 
   it('gives the same result for the same seed', async () => {
     const hashes = new Set<string>();

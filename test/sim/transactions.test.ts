@@ -5,6 +5,7 @@
 import { expect } from 'chai';
 import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 import { THOROUGH } from '../support/property.ts';
+import { covered } from './coverage.ts';
 import { simulateTransactions, type TransactionOutcome } from './transaction-simulation.ts';
 
 const SEEDS = Number(process.env['TX_SEEDS'] ?? (THOROUGH ? 120 : 5));
@@ -26,26 +27,28 @@ describe('simulated transactions', function () {
   }
 
   const outcomes: TransactionOutcome[] = [];
+  const run = async (seed: number) => outcomes.push(await simulateTransactions(seed));
   for (let first = FIRST; first < FIRST + SEEDS; first += SEEDS_PER_TEST) {
     const last = Math.min(FIRST + SEEDS, first + SEEDS_PER_TEST) - 1;
     it(`end the same way in all partitions, with seeds ${first} to ${last}`, async () => {
-      for (let seed = first; seed <= last; seed++) outcomes.push(await simulateTransactions(seed));
+      for (let seed = first; seed <= last; seed++) await run(seed);
       expect(outcomes.some(({ committed }) => committed > 0)).to.equal(true);
     });
   }
 
-  it('include commits, aborts and every kind of fault', () => {
-    const times = (event: string): number => outcomes.reduce((sum, { events }) => sum + (events.get(event) ?? 0), 0);
-    for (const event of ['kill', 'power cut', 'clean stop', 'connections cut', 'clock set', 'machine stalled', 'disk fails'])
-      expect(times(event), event).to.be.greaterThan(SEEDS / 20);
-    const sumOf = (count: (outcome: TransactionOutcome) => number): number => outcomes.reduce((sum, one) => sum + count(one), 0);
-    expect(sumOf(({ committed }) => committed)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(({ aborted }) => aborted)).to.be.greaterThan(2 * SEEDS);
-    expect(sumOf(({ partlyMarked }) => partlyMarked)).to.be.greaterThan(SEEDS / 10);
-  });
+  it('include commits, aborts and every kind of fault', () =>
+    covered(FIRST + SEEDS, run, () => {
+      const times = (event: string): number => outcomes.reduce((sum, { events }) => sum + (events.get(event) ?? 0), 0);
+      for (const event of ['kill', 'power cut', 'clean stop', 'connections cut', 'clock set', 'machine stalled', 'disk fails'])
+        expect(times(event), event).to.be.greaterThan(SEEDS / 20);
+      const sumOf = (count: (outcome: TransactionOutcome) => number): number =>
+        outcomes.reduce((sum, one) => sum + count(one), 0);
+      expect(sumOf(({ committed }) => committed)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(({ aborted }) => aborted)).to.be.greaterThan(2 * SEEDS);
+      expect(sumOf(({ partlyMarked }) => partlyMarked)).to.be.greaterThan(SEEDS / 10);
+    }));
 
   it('give the same result for the same seed', async () => {
-    // Runs the seed twice, because the broker still loads modules during the first seeds.
     const once = await simulateTransactions(7);
     const again = await simulateTransactions(7);
     expect([again.hash, again.steps], 'TX_SEED=7').to.deep.equal([once.hash, once.steps]);
