@@ -6,7 +6,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { controlOf } from '../support/control.ts';
-import { client, join } from '../support/kafkajs.ts';
+import { byValue, client, eventually, join } from '../support/kafkajs.ts';
 
 describe('a restart', function () {
   this.timeout(60_000);
@@ -25,10 +25,12 @@ describe('a restart', function () {
     await producer.connect();
     const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] });
     const member = await join(client(bootstrapServers), 'billing', { topics: ['orders'] });
-    // A restart before the commit would deliver the record again, and kafkajs gives up if a restart interrupts its next join.
+    const heartbeats = async () => (await broker.requests({ api: 'Heartbeat' })).length;
+    // A restart may deliver a record again. kafkajs gives up if a restart interrupts its join, so the member has to be back first.
     const processed = async (count: number): Promise<void> => {
-      await member.until(() => member.received.length === count);
-      await broker.waitFor({ group: 'billing', lag: 0 });
+      await member.until(() => new Set(member.received.map(byValue)).size === count);
+      const earlier = await heartbeats();
+      await eventually(heartbeats, (now) => now >= earlier + 2);
     };
     await send('one');
     await processed(1);
