@@ -1,8 +1,10 @@
 /** Snapshots and forks of a broker, tested with real clients. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import type { Admin, Kafka, Producer } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
+import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { byValue, client, join, readAll, unique } from '../support/kafkajs.ts';
 
@@ -46,6 +48,28 @@ describe('snapshots', () => {
       expect(sent?.baseOffset).to.equal('2');
     }
     expect((await broker.snapshots()).map(({ name }) => name)).to.deep.equal(['seeded']);
+  });
+
+  it('contain the changes that clients make while the partitions are copied for the first time', async () => {
+    await admin.createTopics({ topics: ['same', 'gone', 'again'].map((topic) => ({ topic, numPartitions: 1 })) });
+    for (const topic of ['orders', 'same', 'gone', 'again']) await send(topic, 'early');
+    const { copyEarly } = NodeSnapshots.prototype;
+    const spy = mock.method(NodeSnapshots.prototype, 'copyEarly', async function (this: NodeSnapshots, folders: string[]) {
+      await copyEarly.call(this, folders);
+      await send('orders', 'late');
+      await admin.deleteTopics({ topics: ['gone', 'again'] });
+      await admin.createTopics({ topics: [{ topic: 'again', numPartitions: 1 }] });
+      const other = kafka.producer();
+      await other.connect();
+      await other.send({ topic: 'again', messages: [{ value: 'other' }] });
+      await other.disconnect();
+    });
+    await broker.snapshot('seeded').finally(() => spy.mock.restore());
+    const folders = readdirSync(`${broker.dataDirs[0]}.snapshots/seeded`).filter((name) => name.endsWith('-0'));
+    expect(folders.sort()).to.deep.equal(['again-0', 'orders-0', 'same-0']);
+    await broker.restore('seeded');
+    const values = async (topic: string) => (await broker.messages(topic)).map(({ value }) => value);
+    expect(await Promise.all(['orders', 'same', 'again'].map(values))).to.deep.equal([['early', 'late'], ['early'], ['other']]);
   });
 
   it('let a group member continue at the restored offsets', async () => {

@@ -34,7 +34,7 @@ import {
   startLeaderEpochsAbove,
 } from './restore.ts';
 import { rememberReset } from './last-reset.ts';
-import { checkOnline, copyLogs, type PlacedLog, recordsOf } from './snapshot.ts';
+import { checkOnline, copyEarly, type Copying, copyLogs, type EarlyCopies, type PlacedLog, recordsOf } from './snapshot.ts';
 import {
   type CopiedPartition,
   putInPlace,
@@ -68,9 +68,11 @@ export interface SnapshotNode {
   resume(former: Former): Promise<void>;
   /** Releases the held client requests. Removes received logs that were not used. */
   release(): Promise<void>;
+  /** Copies partitions before `hold`, so that `copy` has to copy only those that change. For a broker without others. */
+  copyEarly?(folders: readonly string[]): Promise<void>;
   /** Copies the partitions that this broker leads into an unfinished snapshot. */
   copy(folders: readonly string[], part: Part): Promise<void>;
-  /** Completes a snapshot from the copies of all brokers. Only the controller can do this. */
+  /** Completes a snapshot from the copies of all brokers and the metadata as of the call. Only the controller can do this. */
   finish(folders: readonly string[]): Promise<void>;
   /** Copies the logs of a snapshot for the partitions that this broker will host. */
   receive(folders: readonly string[]): Promise<Places>;
@@ -123,6 +125,7 @@ export class NodeSnapshots implements SnapshotNode {
   #letGo: () => void = () => undefined;
   #isReplaced = false;
   #formerGroups: readonly Group[] = [];
+  #earlyCopies: EarlyCopies = new Map();
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
@@ -180,15 +183,26 @@ export class NodeSnapshots implements SnapshotNode {
   async release(): Promise<void> {
     this.#endRemembering?.();
     this.#endRemembering = undefined;
+    this.#earlyCopies = new Map();
     this.#letGo();
     for (const directory of this.#services.logDirectories) await directory.refuseReceived();
   }
 
+  async copyEarly(folders: readonly string[]): Promise<void> {
+    this.#earlyCopies = await copyEarly(this.#copying(folders, 'others'));
+  }
+
   async copy(folders: readonly string[], part: Part): Promise<void> {
-    const { files } = this.#broker;
-    const { partitions, nodeId, transactions, logDirectories } = this.#services;
+    const copying = this.#copying(folders, part);
+    const copied = await copyLogs(copying, part === 'others' ? this.#earlyCopies : new Map());
+    // The file need not be synced: `finish` reads and removes it.
+    copying.files.writeFile(`${copying.folders[0]}/${this.id}-${part}.json`, JSON.stringify(copied));
+  }
+
+  #copying(folders: readonly string[], part: Part): Copying {
+    const { partitions, clock, transactions, logDirectories } = this.#services;
     const ofTransactions = transactions.topic.asCreated.name;
-    const logs = (): readonly PlacedLog[] =>
+    const logsNow = (): readonly PlacedLog[] =>
       logDirectories.flatMap((directory, index) =>
         Array.from(partitions.in(directory)).flatMap((partition) => {
           const { topic, isLeader } = partition;
@@ -198,9 +212,7 @@ export class NodeSnapshots implements SnapshotNode {
         }),
       );
     for (const partition of partitions.all()) checkOnline(partition);
-    const unfinished = folders.map(unfinishedOf);
-    const copied = await copyLogs(logs, files, this.#services.clock, unfinished);
-    await files.replaceFile(`${unfinished[0]}/${nodeId}-${part}.json`, JSON.stringify(copied));
+    return { logsNow, files: this.#broker.files, clock, folders: folders.map(unfinishedOf) };
   }
 
   async finish(folders: readonly string[]): Promise<void> {

@@ -29,35 +29,85 @@ export function checkOnline({ failure, name }: Partition): void {
     throw new Refusal('conflict', `the log directory of ${name} is offline; a snapshot needs all log directories`);
 }
 
+/** Copies that were made before clients were held, by their folders. A copy that has failed is undefined. */
+export type EarlyCopies = Map<string, Copy | undefined>;
+
+interface Copy {
+  readonly log: Log;
+  readonly state: string;
+  readonly copied: CopiedPartition;
+}
+
+export interface Copying {
+  readonly logsNow: () => readonly PlacedLog[];
+  readonly files: Files;
+  readonly clock: SliceClock;
+  readonly folders: readonly string[];
+}
+
+const folderOf = ({ topic, index, place }: PlacedLog, { folders }: Copying): string =>
+  `${folders[place]}/${directoryName(topic, index)}`;
+
+/** A truncation raises the leader epoch, so equal states mean equal records. */
+const stateOf = (log: Log): string => `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
+
+/** Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their errors. */
+export async function copyEarly(copying: Copying): Promise<EarlyCopies> {
+  const early: EarlyCopies = new Map();
+  await eachFlushed(copying, async (placed) => {
+    const folder = folderOf(placed, copying);
+    early.set(folder, undefined);
+    early.set(folder, await copyOne(placed, folder).catch(() => undefined));
+  }).catch(() => undefined);
+  return early;
+}
+
 /**
- * Copies the logs in slices. Clients are held meanwhile, and what coordinators still write is as harmless as between the copies
- * of the brokers of a cluster.
+ * Copies the logs in slices, except those that have not changed since their early copy. Clients are held meanwhile, and what
+ * coordinators still write is as harmless as between the copies of the brokers of a cluster.
  */
-export function copyLogs(
-  logsNow: () => readonly PlacedLog[],
-  files: Files,
-  clock: SliceClock,
-  folders: readonly string[],
-): Promise<CopiedPartition[]> {
+export async function copyLogs(copying: Copying, early: EarlyCopies): Promise<CopiedPartition[]> {
+  const copied: CopiedPartition[] = [];
+  const unchanged = new Set<Log>();
+  const outdated = new Set(early.keys());
+  for (const placed of copying.logsNow()) {
+    const folder = folderOf(placed, copying);
+    const copy = early.get(folder);
+    if (copy?.log !== placed.log || copy.state !== stateOf(placed.log)) continue;
+    copied.push(copy.copied);
+    unchanged.add(placed.log);
+    outdated.delete(folder);
+  }
+  await inLanes([...outdated], copying.clock, (folder) => copying.files.removeLater(folder));
+  const logsNow = (): readonly PlacedLog[] => copying.logsNow().filter(({ log }) => !unchanged.has(log));
+  await eachFlushed({ ...copying, logsNow }, async (placed) => {
+    copied.push((await copyOne(placed, folderOf(placed, copying))).copied);
+  });
+  return copied;
+}
+
+/** Calls `run` for each log that has records, once its closed segments are on disk and can be shared. */
+function eachFlushed({ logsNow, files, clock, folders }: Copying, run: (placed: PlacedLog) => Promise<void>): Promise<void> {
   const logs = logsNow().map(({ log }) => log);
   return whileUncompacted(logs, async () => {
     await inLanes(logs, clock, async (log) => {
       if (log.isClosed) return;
       if ((log.segmentList().at(-1)?.size ?? 0) > COPIED_BYTES) log.roll();
-      // Closed segments have to be on disk before they are shared.
       await log.flush();
     });
     for (const folder of folders) files.makeDirectory(folder);
-    const copied: CopiedPartition[] = [];
-    await inLanes(logsNow(), clock, async ({ topic, index, place, log }) => {
-      if (log.isClosed) throw new Refusal('conflict', `${topic}-${index} was deleted or moved during the snapshot; try again`);
-      if (log.logEndOffset === 0) return;
-      const { shared, ...offsets } = log.copyTo(`${folders[place]}/${directoryName(topic, index)}`);
-      copied.push({ topic, index, place, ...offsets });
-      await shared;
+    await inLanes(logsNow(), clock, async (placed) => {
+      if (placed.log.isClosed || placed.log.logEndOffset > 0) await run(placed);
     });
-    return copied;
   });
+}
+
+async function copyOne({ topic, index, place, log }: PlacedLog, folder: string): Promise<Copy> {
+  if (log.isClosed) throw new Refusal('conflict', `${topic}-${index} was deleted or moved during the snapshot; try again`);
+  const { shared, ...offsets } = log.copyTo(folder);
+  const state = stateOf(log);
+  await shared;
+  return { log, state, copied: { topic, index, place, ...offsets } };
 }
 
 export const recordsOf = (image: MetadataImage): readonly MetadataRecordDraft[] =>

@@ -88,9 +88,12 @@ export class Snapshots implements SnapshotStore {
       await clearUnfinished(this.#files, folders);
       try {
         await released(nodes, async () => {
+          // In a cluster, a partition could get another leader after its early copy.
+          const only = nodes.brokers.length === 1 ? nodes.brokers.find((broker) => broker === nodes.controller) : undefined;
+          await only?.copyEarly?.(folders);
           await each(nodes.brokers, (broker) => broker.hold(false));
           for (const part of PARTS) await each(nodes.brokers, (broker) => broker.copy(folders, part));
-          await nodes.controller.finish(folders);
+          await Promise.all([nodes.controller.finish(folders), only?.release()]);
         });
       } catch (error) {
         await clearUnfinished(this.#files, folders).catch(() => undefined);
