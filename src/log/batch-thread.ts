@@ -65,6 +65,10 @@ export class BatchThread {
     return { result: outcome.result as BatchWorkResults[K], bytes };
   }
 
+  onFailure(listener: (reason: Error) => void): void {
+    this.#thread.onFailure(listener);
+  }
+
   end(): void {
     this.#thread.end();
   }

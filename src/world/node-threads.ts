@@ -34,5 +34,9 @@ export function parentOfThread(): Port {
   return {
     post: (message, moved = []) => parent.postMessage(message, moved),
     onMessage: (listener) => void parent.on('message', listener),
+    heldBytes: () => {
+      const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
+      return heap.total_physical_size + heap.external_memory;
+    },
   };
 }

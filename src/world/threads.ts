@@ -5,6 +5,8 @@ export interface Port {
   post(message: object, moved?: readonly ArrayBuffer[]): void;
   /** Sets the listener. It is called from the next turn of the event loop on. */
   onMessage(listener: (message: unknown) => void): void;
+  /** The memory of the calling thread, including its garbage. Only a real thread knows it. */
+  heldBytes?(): number;
 }
 
 export interface Thread extends Port {

@@ -1,5 +1,6 @@
 /**
  * Runs long computations in a worker thread. The first computation starts the thread, which ends after a minute without work.
+ * A thread without work collects no garbage, so it ends much sooner if its last computation has left much memory behind.
  *
  * Invariants: every computation resolves once. If the thread fails, pending computations resolve with undefined, and the next
  * computation starts a new thread. Failed computations are not repeated on the event loop, because they would block it.
@@ -8,6 +9,9 @@ import type { Clock, Timer } from './clock.ts';
 import type { Port, Thread, Threads } from './threads.ts';
 
 const IDLE_MS = 60_000;
+const LARGE_THREAD_BYTES = 64 * 1024 * 1024;
+/** Long enough that a steady flow of large work does not start a thread for each computation. */
+const LARGE_THREAD_IDLE_MS = 500;
 
 /** Bytes travel beside the work and its result. Within a message, a view would be copied twice, with all memory around it. */
 type Moved = readonly (ArrayBuffer | null)[];
@@ -23,6 +27,7 @@ interface WorkReport {
   readonly number: number;
   readonly result: unknown;
   readonly moved: Moved;
+  readonly heldBytes: number;
 }
 
 export interface WorkDone<Result> {
@@ -49,12 +54,18 @@ export class WorkThread<Work, Result> {
   #idle: Timer | undefined;
   #next = 0;
   #isOver = false;
+  #onFailure: (reason: Error) => void = () => undefined;
 
   /** The thread has to call `serveWork` with the same `kind`. */
   constructor(kind: string, threads: Threads, clock: Clock) {
     this.#kind = kind;
     this.#threads = threads;
     this.#clock = clock;
+  }
+
+  /** Sets the listener that learns why a thread has failed. */
+  onFailure(listener: (reason: Error) => void): void {
+    this.#onFailure = listener;
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
@@ -77,19 +88,22 @@ export class WorkThread<Work, Result> {
   #start(): Thread {
     const thread = this.#threads.start();
     thread.onMessage((message) => this.#take(message as WorkReport));
-    thread.onEnd(() => {
-      if (thread === this.#thread) this.#forget();
+    thread.onEnd((reason) => {
+      if (thread !== this.#thread) return;
+      this.#forget();
+      this.#onFailure(reason);
     });
     return thread;
   }
 
-  #take({ number, result, moved }: WorkReport): void {
+  #take({ number, result, moved, heldBytes }: WorkReport): void {
     const resolve = this.#pending.get(number);
     // The last message of a thread may arrive after its end.
     if (resolve === undefined) return;
     this.#pending.delete(number);
     resolve({ result: result as Result, bytes: buffersOf(moved) });
-    if (this.#pending.size === 0) this.#idle = this.#clock.after(IDLE_MS, () => this.#rest());
+    if (this.#pending.size > 0) return;
+    this.#idle = this.#clock.after(heldBytes > LARGE_THREAD_BYTES ? LARGE_THREAD_IDLE_MS : IDLE_MS, () => this.#rest());
   }
 
   #forget(): void {
@@ -123,7 +137,8 @@ export function serveWork<Work, Result>(
     const bytes: WorkBytes = { given: buffersOf(given), returned: [] };
     const result = await act(work as Work, bytes);
     const moved = copiesOf(bytes.returned);
-    port.post({ number, result, moved } satisfies WorkReport, memoryIn(moved));
+    const heldBytes = port.heldBytes?.() ?? 0;
+    port.post({ number, result, moved, heldBytes } satisfies WorkReport, memoryIn(moved));
   };
   port.onMessage((message) => {
     const request = message as WorkRequest;

@@ -33,11 +33,14 @@ describe('large batches', () => {
   let client: PlainClient;
   let topic: string;
   let topics = 0;
+  const warnings: string[] = [];
+  const ignore = (): void => undefined;
+  const log = { debug: ignore, info: ignore, warn: (line: string) => void warnings.push(line), error: ignore };
 
   before(async () => {
     spoilReleased(true);
     await prepareToCompress(ZSTD);
-    broker = await Broker.start({ port: 0, control: true, world: { threads }, settings: FEW_PARTITIONS });
+    broker = await Broker.start({ port: 0, control: true, world: { threads }, settings: FEW_PARTITIONS, log });
     ask = handlersOf(broker);
     client = new PlainClient(address(broker.bootstrapServers));
   });
@@ -223,6 +226,7 @@ describe('large batches', () => {
     const producing = produce([requestOf(expanding()), requestOf(expanding())]);
     (await holding).crash();
     expect(await producing).to.deep.equal([{ error: ErrorCode.NOT_ENOUGH_REPLICAS }, 0]);
+    expect(warnings).to.include('the thread for large batches has failed, and starts again for the next one: crashed');
   });
 
   it('are filtered in a thread, with the same result as small ones', async () => {

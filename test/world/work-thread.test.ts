@@ -1,7 +1,8 @@
 import { expect } from 'chai';
+import { inlineThreads } from '../../src/world/inline-threads.ts';
 import type { Thread } from '../../src/world/threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
-import { WorkThread } from '../../src/world/work-thread.ts';
+import { serveWork, WorkThread } from '../../src/world/work-thread.ts';
 
 describe('WorkThread', () => {
   it('leaves neither a thread nor a timer after its end, which would keep the process alive', async () => {
@@ -23,5 +24,19 @@ describe('WorkThread', () => {
     const refused = worker.do('second');
     expect(started).to.equal(1);
     expect(await refused).to.equal(undefined);
+  });
+
+  it('ends a thread that holds much memory after a short time without work', async () => {
+    const clock = new VirtualClock();
+    let heldBytes = 0;
+    const threads = inlineThreads(clock, (port) => serveWork({ ...port, heldBytes: () => heldBytes }, 'test', () => 'done'));
+    const worker = new WorkThread<string, string>('test', threads, clock);
+    const idleMsAfter = async (mebibytes: number): Promise<number> => {
+      heldBytes = mebibytes * 1024 * 1024;
+      expect(await worker.do('work')).to.equal('done');
+      return (clock.nextAt() ?? Number.NaN) - clock.monotonic();
+    };
+    expect([await idleMsAfter(20), await idleMsAfter(240), await idleMsAfter(20)]).to.deep.equal([60_000, 500, 60_000]);
+    worker.end();
   });
 });

@@ -56,6 +56,9 @@ export async function openStorage(
         `${folder} is a stray and gets the suffix -stray: the metadata has no such partition in this directory`,
       ),
   });
+  batchThread.onFailure(({ message }) =>
+    directoriesLog(options).warn(`the thread for large batches has failed, and starts again for the next one: ${message}`),
+  );
   const shutdown = { brokerEpoch: -1, clean: false };
   undo.push(() => stopAll([...new Set([...directories.all, directories.metadata])], shutdown));
   logDirectoryStates(directories, directoriesLog(options));
