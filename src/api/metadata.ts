@@ -11,31 +11,47 @@
  * - Version 0 omits replicas that are not alive, and returns REPLICA_NOT_AVAILABLE.
  * - Topics are listed in the order of the request. If all topics are requested, they are listed in the order of their creation.
  */
+import { mapped, type Stepwise } from '../basics/stepwise.ts';
 import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { CLUSTER_OPERATIONS, NOT_ASKED, TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import { createTopicsLater } from './shared/auto-topic-creation.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { Context, Request, Response } from './context.ts';
 import { BrokerView, NO_BROKER, aliveBrokers, controllerFor } from './shared/partition-view.ts';
+import { sliced } from './shared/sliced.ts';
 
 type TopicAnswer = Response<'metadata'>['topics'][number];
 type PartitionAnswer = TopicAnswer['partitions'][number];
 
-export const metadata: Handler<'metadata'> = (request, context) => {
+/** The topics that a request names, each once. */
+interface Asked {
+  readonly byId: boolean;
+  /** Names or ids. */
+  readonly keys: ReadonlySet<string>;
+}
+
+export const metadata = sliced<'metadata'>(function* (request, context) {
   const { apiVersion } = context;
-  const refused = isMalformed(request, apiVersion);
-  if (refused) return refusal(request);
+  if (isMalformed(request, apiVersion)) return refusal(request);
+  const isForAll = request.topics === null || (apiVersion === 0 && request.topics.length === 0);
+  const asked = isForAll ? undefined : yield* askedIn(request.topics ?? []);
+  // Brokers and existing topics are read in one step, so that they show one state of the cluster.
+  const brokers = aliveBrokers(context);
+  const controllerId = controllerFor(context);
+  const view = new BrokerView(context);
+  const known = (topic: TopicImage): TopicAnswer => knownTopic(topic, view, apiVersion, operationsFor(request));
+  const topics =
+    asked === undefined
+      ? Array.from(context.image.topicsByName.values(), known)
+      : yield* withMissing(asked, existingOf(asked, context, known), request, context);
   const clusterOperations = request.includeClusterAuthorizedOperations && apiVersion <= 10 ? CLUSTER_OPERATIONS : NOT_ASKED;
-  return {
-    brokers: aliveBrokers(context),
-    clusterId: context.clusterId,
-    controllerId: controllerFor(context),
-    topics: topicAnswers(request, context),
-    clusterAuthorizedOperations: clusterOperations,
-  };
-};
+  return { brokers, clusterId: context.clusterId, controllerId, topics, clusterAuthorizedOperations: clusterOperations };
+});
+
+const operationsFor = (request: Request<'metadata'>): number =>
+  request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NOT_ASKED;
 
 function isMalformed(request: Request<'metadata'>, apiVersion: number): boolean {
   if (apiVersion >= 12 || request.topics === null) return false;
@@ -48,35 +64,54 @@ function refusal(request: Request<'metadata'>): { brokers: []; topics: TopicAnsw
   return { brokers: [], topics, errorCode };
 }
 
-function topicAnswers(request: Request<'metadata'>, context: Context): TopicAnswer[] {
-  const { image, apiVersion } = context;
-  const view = new BrokerView(context);
-  const operations = request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NOT_ASKED;
-  const known = (topic: TopicImage): TopicAnswer => knownTopic(topic, view, apiVersion, operations);
-  if (request.topics === null || (apiVersion === 0 && request.topics.length === 0)) {
-    return [...image.topicsByName.values()].map(known);
+function* askedIn(topics: NonNullable<Request<'metadata'>['topics']>): Stepwise<Asked> {
+  const byId = topics.some(({ topicId }) => topicId !== ZERO_UUID);
+  const keys = new Set<string>();
+  for (const { name, topicId } of topics) {
+    if (!byId) keys.add(name ?? '');
+    else if (topicId !== ZERO_UUID) keys.add(topicId);
+    yield;
   }
-  const ids = new Set(request.topics.map((topic) => topic.topicId).filter((id) => id !== ZERO_UUID));
-  if (ids.size > 0) {
-    return [...ids].map((id) => {
-      const topic = image.topicsById.get(id);
-      return topic === undefined ? unknownId(id) : known(topic);
-    });
+  return { byId, keys };
+}
+
+/** Takes no longer than the answers for all topics, however many the request names. */
+function existingOf(
+  { byId, keys }: Asked,
+  { image }: Context,
+  known: (topic: TopicImage) => TopicAnswer,
+): ReadonlyMap<string, TopicAnswer> {
+  const topics = byId ? image.topicsById : image.topicsByName;
+  const answers = new Map<string, TopicAnswer>();
+  for (const key of keys.size <= topics.size ? keys : topics.keys()) {
+    const topic = topics.get(key);
+    if (topic !== undefined && keys.has(key)) answers.set(key, known(topic));
   }
-  const names = new Set(request.topics.map((topic) => topic.name ?? ''));
-  context.connection.askedTopic = request.topics[0]?.name ?? context.connection.askedTopic;
-  const missing = [...names].filter((name) => !image.topicsByName.has(name));
-  if (missing.length > 0) context.connection.missingTopic = missing[0];
-  const isCreating = missing.length > 0 && request.allowAutoTopicCreation && context.configs.boolean('auto.create.topics.enable');
-  if (isCreating) {
-    const creatable = missing.filter((name) => topicNameError(name) === null);
-    if (creatable.length > 0) createTopicsLater(creatable, context);
-  }
-  const absentError = (isCreating && context.olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  return [...names].map((name) => {
-    const topic = image.topicsByName.get(name);
-    return topic === undefined ? unknownName(name, absentError, operations) : known(topic);
+  return answers;
+}
+
+function* withMissing(
+  { byId, keys }: Asked,
+  existing: ReadonlyMap<string, TopicAnswer>,
+  request: Request<'metadata'>,
+  context: Context,
+): Stepwise<TopicAnswer[]> {
+  if (byId) return yield* mapped(keys, (id) => existing.get(id) ?? unknownId(id));
+  const { connection, configs, olderRelease } = context;
+  connection.askedTopic = request.topics?.[0]?.name ?? connection.askedTopic;
+  const isCreating = existing.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
+  const absentError = (isCreating && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const missing: string[] = [];
+  const answers = yield* mapped(keys, (name) => {
+    const answer = existing.get(name);
+    if (answer !== undefined) return answer;
+    missing.push(name);
+    return unknownName(name, absentError, operationsFor(request));
   });
+  connection.missingTopic = missing[0] ?? connection.missingTopic;
+  const creatable = isCreating ? missing.filter((name) => topicNameError(name) === null) : [];
+  if (creatable.length > 0) createTopicsLater(creatable, context);
+  return answers;
 }
 
 function unknownId(topicId: string): TopicAnswer {

@@ -58,6 +58,11 @@ describe('work on many partitions', () => {
       ask('describeConfigs', 4, {
         resources: INDEXES.map(() => ({ resourceType: 2, resourceName: name, configurationKeys: ['retention.ms'] })),
       }),
+    Metadata: () =>
+      ask('metadata', 12, {
+        topics: INDEXES.map((index) => ({ name: index === 5 ? name : `missing-${index}` })),
+        allowAutoTopicCreation: false,
+      }),
     OffsetForLeaderEpoch: () =>
       ask('offsetForLeaderEpoch', 4, {
         topics: [{ topic: name, partitions: INDEXES.map((partition) => ({ partition, leaderEpoch: 0 })) }],

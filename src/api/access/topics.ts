@@ -105,7 +105,8 @@ export const metadata: Guard<'metadata'> = (request, access) => {
     creates && !access.mayOnCluster(AclOperation.CREATE, 'filter')
       ? access.part(AclOperation.CREATE, TOPIC, missing, nameOf).denied
       : [];
-  const allowed = described.allowed.filter((topic) => !uncreated.includes(topic));
+  const leftOut = new Set(uncreated);
+  const allowed = described.allowed.filter((topic) => !leftOut.has(topic));
   const error = { errorCode: TOPIC_AUTHORIZATION_FAILED, partitions: [] };
   const refused = [
     ...uncreated.map(({ name }) => ({ ...error, name, isInternal: INTERNAL_TOPICS.has(name) })),
