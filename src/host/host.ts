@@ -234,7 +234,10 @@ export class Host<Input, Record, Reply, After, Effect = never> {
   }
 
   #parts(step: Step<Record, Reply, After, Effect>) {
-    const written = step.records.map((record) => ({ record, ...this.#options.writeRecord(record) }));
+    const written = step.records.map((record) => {
+      const { key, value } = this.#options.writeRecord(record);
+      return { record, key, value };
+    });
     if (step.atomic) return [written];
     const parts: (typeof written)[] = [];
     const limit = this.#options.partition.log.config.maxMessageBytes;

@@ -91,13 +91,13 @@ function read(
 function write(
   { codecs }: Family,
   record: { readonly kind: string; readonly key: object; readonly value: object | null; readonly version?: number },
+  version = record.version ?? WRITTEN_VERSIONS[record.kind] ?? 0,
 ): { readonly key: Buffer; readonly value: Buffer | null } {
   const codec = codecs[record.kind] as Codec;
   const k = new Writer(128);
   k.int16(codec.key);
   codec.writeKey(k, record.key, 0);
   if (record.value === null) return { key: k.concat(), value: null };
-  const version = record.version ?? WRITTEN_VERSIONS[record.kind] ?? 0;
   if (version < codec.minVersion || version > codec.maxVersion) throw new RangeError(`${record.kind} has no version ${version}`);
   const v = new Writer(256);
   v.int16(version);
@@ -107,7 +107,7 @@ function write(
 
 /** Undefined for an unknown type. Throws DecodeError for an unknown version, a malformed body or trailing bytes. */
 export const readGroupRecord = (key: Buffer, value: Buffer | null) => read(groups, key, value) as GroupRecord | undefined;
-export const writeGroupRecord = (record: GroupRecordDraft) => write(groups, record);
+export const writeGroupRecord = (record: GroupRecordDraft, version?: number) => write(groups, record, version);
 
 /** Like `readGroupRecord`. */
 export const readTransactionRecord = (key: Buffer, value: Buffer | null) =>

@@ -12,6 +12,5 @@ export function readRecord(key: Buffer, value: Buffer | null): GroupRecord | und
 }
 
 export function writeRecord(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null } {
-  const version = valueVersion(record);
-  return writeGroupRecord(version === 0 ? record : { ...record, version });
+  return writeGroupRecord(record, valueVersion(record));
 }
