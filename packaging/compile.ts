@@ -1,7 +1,7 @@
 /**
  * `node compile.js FOLDER ARGUMENTS...` runs a command from the parts in FOLDER and stores V8's code caches of these parts. For
- * `start`, the caches cover the startup of a broker and the first requests of a client. This runs in a separate process, because
- * the command ends its process.
+ * `start`, the caches cover the startup of a broker with a topic and the first requests of a client. This runs in a separate
+ * process, because the command ends its process.
  */
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';

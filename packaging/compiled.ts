@@ -28,7 +28,7 @@ export function compileParts(folder: string, node: string | undefined): void {
     // Each run replaces the caches of the parts that it loads. `start` runs last, because its startup matters most.
     for (const args of [
       ['topic', '--help'],
-      ['start', '--port', '0', '--data-dir', join(data, 'data')],
+      ['start', '--host', '127.0.0.1', '--port', '0', '--topic', 'orders:2', '--data-dir', join(data, 'data')],
     ]) {
       const { status } = spawnSync(node, ['build/packaging/compile.js', folder, ...args], {
         stdio: ['ignore', 'ignore', 'inherit'],
