@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
+import { deferredApis } from './deferred-apis.ts';
 import { bundleLibrary } from './library.ts';
 import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
 import { bundleParts } from './parts.ts';
@@ -57,7 +58,7 @@ const entryPoints = {
   library: join(here, 'classes.js'),
 };
 const ofParts = await bundleParts(
-  { ...COMMON, entryPoints, plugins: [CODEC_HALVES] },
+  { ...COMMON, entryPoints, plugins: [CODEC_HALVES, deferredApis()] },
   { first: 'start', second: 'client' },
   parts,
 );

@@ -1,8 +1,10 @@
-/**
- * The package calls this function instead of `import()`. The error is clear if an upgrade has replaced the files of the running
- * program.
- */
+/** The package calls this function instead of `import()`. */
 export async function loadedPart<T>(load: () => T): Promise<T> {
+  return loadedNow(load);
+}
+
+/** The error is clear if an upgrade has replaced the files of the running program. */
+export function loadedNow<T>(load: () => T): T {
   try {
     return load();
   } catch (error) {

@@ -131,21 +131,29 @@ async function partOf(options: BuildOptions, chunks: Chunks, places: FilesByChun
 /** The name of a chunk's function: the chunk's name without characters that are invalid in identifiers. */
 const nameOf = (chunk: string): string => chunk.replace(/\.cjs$/, '').replaceAll(/\W/g, '_');
 
+const NAMED_IMPORT = /\bimport\{([^{}]*)\}from"\.\/([^"]+)";/g;
+
 /**
- * Rewrites imports. Chunks in the same file refer to each other directly, and chunks in other files are loaded with `require`.
+ * Rewrites imports. Chunks in the same file refer to each other directly, and chunks in other files are loaded with `require`,
+ * once for the whole file. `loadedNow(import(...))` loads a chunk synchronously.
  */
 function joining(chunks: Chunks, places: FilesByChunk, own: ReadonlySet<string>): Plugin {
-  const from = (name: string): string => `require("./${places.get(name)}")`;
+  const textOf = (name: string): string => chunks.get(name)?.text ?? '';
+  const file = (name: string): string => `require("./${places.get(name)}")`;
+  const exportsOf = (name: string): string => `${file(name)}.${nameOf(name)}()`;
+  const imports = [...own].flatMap((name) => [...textOf(name).matchAll(NAMED_IMPORT)]);
+  const foreign = (name: string): string => {
+    const lists = imports.filter(([, , from]) => from === name).map(([, list = '']) => list.replaceAll(/ as [^,]+/g, ''));
+    const used = new Set(lists.join().match(/[^,]+/g));
+    return used.size === 0 ? `${file(name)};` : `export const{${[...used].join()}}=${exportsOf(name)};`;
+  };
   const rewritten = (text: string): string =>
     text
-      .replaceAll(/\bimport\{([^{}]*)\}from"\.\/([^"]+)";/g, (whole, names: string, name: string) =>
-        own.has(name) ? whole : `const{${names.replaceAll(' as ', ':')}}=${from(name)}.${nameOf(name)}();`,
-      )
-      .replaceAll(/\bimport"\.\/([^"]+)";/g, (whole, name: string) => (own.has(name) ? whole : `${from(name)};`))
       // Parts have a `require` function, and creating another one takes a millisecond.
       .replaceAll(/\bcreateRequire\d*\(import\.meta\.url\)/g, 'require')
       .replaceAll('import.meta.url', 'importMetaUrl()')
-      .replaceAll(/\bimport\("\.\/([^"]+)"\)/g, (_, name: string) => `loadedPart(()=>${from(name)}.${nameOf(name)}())`);
+      .replaceAll(/\bloadedNow\(import\("\.\/([^"]+)"\)\)/g, (_, name: string) => `loadedNow(()=>${exportsOf(name)})`)
+      .replaceAll(/\bimport\("\.\/([^"]+)"\)/g, (_, name: string) => `loadedPart(()=>${exportsOf(name)})`);
   return {
     name: 'joining',
     setup: (build) => {
@@ -154,7 +162,7 @@ function joining(chunks: Chunks, places: FilesByChunk, own: ReadonlySet<string>)
       );
       build.onResolve({ filter: /^[^.]/, namespace: NAMESPACE }, ({ path }) => ({ path, external: true, sideEffects: false }));
       build.onLoad({ filter: /./, namespace: NAMESPACE }, ({ path }) => ({
-        contents: rewritten(chunks.get(path)?.text ?? ''),
+        contents: own.has(path) ? rewritten(textOf(path)) : foreign(path),
         loader: 'js',
       }));
     },

@@ -6,8 +6,9 @@ import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { loadedPart } from '../packaging/loaded-part.ts';
-import type { Broker as BrokerClass } from '../src/broker/broker.ts';
+import { Broker as BrokerClass } from '../src/broker/broker.ts';
 import { runCommand } from './support/child-broker.ts';
+import { address, PlainClient } from './support/plain-client.ts';
 import { TokenServer } from './support/token-server.ts';
 
 const PARTS = 'build/bin/parts';
@@ -66,6 +67,34 @@ describe('the parts of the package', function () {
       expect(loaded()).to.deep.equal(classes);
     } finally {
       await broker.stop();
+    }
+  });
+
+  it('load the handlers and codecs of a feature with its first request, and respond as the source code does', async () => {
+    const load = createRequire(import.meta.url);
+    const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
+    const requests: Readonly<Record<string, (client: PlainClient) => Promise<unknown>>> = {
+      share: (client) => client.call('shareGroupDescribe', { groupIds: ['g'], includeAuthorizedOperations: false }, 1, 'test'),
+      streams: (client) =>
+        client.call('streamsGroupDescribe', { groupIds: ['g'], includeAuthorizedOperations: false }, 0, 'test'),
+      security: (client) => client.call('describeUserScramCredentials', { users: [{ name: 'nobody' }] }, 0, 'test'),
+      cluster: (client) => client.call('listPartitionReassignments', { topics: null }, 0, 'test'),
+    };
+    const [bundled, source] = [await Broker.start({ port: 0 }), await BrokerClass.start({ port: 0 })];
+    const clients = [bundled, source].map((broker) => new PlainClient(address(broker.bootstrapServers)));
+    try {
+      for (const [feature, send] of Object.entries(requests)) {
+        const parts = files.filter((file) => new RegExp(`^${feature}-(?:handlers|codecs)-`).test(file));
+        const loaded = (): string[] => parts.filter((file) => resolve(PARTS, file) in load.cache);
+        expect(loaded(), feature).to.deep.equal([]);
+        const [found, expected] = await Promise.all(clients.map(send));
+        expect(found, feature).to.deep.equal(expected);
+        expect(loaded(), feature).to.have.length(2);
+      }
+    } finally {
+      for (const client of clients) client.close();
+      await bundled.stop();
+      await source.stop();
     }
   });
 
