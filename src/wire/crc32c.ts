@@ -14,6 +14,9 @@ import { nativeModule } from './compression/native-module.ts';
 /** Below this size the tables are faster than a native call. */
 const NATIVE_FROM_BYTES = 300;
 
+/** Loading the native code takes milliseconds and half a megabyte, which the few metadata records of a startup do not repay. */
+let bytesBeforeLoading = 16 * 1024;
+
 const inTables = (bytes: Buffer): number => castagnoli.buf(bytes, 0) >>> 0;
 
 const native = nativeModule<{ crc32c(bytes: Buffer): number }>('@node-rs/crc32', () => ({ crc32c: inTables }));
@@ -21,5 +24,11 @@ const native = nativeModule<{ crc32c(bytes: Buffer): number }>('@node-rs/crc32',
 /** Checksum of `buffer[start, end)`, an unsigned 32-bit number. */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end);
-  return bytes.length < NATIVE_FROM_BYTES ? inTables(bytes) : native().crc32c(bytes);
+  if (bytes.length < NATIVE_FROM_BYTES) return inTables(bytes);
+  if (bytes.length > bytesBeforeLoading) {
+    bytesBeforeLoading = 0;
+    return native().crc32c(bytes);
+  }
+  bytesBeforeLoading -= bytes.length;
+  return inTables(bytes);
 }
