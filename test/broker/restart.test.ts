@@ -26,7 +26,7 @@ describe('a restart', function () {
     const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] });
     const member = await join(client(bootstrapServers), 'billing', { topics: ['orders'] });
     const heartbeats = async () => (await broker.requests({ api: 'Heartbeat' })).length;
-    // A restart may deliver a record again. kafkajs gives up if a restart interrupts its join, so the member has to be back first.
+    // A restart may deliver a record again. kafkajs gives up if a restart interrupts its join, so the member must be back first.
     const processed = async (count: number): Promise<void> => {
       await member.until(() => new Set(member.received.map(byValue)).size === count);
       const earlier = await heartbeats();
