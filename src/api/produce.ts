@@ -299,14 +299,16 @@ function produceTo(
   }
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID) return refused(data.index, ErrorCode.INVALID_TOPIC_EXCEPTION);
   const recordCheck = context.schemas.validation?.checkOf(partition.topic);
+  const { loopWork } = context.connection;
   const result = partition.append(records, {
     requiredAcks: request.acks,
     origin: 'client',
     verificationGuard: verification?.guard,
     recordCheck,
-    loopWork: context.connection.loopWork,
+    loopWork,
     prevalidated,
   });
+  loopWork?.resetAfterTurn(context.clock);
   if (!result.ok && result.isLarge === true) return prevalidation(partition, records, recordCheck);
   if (!result.ok && result.isOverOwnLimit === true) {
     context.loggers

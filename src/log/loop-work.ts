@@ -4,6 +4,7 @@
  */
 import { GZIP, LZ4, SNAPPY, ZSTD } from '../wire/compression/codec.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
+import type { Clock } from '../world/clock.ts';
 
 /** Longer work on one batch is left to a worker thread. */
 const LONGEST_NS = 4 * 1024 * 1024;
@@ -31,9 +32,10 @@ export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * REC
 /** Ends the validation of a batch that a worker thread has to validate. */
 export class LargeBatch extends Error {}
 
-/** The work that the batches of one connection have caused since the connection last gave way. */
+/** The work that the batches of one connection have caused in the current turn of the event loop. */
 export class LoopWork {
   #ns = 0;
+  #isResetPlanned = false;
 
   /** Whether other clients should be served before the next batch. */
   get isDue(): boolean {
@@ -42,6 +44,16 @@ export class LoopWork {
 
   reset(): void {
     this.#ns = 0;
+  }
+
+  /** Other clients are served between two turns anyway, so the work of this turn must not delay later batches. */
+  resetAfterTurn(clock: Pick<Clock, 'endOfTurn'>): void {
+    if (this.#ns === 0 || this.#isResetPlanned) return;
+    this.#isResetPlanned = true;
+    clock.endOfTurn(() => {
+      this.#isResetPlanned = false;
+      this.reset();
+    });
   }
 
   decompressed(batch: RecordBatch, bytes: number): void {

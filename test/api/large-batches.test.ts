@@ -150,6 +150,25 @@ describe('large batches', () => {
     expect([...seen].filter((count) => count > 0 && count < 6)).to.not.deep.equal([]);
   });
 
+  it('do not include ordinary compressed batches of separate turns, which never give way', async () => {
+    const batch = batchOf(Buffer.alloc(0.75 * MIB), { codec: GZIP });
+    const { clock, partitions } = broker.services;
+    const endOf = (index: number): number => partitions.find(topic, index)?.log.logEndOffset ?? Number.NaN;
+    const leads = new Set<number>();
+    let isDone = false;
+    const look = (): void => {
+      leads.add(endOf(0) - endOf(1));
+      if (!isDone) clock.endOfTurn(look);
+    };
+    look();
+    try {
+      for (let offset = 0; offset < 6; offset++) expect(await produce([requestOf(batch, batch)])).to.deep.equal([offset, offset]);
+    } finally {
+      isDone = true;
+    }
+    expect([...leads], 'both batches of each request are appended in one turn').to.deep.equal([0]);
+  });
+
   it('lose no later request of a client with acks=0 that closes its connection at once', async () => {
     await compressWith('lz4');
     const holding = threads.holdNext();
