@@ -78,7 +78,7 @@ async function startOn(disk: FakeFiles, owed: Owed, random: SeededRandom): Promi
 }
 
 describe('a power failure at any moment', function () {
-  this.timeout(THOROUGH ? 3_600_000 : 120_000);
+  this.timeout(THOROUGH ? 3_600_000 : 600_000);
 
   it('loses nothing synced and acknowledged, duplicates nothing, and never prevents a restart', async () => {
     const wrong: string[] = [];

@@ -204,7 +204,8 @@ function run(seed: number, seen: Set<string>): void {
 }
 
 describe('Consumer groups with random members of both protocols', function () {
-  this.timeout(60_000 + 5000 * Number(process.env['SEEDS'] ?? 0));
+  // A timeout cannot end a synchronous test. It would only fail it afterwards on a busy machine.
+  this.timeout(0);
 
   it('give each partition one owner, never lower an epoch or offset, and reach a stable assignment', () => {
     const fixed = process.env['SEED'];

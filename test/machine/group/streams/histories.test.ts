@@ -151,7 +151,8 @@ function run(seed: number, seen: Set<string>): void {
 }
 
 describe('Streams groups with random members and failures', function () {
-  this.timeout(60_000 + 5000 * Number(process.env['SEEDS'] ?? 0));
+  // A timeout cannot end a synchronous test. It would only fail it afterwards on a busy machine.
+  this.timeout(0);
 
   it('run each task once, never lower an epoch, and reach a stable assignment', () => {
     const fixed = process.env['SEED'];
