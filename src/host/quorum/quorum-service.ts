@@ -1,0 +1,40 @@
+/** What the metadata quorum offers to request handlers and to the composition of a node (KIP-595, KIP-853). */
+import type { ApiTypes } from '../../wire/generated/apis.ts';
+
+export type QuorumApi = 'vote' | 'beginQuorumEpoch' | 'endQuorumEpoch' | 'fetch' | 'fetchSnapshot' | 'updateRaftVoter';
+
+export interface QuorumCall {
+  readonly apiVersion: number;
+  /** The address at which the caller has reached this node. */
+  readonly reachedAt: { readonly host: string; readonly port: number };
+}
+
+/** Answers whole requests, including their validation. A response is ready once the state that it depends on is synced. */
+export type QuorumService = {
+  readonly [N in QuorumApi]: (request: ApiTypes[N]['request'], call: QuorumCall) => Promise<ApiTypes[N]['responseDraft']>;
+};
+
+/** An entry of `controller.quorum.voters`. */
+export interface ListedVoter {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Times are those of the wall clock. Unknown offsets and times are -1. */
+export interface ReplicaProgress {
+  readonly replicaId: number;
+  readonly replicaDirectoryId: string;
+  readonly logEndOffset: number;
+  readonly lastFetchTimestamp: number;
+  readonly lastCaughtUpTimestamp: number;
+}
+
+/** What the leader knows about its quorum, as in DescribeQuorum. */
+export interface QuorumProgress {
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+  readonly highWatermark: number;
+  readonly currentVoters: readonly ReplicaProgress[];
+  readonly observers: readonly ReplicaProgress[];
+}
