@@ -1,0 +1,122 @@
+/**
+ * The requests and responses of the quorum protocol as plain data, the same for the sender and the receiver. The host converts
+ * them from and to the wire, and checks the cluster id, the topic and the partition. Records and snapshots stay with the host.
+ */
+import type { ErrorCode } from '../../wire/generated/errors.ts';
+
+export interface Endpoint {
+  /** The name of the listener. */
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface ReplicaKey {
+  /** -1 if a request does not name the replica. */
+  readonly id: number;
+  /** ZERO_UUID if it is unknown, as for static voters and in old versions of requests. */
+  readonly directoryId: string;
+}
+
+export interface Voter extends ReplicaKey {
+  readonly endpoints: readonly Endpoint[];
+  /** The supported levels of kraft.version. */
+  readonly minVersion: number;
+  readonly maxVersion: number;
+}
+
+/** The end of a log, of an epoch or of a snapshot, with the epoch of the last record before it. */
+export interface EpochEnd {
+  readonly epoch: number;
+  readonly endOffset: number;
+}
+
+export interface Leader {
+  /** -1 if the leader of the epoch is unknown. */
+  readonly id: number;
+  readonly epoch: number;
+  /** May be empty. A response on the wire has only one endpoint, which gets the name in `QuorumOptions.listenerName`. */
+  readonly endpoints: readonly Endpoint[];
+}
+
+export interface VoteRequest {
+  readonly kind: 'vote';
+  /** A pre-vote has the sender's current epoch, not the next one. */
+  readonly epoch: number;
+  readonly candidate: ReplicaKey;
+  readonly voter: ReplicaKey;
+  readonly logEnd: EpochEnd;
+  /** Needs version 2. If the receiver has only older versions, the host sends nothing and reports `lacksPreVote`. */
+  readonly isPreVote: boolean;
+}
+
+export interface BeginQuorumEpochRequest {
+  readonly kind: 'beginQuorumEpoch';
+  readonly leader: Leader;
+  readonly voter: ReplicaKey;
+}
+
+export interface EndQuorumEpochRequest {
+  readonly kind: 'endQuorumEpoch';
+  readonly leader: Leader;
+  /** The other voters, the one with the longest log first. */
+  readonly successors: readonly ReplicaKey[];
+}
+
+export interface FetchRequest {
+  readonly kind: 'fetch';
+  readonly epoch: number;
+  readonly replica: ReplicaKey;
+  /** `lastFetchedEpoch` and `fetchOffset`. */
+  readonly logEnd: EpochEnd;
+  /** -1 if the sender knows none. Before version 18, any number above all offsets. */
+  readonly highWatermark: number;
+  readonly maxWaitMs: number;
+}
+
+export interface FetchSnapshotRequest {
+  readonly kind: 'fetchSnapshot';
+  readonly epoch: number;
+  readonly replica: ReplicaKey;
+  readonly snapshot: EpochEnd;
+  readonly position: number;
+}
+
+export interface UpdateRaftVoterRequest {
+  readonly kind: 'updateRaftVoter';
+  readonly epoch: number;
+  readonly voter: Voter;
+}
+
+export type QuorumRequest =
+  | VoteRequest
+  | BeginQuorumEpochRequest
+  | EndQuorumEpochRequest
+  | FetchRequest
+  | FetchSnapshotRequest
+  | UpdateRaftVoterRequest;
+
+/** The response to any request. Fields that do not apply are left out. */
+export interface QuorumResponse {
+  /** The error of the partition, or the only error of UpdateRaftVoter. */
+  readonly errorCode: ErrorCode;
+  readonly leader: Leader;
+  /** Vote. */
+  readonly isGranted?: boolean;
+  /** Fetch. -1 until the leader has committed a record of its epoch. */
+  readonly highWatermark?: number;
+  /** Fetch: the follower has to truncate its log. */
+  readonly diverging?: EpochEnd;
+  /** Fetch: the follower has to fetch this snapshot. */
+  readonly snapshot?: EpochEnd;
+  /**
+   * Fetch. In a reply, the host adds the records from the fetch offset on, committed or not. If the epoch has changed by the time
+   * it has read them, it adds none. In a response, the host sets this field if there are records.
+   */
+  readonly hasRecords?: boolean;
+  /**
+   * FetchSnapshot, set by the host in a response. If a reply has no error, the host reads the file, and may itself answer with
+   * SNAPSHOT_NOT_FOUND or POSITION_OUT_OF_RANGE.
+   */
+  readonly part?: { readonly position: number; readonly bytes: number; readonly snapshotBytes: number };
+}
