@@ -37,14 +37,12 @@ export interface Leadership {
 export interface Lane {
   readonly kind: QuorumRequest['kind'];
   readonly to: Address;
-  /** -1 for a bootstrap server. */
-  nodeId: number;
-  inFlight: { readonly requestId: number; readonly request: QuorumRequest } | undefined;
+  inFlight: { readonly requestId: number; readonly request: QuorumRequest; readonly sentMs: number } | undefined;
   readyAtMs: number;
   retries: number;
 }
 
-/** The host reads `role`, `epoch`, `highWatermark` and `wakeAtMs`, and changes nothing. */
+/** The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs` and `founderId`, and changes nothing. */
 export interface Quorum {
   readonly options: QuorumOptions;
   readonly log: QuorumLog;
@@ -76,13 +74,16 @@ export interface Quorum {
   lanes: Lane[];
   lastRequestId: number;
   /** The voters that have answered the requests of this role, and whether they agreed. */
-  answers: Map<number, boolean>;
-  roleSinceMs: number;
-  /** Rounds of elections since this node last heard from a leader. */
+  readonly answers: Map<number, boolean>;
+  /** The voters that a resigned leader asks to take over, the best one first. */
+  successors: readonly ReplicaKey[];
+  /** Elections that this node has started since it last knew a leader. */
   rounds: number;
   /** `untried`: this node has only been told about the leader. */
   contact: 'untried' | 'alive' | 'lost';
   contactMs: number;
+  /** The address at which the leader of this epoch has answered. */
+  leaderAddress: Address | undefined;
   /** The last epoch whose leader has shown that it takes part in elections. */
   electedEpoch: number;
   /** The follower's write in progress: the end of the log before it, and the high watermark after it. */
@@ -115,10 +116,11 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
     lanes: [],
     lastRequestId: 0,
     answers: new Map(),
-    roleSinceMs: 0,
+    successors: [],
     rounds: 0,
     contact: 'untried',
     contactMs: 0,
+    leaderAddress: undefined,
     electedEpoch: -1,
     writing: undefined,
     download: undefined,
@@ -163,11 +165,19 @@ export function stepAlone(q: Quorum, input: LocalInput): readonly QuorumEffect[]
 
 export function voteForSelf(q: Quorum): void {
   const { id, directoryId } = q.options.self;
-  q.epoch++;
+  enterEpoch(q, q.epoch + 1);
+  q.votedFor = { id, directoryId };
+}
+
+export function enterEpoch(q: Quorum, epoch: number): void {
+  q.epoch = epoch;
   q.leaderId = -1;
   q.leaderEndpoints = [];
-  q.votedFor = { id, directoryId };
+  q.leaderAddress = undefined;
+  q.votedFor = undefined;
   q.unstored = 'urgent';
+  q.lanes = [];
+  q.download = undefined;
 }
 
 export function lead(q: Quorum, grantingIds: readonly number[]): void {
@@ -176,6 +186,7 @@ export function lead(q: Quorum, grantingIds: readonly number[]): void {
   q.role = 'leader';
   q.leaderId = self.id;
   q.deadlineMs = Infinity;
+  q.rounds = 0;
   q.leadership = { startOffset: q.log.endOffset, sinceMs: q.nowMs, replicas: [], parked: [], reported: new Map() };
   if (q.founderId >= 0) q.unstored = 'urgent';
   else if (q.unstored === 'nothing') q.unstored = 'lazy';
