@@ -4,7 +4,7 @@
  */
 import { readSnapshot, type SnapshotId, snapshotName, snapshotsIn } from '../../host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../host/metadata/metadata-state.ts';
-import { readQuorumState } from '../../host/metadata/quorum-state.ts';
+import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
 import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partition-metadata.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';

@@ -56,6 +56,11 @@ import {
   readWriteShareGroupStateResponse,
   writeWriteShareGroupStateRequest,
 } from '../../wire/generated/write-share-group-state.ts';
+import { readBeginQuorumEpochResponse, writeBeginQuorumEpochRequest } from '../../wire/generated/begin-quorum-epoch.ts';
+import { readControllerRegistrationResponse, writeControllerRegistrationRequest } from '../../wire/generated/controller-registration.ts';
+import { readEndQuorumEpochResponse, writeEndQuorumEpochRequest } from '../../wire/generated/end-quorum-epoch.ts';
+import { readUpdateRaftVoterResponse, writeUpdateRaftVoterRequest } from '../../wire/generated/update-raft-voter.ts';
+import { readVoteResponse, writeVoteRequest } from '../../wire/generated/vote.ts';
 import type { Api, ApiName } from '../../wire/generated/apis.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 
@@ -65,15 +70,18 @@ const CODECS = {
   alterPartition: [writeAlterPartitionRequest, readAlterPartitionResponse],
   apiVersions: [writeApiVersionsRequest, readApiVersionsResponse],
   assignReplicasToDirs: [writeAssignReplicasToDirsRequest, readAssignReplicasToDirsResponse],
+  beginQuorumEpoch: [writeBeginQuorumEpochRequest, readBeginQuorumEpochResponse],
   brokerHeartbeat: [writeBrokerHeartbeatRequest, readBrokerHeartbeatResponse],
   brokerRegistration: [writeBrokerRegistrationRequest, readBrokerRegistrationResponse],
   consumerGroupDescribe: [writeConsumerGroupDescribeRequest, readConsumerGroupDescribeResponse],
+  controllerRegistration: [writeControllerRegistrationRequest, readControllerRegistrationResponse],
   createTopics: [writeCreateTopicsRequest, readCreateTopicsResponse],
   deleteShareGroupState: [writeDeleteShareGroupStateRequest, readDeleteShareGroupStateResponse],
   describeCluster: [writeDescribeClusterRequest, readDescribeClusterResponse],
   describeGroups: [writeDescribeGroupsRequest, readDescribeGroupsResponse],
   describeProducers: [writeDescribeProducersRequest, readDescribeProducersResponse],
   describeTransactions: [writeDescribeTransactionsRequest, readDescribeTransactionsResponse],
+  endQuorumEpoch: [writeEndQuorumEpochRequest, readEndQuorumEpochResponse],
   envelope: [writeEnvelopeRequest, readEnvelopeResponse],
   fetch: [writeFetchRequest, readFetchResponse],
   fetchSnapshot: [writeFetchSnapshotRequest, readFetchSnapshotResponse],
@@ -88,6 +96,8 @@ const CODECS = {
   saslHandshake: [writeSaslHandshakeRequest, readSaslHandshakeResponse],
   shareGroupDescribe: [writeShareGroupDescribeRequest, readShareGroupDescribeResponse],
   streamsGroupDescribe: [writeStreamsGroupDescribeRequest, readStreamsGroupDescribeResponse],
+  updateRaftVoter: [writeUpdateRaftVoterRequest, readUpdateRaftVoterResponse],
+  vote: [writeVoteRequest, readVoteResponse],
   writeShareGroupState: [writeWriteShareGroupStateRequest, readWriteShareGroupStateResponse],
   writeTxnMarkers: [writeWriteTxnMarkersRequest, readWriteTxnMarkersResponse],
 } as const satisfies { readonly [N in ApiName]?: readonly [Api<N>['writeRequest'], Api<N>['readResponse']] };

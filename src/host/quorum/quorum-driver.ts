@@ -1,0 +1,268 @@
+/**
+ * Runs the quorum machine on the metadata log and on `quorum-state`. This is all that a single voter needs. `quorum-network.ts`
+ * adds messages, timers and the writes of a follower.
+ *
+ * Invariants: the listener hears of a step after its effects have started. Appended records are synced at the end of the turn,
+ * together. A failure is final.
+ */
+import { Conditions } from '../../basics/conditions.ts';
+import { asError } from '../../basics/thrown.ts';
+import type { BrokerConfigs } from '../../config/reader.ts';
+import type { Instant } from '../../machine/machine.ts';
+import type { Address, ElectionState, LocalInput, QuorumEffect, ReplicaDescription } from '../../machine/quorum/contract.ts';
+import { describeQuorum, upgradedVoters } from '../../machine/quorum/description.ts';
+import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
+import { currentLeader, isOnlyVoter, newQuorum, type Quorum, stepAlone } from '../../machine/quorum/quorum.ts';
+import type { ControlRecordDraft } from '../../wire/control-record.ts';
+import { RecordBatch } from '../../wire/record-batch.ts';
+import type { Clock } from '../../world/clock.ts';
+import { StorageFailure } from '../../world/files.ts';
+import type { Random } from '../../world/random.ts';
+import { controlBatch } from '../metadata/metadata-batch.ts';
+import { dynamicQuorum, leaderChange, votersRecord } from '../metadata/quorum-records.ts';
+import type { QuorumProgress, ReplicaProgress } from './quorum-service.ts';
+import { writeQuorumState } from './quorum-state.ts';
+import type { ReplicatedLog } from './replicated-log.ts';
+
+export interface QuorumDriverOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly configs: BrokerConfigs;
+  readonly clusterId: string;
+  readonly self: Voter;
+  readonly isController: boolean;
+  readonly listenerName: string;
+  readonly staticVoters: readonly Voter[];
+  readonly stored: ElectionState | undefined;
+  report?(level: 'info' | 'warn', message: string): void;
+}
+
+export interface QuorumListener {
+  /** The role, the leader or the high watermark may have changed, or the driver has stopped. */
+  onChange(): void;
+  /** This node has appended a batch of control records as leader. */
+  onControlBatch(batch: RecordBatch): void;
+  onFailure(error: Error): void;
+}
+
+/** The part of the driver that deals with other nodes. */
+export interface QuorumRemote {
+  pass(input: LocalInput): void;
+  resign(): Promise<void>;
+  stop(): void;
+}
+
+export class QuorumDriver {
+  readonly options: QuorumDriverOptions;
+  readonly log: ReplicatedLog;
+  readonly state: Quorum;
+  /** As at startup. Such a quorum does not grow, because its leader adds no voters. */
+  readonly isOnlyVoter: boolean;
+  /** For timeouts. Tests do not move this clock. */
+  readonly steadyClock: Clock;
+  /** Checked after every step. */
+  readonly conditions: Conditions;
+  remote: QuorumRemote | undefined;
+  /** The first high watermark that a leader has reported to this node. */
+  firstReportedOffset: number | undefined;
+  readonly #listener: QuorumListener;
+  readonly #bootstrapServers: Address[] = [];
+  readonly #work = new Set<Promise<void>>();
+  #phase: 'new' | 'running' | 'stopped' = 'new';
+  #failure: Error | undefined;
+  #isSyncing = false;
+
+  constructor(o: QuorumDriverOptions, log: ReplicatedLog, listener: QuorumListener) {
+    const { self, isController, listenerName, staticVoters, configs, random, clock } = o;
+    const timeouts = {
+      electionTimeoutMs: configs.int('controller.quorum.election.timeout.ms'),
+      electionBackoffMaxMs: configs.int('controller.quorum.election.backoff.max.ms'),
+      fetchTimeoutMs: configs.int('controller.quorum.fetch.timeout.ms'),
+      retryBackoffMs: configs.int('controller.quorum.retry.backoff.ms'),
+    };
+    const bootstrapServers = this.#bootstrapServers;
+    const below = (bound: number): number => random.below(bound);
+    this.options = o;
+    this.log = log;
+    this.#listener = listener;
+    this.state = newQuorum({ self, isController, listenerName, staticVoters, bootstrapServers, timeouts, below }, log, o.stored);
+    this.isOnlyVoter = isOnlyVoter(this.state);
+    this.steadyClock = clock.steady ?? clock;
+    this.conditions = new Conditions(this.steadyClock);
+    log.log.setHighWatermark(this.state.highWatermark);
+  }
+
+  get isNew(): boolean {
+    return this.#phase === 'new';
+  }
+
+  get isStopped(): boolean {
+    return this.#phase === 'stopped';
+  }
+
+  get isLeader(): boolean {
+    return this.state.role === 'leader' && !this.isStopped;
+  }
+
+  get failure(): Error | undefined {
+    return this.#failure ?? this.log.log.failure;
+  }
+
+  /** The level of the last record, committed or not. */
+  get kraftVersion(): number {
+    return this.log.voters === undefined ? 0 : 1;
+  }
+
+  get now(): Instant {
+    return { timeMs: this.options.clock.now(), monotonicMs: this.steadyClock.monotonic() };
+  }
+
+  /** Undefined while the leader is unknown. */
+  get leaderAddress(): Endpoint | undefined {
+    const { endpoints } = currentLeader(this.state);
+    return endpoints.find(({ name }) => name === this.options.listenerName) ?? endpoints[0];
+  }
+
+  /** Undefined unless this node is the leader. */
+  progress(): QuorumProgress | undefined {
+    const { leaderId, epoch: leaderEpoch } = this.state;
+    const described = describeQuorum(this.state, this.now);
+    if (described === undefined) return undefined;
+    const { highWatermark, voters, observers } = described;
+    return { leaderId, leaderEpoch, highWatermark, currentVoters: voters.map(progressOf), observers: observers.map(progressOf) };
+  }
+
+  /** The only voter is the leader when the call returns. */
+  start(bootstrapServers: readonly Address[] = []): void {
+    if (!this.isNew) return;
+    this.#bootstrapServers.push(...bootstrapServers);
+    this.#phase = 'running';
+    this.#pass({ kind: 'start' });
+    // A killed process may have left records that are not synced.
+    this.#syncSoon();
+  }
+
+  /** Appends a batch of this leader's epoch at the end of the log. */
+  append(batch: Buffer): void {
+    this.log.appendAsLeader(batch, this.state.epoch);
+    this.#syncSoon();
+  }
+
+  /** Whether every voter is known to support kraft.version 1. */
+  get canUpgrade(): boolean {
+    return upgradedVoters(this.state) !== undefined;
+  }
+
+  /** Raises kraft.version to 1: the log names the voters from now on. */
+  upgrade(): void {
+    const voters = upgradedVoters(this.state);
+    if (voters !== undefined) this.#appendControls(dynamicQuorum(voters));
+  }
+
+  /** Runs one step. `carryOut` starts the effects that involve other nodes. */
+  run(step: () => readonly QuorumEffect[], carryOut?: (effect: QuorumEffect) => void): void {
+    if (this.#phase !== 'running') return;
+    try {
+      for (const effect of step()) if (!this.#carryOut(effect)) carryOut?.(effect);
+      const { log } = this.log;
+      if (this.state.highWatermark > log.highWatermark) log.setHighWatermark(this.state.highWatermark);
+      this.#changed();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  /** Lets `settled` wait for the work. Its failure stops the driver. */
+  track(work: Promise<void>): void {
+    const tracked = work.catch((error: unknown) => this.fail(error)).finally(() => this.#work.delete(tracked));
+    this.#work.add(tracked);
+  }
+
+  /** Resolves when no write or read is in progress. */
+  async settled(): Promise<void> {
+    while (this.#work.size > 0) await Promise.all(this.#work);
+    await this.log.settled();
+  }
+
+  fail(error: unknown): void {
+    if (this.isStopped) return;
+    const failure = asError(error);
+    this.#failure = failure;
+    if (failure instanceof StorageFailure) this.log.log.fail(failure);
+    this.stop();
+    this.#listener.onFailure(failure);
+  }
+
+  stop(): void {
+    if (this.isStopped) return;
+    this.#phase = 'stopped';
+    this.remote?.stop();
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#listener.onChange();
+    this.conditions.check();
+  }
+
+  #pass(input: LocalInput): void {
+    if (this.remote === undefined) this.run(() => stepAlone(this.state, input));
+    else this.remote.pass(input);
+  }
+
+  /** Returns false for an effect that involves other nodes. */
+  #carryOut(effect: QuorumEffect): boolean {
+    if (effect.kind === 'fail') throw new Error(effect.message);
+    if (effect.kind === 'store') this.track(this.#store(effect.state));
+    else if (effect.kind === 'appendVoters') this.#appendControls([votersRecord(effect.voters)]);
+    else if (effect.kind === 'lead') {
+      const { voterIds, grantingIds, voters } = effect;
+      const change = leaderChange(this.options.self.id, voterIds, grantingIds);
+      this.#appendControls([change, ...(voters === undefined ? [] : dynamicQuorum(voters))]);
+    } else return false;
+    return true;
+  }
+
+  async #store(state: ElectionState): Promise<void> {
+    // As in Apache Kafka, the file of a leader does not name its vote.
+    const votedFor = state.leaderId === this.options.self.id ? undefined : state.votedFor;
+    await writeQuorumState(this.log.files, this.log.log.directory, { ...state, votedFor }, this.kraftVersion);
+    this.#pass({ kind: 'stored' });
+  }
+
+  #appendControls(records: readonly ControlRecordDraft[]): void {
+    const place = { baseOffset: this.log.endOffset, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
+    const batch = controlBatch(records, place);
+    this.append(batch);
+    this.#listener.onControlBatch(new RecordBatch(batch, 0));
+  }
+
+  #syncSoon(): void {
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
+    this.options.clock.endOfTurn(() => this.track(this.#sync()));
+  }
+
+  /** Records that are appended during a sync wait for the next one. */
+  async #sync(): Promise<void> {
+    const { log } = this;
+    while (!this.isStopped && log.syncedOffset < log.endOffset) {
+      const synced = log.sync();
+      // The other voters sync the records at the same time. An observer of the only voter gets them with their commit instead.
+      if (!this.isOnlyVoter) this.#pass({ kind: 'logChanged' });
+      await synced;
+      this.#pass({ kind: 'logChanged' });
+    }
+    this.#isSyncing = false;
+  }
+}
+
+function progressOf({ id, directoryId, logEndOffset, lastFetchMs, lastCaughtUpMs }: ReplicaDescription): ReplicaProgress {
+  return {
+    replicaId: id,
+    replicaDirectoryId: directoryId,
+    logEndOffset,
+    lastFetchTimestamp: lastFetchMs,
+    lastCaughtUpTimestamp: lastCaughtUpMs,
+  };
+}

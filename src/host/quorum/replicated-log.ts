@@ -1,0 +1,205 @@
+/**
+ * The metadata log as the quorum sees it: its records, its newest snapshot, and the voters that they name.
+ *
+ * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record, committed or not. Source: Apache
+ * Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
+ */
+import type { LogRead, ReadBound } from '../../log/log-contract.ts';
+import type { Log } from '../../log/log.ts';
+import type { LoggedVoters, QuorumLog } from '../../machine/quorum/contract.ts';
+import type { Voter } from '../../machine/quorum/messages.ts';
+import { batchesOf, type RecordBatch } from '../../wire/record-batch.ts';
+import type { Files } from '../../world/files.ts';
+import { controlEntries } from '../metadata/metadata-batch.ts';
+import { type SnapshotId, snapshotsIn, soundBatches } from '../metadata/metadata-snapshot.ts';
+import { voterOfRecord } from '../metadata/quorum-records.ts';
+
+export interface Snapshot {
+  readonly id: SnapshotId;
+  readonly batches: readonly RecordBatch[];
+}
+
+export class ReplicatedLog implements QuorumLog {
+  readonly files: Files;
+  readonly log: Log;
+  syncedOffset = 0;
+  snapshot: SnapshotId | undefined;
+  #voters: LoggedVoters[] = [];
+  #leaderChanges: { readonly offset: number; readonly voterIds: readonly number[] }[] = [];
+  /** A sync that began before a truncation says nothing about the records after it. */
+  #truncations = 0;
+  #truncating: Promise<void> | undefined;
+  readonly #reads = new Set<Promise<unknown>>();
+
+  private constructor(files: Files, log: Log) {
+    this.files = files;
+    this.log = log;
+  }
+
+  /** `snapshot` is the newest one, or the bootstrap checkpoint. `damaged` explains an error in a batch. */
+  static async open(
+    files: Files,
+    log: Log,
+    snapshot: Snapshot | undefined,
+    damaged: (batch: RecordBatch, error: unknown) => Error,
+  ): Promise<ReplicatedLog> {
+    const opened = new ReplicatedLog(files, log);
+    if (snapshot !== undefined) opened.#beginWith(snapshot);
+    const from = snapshot?.id.endOffset ?? 0;
+    if (from >= log.logEndOffset) return opened;
+    for await (const batch of log.batches(from)) {
+      try {
+        opened.#note(batch);
+      } catch (error) {
+        throw damaged(batch, error);
+      }
+    }
+    return opened;
+  }
+
+  get startOffset(): number {
+    return this.log.logStartOffset;
+  }
+
+  get endOffset(): number {
+    return this.log.logEndOffset;
+  }
+
+  get lastEpoch(): number {
+    return Math.max(this.log.leaderEpochs.latestEpoch, this.snapshot?.epoch ?? 0);
+  }
+
+  get voters(): LoggedVoters | undefined {
+    return this.#voters.at(-1);
+  }
+
+  get leaderChangeVoterIds(): readonly number[] {
+    return this.#leaderChanges.at(-1)?.voterIds ?? [];
+  }
+
+  endOffsetForEpoch(epoch: number): ReturnType<Log['endOffsetForEpoch']> {
+    const { log, lastEpoch } = this;
+    if (epoch >= lastEpoch) return { leaderEpoch: lastEpoch, endOffset: log.logEndOffset };
+    const end = log.endOffsetForEpoch(epoch);
+    const { logStartOffset } = log;
+    if (end.endOffset > logStartOffset) return end;
+    // Only the snapshot knows the epoch of the record before the log.
+    const before = snapshotsIn(this.files, log.directory).find(({ endOffset }) => endOffset === logStartOffset);
+    return { leaderEpoch: before?.epoch ?? epoch, endOffset: logStartOffset };
+  }
+
+  /** Makes these the voters of a new log, as a bootstrap checkpoint does. */
+  found(voters: readonly Voter[]): void {
+    this.#voters = [{ voters, offset: -1 }];
+  }
+
+  /** Throws StorageFailure, or an Error if the segments are too small. */
+  appendAsLeader(batch: Buffer, epoch: number): void {
+    const { log } = this;
+    const { segmentBytes, maxMessageBytes } = log.config;
+    const appended = log.append(batch, { leaderEpoch: epoch, origin: 'raft' });
+    if (appended.ok) return this.#noteAll(batch);
+    if (log.failure !== undefined) throw log.failure;
+    if (batch.length <= segmentBytes)
+      throw new Error(`the metadata log refused its own batch: error ${appended.error}, ${appended.message}`);
+    throw new Error(
+      `internal.metadata.log.segment.bytes is ${segmentBytes}, and a batch of metadata takes ${batch.length} bytes: ` +
+        `remove that setting, or set it to ${maxMessageBytes}`,
+    );
+  }
+
+  /** Stops before a batch that is incomplete or damaged, or that a later leader than that of `epoch` has written. */
+  appendAsFollower(records: Buffer, epoch: number): void {
+    const { log } = this;
+    for (const batch of soundBatches(records)) {
+      if (batch.partitionLeaderEpoch > epoch || batch.baseOffset !== log.logEndOffset) return;
+      // One batch at a time, since the leader's segments may be larger than those of this log.
+      const bytes = records.subarray(batch.position, batch.position + batch.sizeInBytes);
+      const appended = log.append(bytes, { leaderEpoch: epoch, origin: 'replication' });
+      if (!appended.ok) throw log.failure ?? new Error(`the metadata log refuses its leader's records: error ${appended.error}`);
+      this.#note(batch);
+    }
+  }
+
+  /** Writes the queued batches at once. Rejects with StorageFailure. */
+  async sync(): Promise<void> {
+    const { endOffset } = this;
+    const truncations = this.#truncations;
+    await this.log.flush();
+    if (truncations === this.#truncations) this.syncedOffset = Math.max(this.syncedOffset, endOffset);
+  }
+
+  /** Returns whole batches in lent memory, and none if the offset is outside the log. */
+  async read(offset: number, maxBytes: number, upTo: ReadBound): Promise<LogRead['records']> {
+    while (this.#truncating !== undefined) await this.#truncating;
+    if (offset < this.startOffset || offset >= this.endOffset) return [];
+    const reading = this.log.read(offset, { maxBytes, minOneBatch: true, upTo });
+    if (!(reading instanceof Promise)) return reading.records;
+    this.#reads.add(reading);
+    return (await reading.finally(() => this.#reads.delete(reading))).records;
+  }
+
+  truncateTo(offset: number): Promise<void> {
+    return this.#truncate(async () => {
+      await this.log.truncateTo(offset);
+      this.#voters = this.#voters.filter((one) => one.offset < offset);
+      this.#leaderChanges = this.#leaderChanges.filter((one) => one.offset < offset);
+    });
+  }
+
+  /** Replaces all records by a snapshot whose file is durable. */
+  replaceBy(snapshot: Snapshot): Promise<void> {
+    return this.#truncate(async () => {
+      await this.log.truncateFullyAndStartAt(snapshot.id.endOffset);
+      this.#beginWith(snapshot);
+    });
+  }
+
+  /** Call it when this node has taken a snapshot. */
+  noteSnapshot(id: SnapshotId): void {
+    if (id.endOffset <= (this.snapshot?.endOffset ?? 0)) return;
+    this.snapshot = id;
+    const isNeeded = (_: unknown, index: number, all: readonly { readonly offset: number }[]): boolean =>
+      (all[index + 1]?.offset ?? Infinity) >= id.endOffset;
+    this.#voters = this.#voters.filter(isNeeded);
+    this.#leaderChanges = this.#leaderChanges.filter(isNeeded);
+  }
+
+  /** Resolves when no read is in progress. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#reads);
+  }
+
+  async #truncate(remove: () => Promise<void>): Promise<void> {
+    const { log, files } = this;
+    const removing = this.settled().then(remove);
+    this.#truncating = removing.catch(() => undefined);
+    await removing.finally(() => (this.#truncating = undefined));
+    this.#truncations++;
+    this.syncedOffset = Math.min(this.syncedOffset, log.logEndOffset);
+    // Otherwise a power failure could bring back removed records behind those that replace them.
+    await Promise.all([log.segmentList().at(-1)?.sync(false), files.syncDirectory(log.directory), this.sync()]);
+  }
+
+  #beginWith({ id, batches }: Snapshot): void {
+    this.snapshot = id.endOffset > 0 ? id : undefined;
+    this.#leaderChanges = [];
+    this.#voters = [];
+    for (const batch of batches) this.#note(batch, id.endOffset - 1);
+  }
+
+  #noteAll(records: Buffer): void {
+    for (const batch of batchesOf(records)) this.#note(batch);
+  }
+
+  /** The records of a snapshot have offsets of their own, which `logOffset` replaces. */
+  #note(batch: RecordBatch, logOffset?: number): void {
+    if (!batch.isControl) return;
+    for (const entry of controlEntries(batch)) {
+      const { kind, value } = entry.record;
+      const offset = logOffset ?? entry.offset;
+      if (kind === 'KRaftVoters' && value.voters.length > 0) this.#voters.push({ offset, voters: value.voters.map(voterOfRecord) });
+      if (kind === 'LeaderChange') this.#leaderChanges.push({ offset, voterIds: value.voters.map(({ voterId }) => voterId) });
+    }
+  }
+}
