@@ -57,7 +57,10 @@ import {
   writeWriteShareGroupStateRequest,
 } from '../../wire/generated/write-share-group-state.ts';
 import { readBeginQuorumEpochResponse, writeBeginQuorumEpochRequest } from '../../wire/generated/begin-quorum-epoch.ts';
-import { readControllerRegistrationResponse, writeControllerRegistrationRequest } from '../../wire/generated/controller-registration.ts';
+import {
+  readControllerRegistrationResponse,
+  writeControllerRegistrationRequest,
+} from '../../wire/generated/controller-registration.ts';
 import { readEndQuorumEpochResponse, writeEndQuorumEpochRequest } from '../../wire/generated/end-quorum-epoch.ts';
 import { readUpdateRaftVoterResponse, writeUpdateRaftVoterRequest } from '../../wire/generated/update-raft-voter.ts';
 import { readVoteResponse, writeVoteRequest } from '../../wire/generated/vote.ts';

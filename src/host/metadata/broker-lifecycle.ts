@@ -201,7 +201,7 @@ export class BrokerLifecycle {
     );
     if (answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER) {
       this.#refused(NO_CONTROLLER, LATE_HEARTBEATS * heartbeatIntervalMs);
-      return answer && channel.refused(ErrorCode.NOT_CONTROLLER);
+      return answer && channel.refused();
     }
     if (answer.errorCode !== ErrorCode.NONE) {
       // The broker keeps running, as in Apache Kafka. If it was unregistered, the operator has to restart it.

@@ -8,6 +8,7 @@ import type { ConfigResource, MetadataChange } from '../../machine/metadata/meta
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
 import type { Requester } from '../../wire/requester.ts';
+import type { QuorumProgress } from '../quorum/quorum-service.ts';
 
 /** The origin of an operation. Default: the broker itself, without a quota. */
 export interface RequestOrigin {
@@ -66,8 +67,13 @@ export interface Metadata {
   readonly isClosed: boolean;
   /** The finalized level of kraft.version: 1 for a dynamic quorum. */
   readonly kraftVersion: number;
+  /** The leader of the metadata quorum; -1 if it is unknown. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
+  /** Whether this node is the active controller. */
+  readonly isActive: boolean;
+  /** Undefined unless this node leads the quorum. */
+  quorumProgress(): QuorumProgress | undefined;
   /**
    * Set only if the controller is another node: resolves when the image has every change that was committed before the call. Call
    * this before decisions that cannot be corrected later. Rejects with ControllerUnavailable.

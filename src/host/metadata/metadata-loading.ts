@@ -1,12 +1,21 @@
-/** Loads a metadata log, and checks that this node may lead it. */
+/** Opens a metadata log, finds out which place this node has in its quorum, and loads what is known to be committed. */
+import { messageOf } from '../../basics/thrown.ts';
+import type { BrokerConfigs } from '../../config/reader.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { Log } from '../../log/log.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
-import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import type { ElectionState } from '../../machine/quorum/contract.ts';
+import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
+import { matches } from '../../machine/quorum/quorum.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
+import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
+import type { QuorumDriverOptions } from '../quorum/quorum-driver.ts';
+import type { ListedVoter } from '../quorum/quorum-service.ts';
+import { readQuorumState } from '../quorum/quorum-state.ts';
+import { ReplicatedLog, type Snapshot } from '../quorum/replicated-log.ts';
 import {
   TruncatedSnapshot,
   readSnapshot,
@@ -16,25 +25,49 @@ import {
   snapshotsIn,
 } from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
-import { readQuorumState } from './quorum-state.ts';
-import { messageOf } from '../../basics/thrown.ts';
+import { type ControllerEndpoint, voterOf } from './quorum-records.ts';
 
 /** No deletion by time or size, and no compaction: only records before a snapshot may be deleted. */
-export const METADATA_LOG_CONFIG: LogConfig = {
+const METADATA_LOG_CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
   maxMessageBytes: 8 * 1024 * 1024,
   retentionMs: -1,
   retentionBytes: -1,
 };
 
+export interface LoadingOptions {
+  readonly files: Files;
+  /** An opened directory whose logs are not open yet: the first of `log.dirs`, or `metadata.log.dir`. */
+  readonly directory: LogDirectory;
+  readonly nodeId: number;
+  readonly brokerConfigs: BrokerConfigs;
+  /** False for a node that is only a broker, and so an observer. Default: true. */
+  readonly isController?: boolean;
+  /** Where other nodes reach the controller's listener. Apache Kafka needs it in the Voters record to open the directory. */
+  readonly controllerEndpoint: ControllerEndpoint;
+  /** True if no setting names the host of `controllerEndpoint`. The node then keeps its entry in the voter set. */
+  readonly isEndpointGuessed?: boolean;
+  /** `controller.quorum.voters`, in the listed order. With them, a new log has kraft.version 0 and contains no voters. */
+  readonly listedVoters?: readonly ListedVoter[];
+  /** True if the settings name other controllers. A node that is no voter then observes them, and founds no quorum of its own. */
+  readonly joinsQuorum?: boolean;
+  /** metadata.log.segment.bytes and .ms. Default: as in Apache Kafka. */
+  readonly segments?: { readonly segmentBytes: number; readonly segmentMs: number };
+}
+
+type Membership = Pick<QuorumDriverOptions, 'self' | 'isController' | 'listenerName' | 'staticVoters' | 'stored'>;
+
 export interface LoadedMetadata {
+  readonly log: ReplicatedLog;
+  /** The whole log for the only voter. Other nodes have their newest snapshot, until a leader tells them the high watermark. */
   readonly state: MetadataState;
-  /** Bytes in the log after the newest snapshot. */
+  /** Bytes in the log between the newest snapshot and the end of `state`. */
   readonly bytesSinceSnapshot: number;
+  readonly membership: Membership;
 }
 
 interface FoundSnapshot {
-  readonly newest?: { readonly id: SnapshotId; readonly batches: readonly RecordBatch[] };
+  readonly newest?: Snapshot;
   /** Newer, truncated snapshots, which are ignored. */
   readonly truncated: readonly SnapshotId[];
 }
@@ -58,84 +91,124 @@ function newestSnapshot(files: Files, log: Log, ids: readonly SnapshotId[]): Fou
   }
 }
 
-export async function loadMetadata(files: Files, log: Log): Promise<LoadedMetadata> {
-  const state = new MetadataState();
+/** Rejects with a message for the operator. */
+export async function loadMetadata(o: LoadingOptions): Promise<LoadedMetadata> {
+  const { files, directory } = o;
+  const log = await directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...o.segments });
   removeLeftovers(files, log.directory, log.logStartOffset);
   const { newest, truncated } = newestSnapshot(files, log, snapshotsIn(files, log.directory));
-  let from = 0;
-  state.isFormatted = newest !== undefined || log.logEndOffset > 0;
-  if (newest !== undefined) {
-    const { id, batches } = newest;
-    loadSnapshot(state, batches, id);
-    from = id.endOffset;
-    state.lastEpoch = id.epoch;
-  }
-  if (log.logStartOffset > from) {
-    throw new Error(
-      `${log.directory} starts at offset ${log.logStartOffset}, and no snapshot covers the offsets before: restore ${missing(log)}`,
-    );
-  }
-  if (log.logEndOffset < from) {
-    throw new Error(
-      `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${from}: open it in Apache Kafka once`,
-    );
-  }
-  let bytesSinceSnapshot = 0;
-  for await (const batch of log.batches(from)) {
-    loadBatch(state, batch, from, log.directory);
-    bytesSinceSnapshot += batch.sizeInBytes;
-  }
+  const state = new MetadataState();
+  if (newest !== undefined) loadSnapshot(state, newest.batches, newest.id);
+  await continueSnapshot(o, log, newest?.id ?? { endOffset: 0, epoch: 0 });
+  const replicated = await ReplicatedLog.open(files, log, newest, (batch, error) => unreadable(log, batch, error));
+  const { isOnlyVoter, ...membership } = membershipOf(o, replicated, state, newest === undefined && log.logEndOffset === 0);
+  const bytesSinceSnapshot = isOnlyVoter ? await loadAll(log, state) : 0;
+  if (isOnlyVoter && state.committed.features.size > 0)
+    checkMetadataVersion(state.committed.featureLevel(METADATA_VERSION), directory.path);
   // Truncated snapshots are removed only after everything is read. If they stayed, the log before them could be deleted.
   for (const id of truncated) files.remove(`${log.directory}/${snapshotName(id)}`);
-  const quorum = readQuorumState(files, log.directory);
-  if (quorum !== undefined) {
-    state.lastEpoch = Math.max(state.lastEpoch, quorum.leaderEpoch);
-    state.voterIds ??= quorum.voterIds;
+  return { log: replicated, state, bytesSinceSnapshot, membership };
+}
+
+const hasBootstrapServers = ({ brokerConfigs }: LoadingOptions): boolean =>
+  brokerConfigs.list('controller.quorum.bootstrap.servers').length > 0;
+
+const namesOthers = ({ isController, joinsQuorum, listedVoters = [], nodeId }: LoadingOptions): boolean =>
+  isController === false || joinsQuorum === true || listedVoters.some(({ id }) => id !== nodeId);
+
+/** Throws unless the log goes on where the snapshot ends, or can be fetched again. */
+async function continueSnapshot(o: LoadingOptions, log: Log, { endOffset, epoch }: SnapshotId): Promise<void> {
+  if (log.logStartOffset > endOffset) {
+    if (o.isController === false) return log.truncateFullyAndStartAt(endOffset);
+    const name = snapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(/-.*/, '-*.checkpoint');
+    throw new Error(
+      `${log.directory} starts at offset ${log.logStartOffset}, and no snapshot covers the offsets before: restore a ${name} or a newer one`,
+    );
   }
-  return { state, bytesSinceSnapshot };
+  const isShort = log.logEndOffset < endOffset;
+  const loggedEpoch = log.leaderEpochs.epochOf(endOffset - 1);
+  const isOther = endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
+  // A follower has stopped between the download of its leader's snapshot and the removal of its own records.
+  if ((isShort || isOther) && (namesOthers(o) || hasBootstrapServers(o))) return log.truncateFullyAndStartAt(endOffset);
+  if (!isShort) return;
+  throw new Error(
+    `${log.directory} ends at offset ${log.logEndOffset}, before its snapshot at ${endOffset}: open it in Apache Kafka once`,
+  );
 }
 
-/** Throws an error with the directory and offset if a record cannot be read, because it is damaged or from a newer version. */
-function loadBatch(state: MetadataState, batch: RecordBatch, from: number, directory: string): void {
-  try {
-    state.load(batch, from);
-  } catch (error) {
-    const why = messageOf(error);
-    throw new Error(`${directory} cannot be read at offset ${batch.baseOffset}: ${why}; restore it from a copy`, {
-      cause: error,
-    });
+/** Returns the number of bytes. */
+async function loadAll(log: Log, state: MetadataState): Promise<number> {
+  const from = state.committed.offset + 1;
+  let bytes = 0;
+  for await (const batch of log.batches(from)) {
+    try {
+      state.load(batch, from);
+    } catch (error) {
+      throw unreadable(log, batch, error);
+    }
+    bytes += batch.sizeInBytes;
   }
+  return bytes;
 }
 
-function missing(log: Log): string {
-  return `a ${snapshotName({ endOffset: log.logStartOffset, epoch: 0 }).replace(/-.*/, '-*.checkpoint')} or a newer one`;
+/** The record is damaged, or from a newer version. */
+const unreadable = ({ directory }: Log, { baseOffset }: RecordBatch, cause: unknown): Error =>
+  new Error(`${directory} cannot be read at offset ${baseOffset}: ${messageOf(cause)}; restore it from a copy`, { cause });
+
+function membershipOf(
+  o: LoadingOptions,
+  log: ReplicatedLog,
+  { kraftVersion }: MetadataState,
+  isNew: boolean,
+): Membership & { readonly isOnlyVoter: boolean } {
+  const { files, nodeId, directory, controllerEndpoint, isController = true, listedVoters = [] } = o;
+  const listenerName = controllerEndpoint.name;
+  const stored = isController ? readQuorumState(files, log.log.directory) : undefined;
+  const own = (directoryId: string, endpoints: readonly Endpoint[]): Voter => voterOf(nodeId, directoryId, endpoints);
+  // A dynamic quorum without voters has been formatted with --no-initial-controllers.
+  const needsOthers = log.voters === undefined ? kraftVersion > 0 : log.voters.voters.length > 1;
+  const isAmongOthers = namesOthers(o) || (needsOthers && hasBootstrapServers(o));
+  let staticVoters = listedVoters.map(({ id, host, port }) => voterOf(id, ZERO_UUID, [{ name: listenerName, host, port }]));
+  if (!isAmongOthers) {
+    checkOnlyVoter(o, log, stored);
+    staticVoters = [own(ZERO_UUID, [controllerEndpoint])];
+    if (log.voters === undefined && (kraftVersion > 0 || (isNew && listedVoters.length === 0)))
+      log.found([own(directory.directoryId, [controllerEndpoint])]);
+  }
+  const [first, ...others] = log.voters?.voters ?? staticVoters;
+  const isOnlyVoter =
+    isController && first !== undefined && others.length === 0 && matches(first, own(directory.directoryId, []));
+  // The ports of a single broker often change, and no other voter needs them.
+  const keepsEndpoints = isOnlyVoter || o.isEndpointGuessed === true;
+  const self = own(directory.directoryId, keepsEndpoints ? [] : [controllerEndpoint]);
+  return { self, isController, listenerName, staticVoters, stored, isOnlyVoter };
 }
 
-/** Throws unless this node is the only voter. */
-export function checkVoters(state: MetadataState, nodeId: number, directory: LogDirectory): void {
-  const ids = state.voters?.map((voter) => voter.voterId) ?? state.voterIds ?? [];
+/** Throws if the directory names other voters than this node. */
+function checkOnlyVoter({ nodeId, directory }: LoadingOptions, log: ReplicatedLog, stored: ElectionState | undefined): void {
+  const staticIds = log.leaderChangeVoterIds.length > 0 ? log.leaderChangeVoterIds : (stored?.voterIds ?? []);
+  const ids = log.voters?.voters.map(({ id }) => id) ?? staticIds;
   const others = ids.filter((id) => id !== nodeId);
   if (others.length > 0 && ids.includes(nodeId)) {
     throw new Error(
       `${directory.path} belongs to a quorum with the other voters ${others.join(', ')}: this node must not become the only controller; ` +
-        'start the quorum, or remove those voters first',
+        'name them in controller.quorum.voters or controller.quorum.bootstrap.servers',
     );
   }
   if (others.length > 0) {
     const remedy = 'set node.id to that id, or start this node as a broker, with controller.quorum.bootstrap.servers';
     throw new Error(`${directory.path} has node ${others.join(', ')} as its voter, not node ${nodeId}: ${remedy}`);
   }
-  const own = state.voters?.[0];
-  if (own !== undefined && own.voterDirectoryId !== directory.directoryId) {
+  const own = log.voters?.voters[0];
+  if (own !== undefined && own.directoryId !== directory.directoryId) {
     throw new Error(
-      `${directory.path} has the directory id ${directory.directoryId}, but the voter of its metadata log is directory ${own.voterDirectoryId}: ` +
+      `${directory.path} has the directory id ${directory.directoryId}, but the voter of its metadata log is directory ${own.directoryId}: ` +
         'put that id into meta.properties',
     );
   }
 }
 
-export function checkFeatures(image: MetadataImage, path: string): void {
-  const level = image.featureLevel(METADATA_VERSION);
+export function checkMetadataVersion(level: number, path: string): void {
   const range = SUPPORTED_FEATURES.get(METADATA_VERSION);
   if (range === undefined || level < range.min || level > range.max) {
     throw new Error(

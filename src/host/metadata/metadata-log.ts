@@ -1,196 +1,197 @@
 /**
- * The metadata log of a node that is the only voter of `__cluster_metadata-0` (KIP-500, KIP-853). There is no raft traffic
- * between voters: a synced record is committed.
+ * This node's copy of `__cluster_metadata-0`, whether it is a voter or an observer, and its controller while it leads the quorum
+ * (KIP-500, KIP-595, KIP-853).
  *
  * Invariants:
  * - Records reach the images only through replay.
- * - Every decision is based on an image that includes all earlier records. A large operation is decided, encoded and applied to
- *   `ahead` in slices, and later operations wait for it.
- * - `image` changes only after records are synced and partitions are prepared. Listeners are called in the same turn, before the
- *   reply.
- * - The leader epoch increases on every startup.
+ * - The controller is active only while this node is the leader, and only after `ahead` has all records of earlier epochs.
+ * - The only voter is active when `open` resolves, in a higher epoch than before.
  * - A failed sync is final.
  */
-import type { LogDirectory } from '../../log/log-directory.ts';
-import type { AppendResult } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
-import { BrokerSessions } from '../../machine/metadata/broker-sessions.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
-import { type DescribedConfigs, describedConfigs } from '../../machine/metadata/config-description.ts';
 import type { BrokerRegistration } from '../../machine/metadata/broker-operations.ts';
+import { type DescribedConfigs, describedConfigs } from '../../machine/metadata/config-description.ts';
 import { type ControllerOperation, type ControllerOperations, deciding, step } from '../../machine/metadata/controller.ts';
-import type { BrokerConfigs } from '../../config/reader.ts';
-import { type Deciding, type Decision, decisionOf, type PartitionChangeQuota } from '../../machine/metadata/decision.ts';
+import type { Decision } from '../../machine/metadata/decision.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { type ConfigResource, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
+import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
+import { hasDirectories, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { AroundTopics, DiskNames } from '../../machine/metadata/topic-operations.ts';
-import { hasDirectories, hasTransactions } from '../../machine/metadata/record-versions.ts';
-import type { ControlRecordDraft } from '../../wire/control-record.ts';
+import { currentLeader, leaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
-import type { MetadataRecord, MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import type { RequestOrigin, Controller, Metadata, MetadataListener, MetadataPreparation } from './controller.ts';
-import { batchesOf } from '../../wire/record-batch.ts';
-import { randomUuid, ZERO_UUID } from '../../wire/uuid.ts';
+import { randomUuid } from '../../wire/uuid.ts';
 import type { Clock } from '../../world/clock.ts';
-import { type Files, StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
-import { DecisionQueue } from './decision-queue.ts';
+import { QuorumDriver } from '../quorum/quorum-driver.ts';
+import type { QuorumProgress } from '../quorum/quorum-service.ts';
+import { ActiveController, type Decide } from './active-controller.ts';
+import {
+  type Controller,
+  ControllerUnavailable,
+  type Metadata,
+  type MetadataListener,
+  type MetadataPreparation,
+  type RequestOrigin,
+} from './controller.ts';
 import { bootstrapRecords } from './metadata-bootstrap.ts';
-import { controlBatch, controlEntries, type EncodedBatch, encodingBatch, inBatches } from './metadata-batch.ts';
-import { METADATA_LOG_CONFIG, checkFeatures, checkVoters, type LoadedMetadata, loadMetadata } from './metadata-loading.ts';
-import { DEFAULT_SNAPSHOT_RULES, MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
+import { checkMetadataVersion, type LoadedMetadata, type LoadingOptions, loadMetadata } from './metadata-loading.ts';
+import { MetadataPublisher } from './metadata-publisher.ts';
+import { DEFAULT_SNAPSHOT_RULES, type SnapshotRules } from './metadata-snapshots.ts';
 import type { MetadataState } from './metadata-state.ts';
-import { commitGroups, type Pending } from './pending-operations.ts';
-import { type ControllerEndpoint, dynamicQuorum, leaderChange, onlyVoter } from './quorum-records.ts';
-import { writeQuorumState } from './quorum-state.ts';
-import { asError } from '../../basics/thrown.ts';
-import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
+import { recordOfVoter } from './quorum-records.ts';
 
-export interface MetadataLogOptions {
-  readonly files: Files;
+export interface MetadataLogOptions extends LoadingOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** An opened directory whose logs are not open yet: the first of `log.dirs`, or `metadata.log.dir`. */
-  readonly directory: LogDirectory;
+  /** False for a dedicated controller. Otherwise the only voter registers its broker itself. Default: true. */
+  readonly isBroker?: boolean;
   logDirIds(): readonly string[];
-  readonly nodeId: number;
   /** Broker epoch of the last clean shutdown; -1 if there was none. */
   readonly previousBrokerEpoch: number;
-  /** Called with the metadata that the log already contains, before anything is written to it. */
-  onLoaded?(image: MetadataImage): void;
-  /** The controller's listener. Apache Kafka needs it in the Voters record to open the directory. */
-  readonly controllerEndpoint: ControllerEndpoint;
-  /** Whether `controller.quorum.voters` is set. A new log then has kraft.version 0 and contains no voters. */
-  readonly hasListedVoters?: boolean;
-  /** False for a dedicated controller, which registers no broker. Default: true. */
-  readonly isBroker?: boolean;
-  /** Whether a new cluster has eligible leader replicas, unless it was formatted. Default: true. */
-  readonly enablesElr?: boolean;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
-  readonly brokerConfigs: BrokerConfigs;
+  /** The only voter calls it with the metadata that the log already contains, before anything is written to it. */
+  onLoaded?(image: MetadataImage): void;
+  /** Whether a new cluster has eligible leader replicas, unless it was formatted. Default: true. */
+  readonly enablesElr?: boolean;
   /** How the file systems treat the names of partition directories. Default: no restrictions. */
   readonly diskNames?: DiskNames;
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
-  /** metadata.log.segment.bytes and .ms. Default: as in Apache Kafka. */
-  readonly segments?: { readonly segmentBytes: number; readonly segmentMs: number };
+  /** Called once, when this node can no longer follow the log. The only voter rejects its operations instead. */
+  onFailure?(error: Error): void;
+  /** Receives lines for the node's log. */
+  report?(level: 'info' | 'warn', message: string): void;
 }
 
-type Refused = Extract<AppendResult, { readonly ok: false }>;
+/** Starts work that only the active controller does, and returns the function that ends it. */
+export type ControllerTask = () => () => void;
+
 export class MetadataLog implements Controller, Metadata {
-  readonly #o: MetadataLogOptions;
   readonly log: Log;
-  readonly #state: MetadataState;
-  readonly leaderEpoch: number;
-  readonly #snapshots: MetadataSnapshots;
-  readonly #listeners: MetadataListener[] = [];
-  readonly #preparations: MetadataPreparation[] = [];
-  readonly #sessions: BrokerSessions;
-  readonly #decisions: DecisionQueue;
+  readonly quorum: QuorumDriver;
   /** Raised if clients may know an earlier topic of the same name, since they would ignore the new topic's metadata. */
   firstLeaderEpoch = 0;
-  #onCommitted: () => void = () => undefined;
+  readonly #o: MetadataLogOptions;
+  readonly #state: MetadataState;
+  readonly #publisher: MetadataPublisher;
+  readonly #tasks: ControllerTask[] = [];
+  #endsOfTasks: (() => void)[] = [];
+  #controller: ActiveController | undefined;
   #brokerEpoch = -1;
-  #pending: Pending[] = [];
-  #committing = false;
-  #failure: Error | undefined;
-  #stopped = false;
+  #stopping: Promise<void> | undefined;
 
-  private constructor(o: MetadataLogOptions, log: Log, { state, bytesSinceSnapshot }: LoadedMetadata) {
+  private constructor(o: MetadataLogOptions, { log, state, bytesSinceSnapshot, membership }: LoadedMetadata) {
+    const { clock, random, brokerConfigs: configs, directory } = o;
     this.#o = o;
-    this.log = log;
+    this.log = log.log;
     this.#state = state;
-    this.#decisions = new DecisionQueue(o.clock);
-    this.#sessions = new BrokerSessions(o.brokerConfigs.int('broker.session.timeout.ms'));
-    this.#snapshots = new MetadataSnapshots(
+    this.quorum = new QuorumDriver(
+      { ...membership, clock, random, configs, clusterId: directory.clusterId, report: (...line) => o.report?.(...line) },
+      log,
       {
-        files: o.files,
-        clock: o.clock,
-        log,
-        state,
-        rules: o.snapshotRules ?? DEFAULT_SNAPSHOT_RULES,
-        onDue: () => this.#wake(),
-        onFailure: (error) => this.#fail(error),
+        onChange: () => this.#onChange(),
+        onControlBatch: (batch) => {
+          if (this.isOnlyVoter || this.isActive) this.#publisher.addControls(batch);
+        },
+        onFailure: (error) => {
+          if (!this.isOnlyVoter) o.onFailure?.(error);
+        },
       },
-      bytesSinceSnapshot,
     );
-    this.leaderEpoch = state.lastEpoch + 1;
+    this.#publisher = new MetadataPublisher({
+      clock,
+      quorum: this.quorum,
+      state,
+      rules: o.snapshotRules ?? DEFAULT_SNAPSHOT_RULES,
+      bytesSinceSnapshot,
+      onFollowed: () => this.#onChange(),
+    });
   }
 
-  /** All changes are synced when the promise resolves. Rejects with a message for the operator. */
+  /**
+   * The only voter has synced its first records when the promise resolves. Other nodes have the image of their newest snapshot,
+   * and do nothing until `joinQuorum` is called. Rejects with a message for the operator.
+   */
   static async open(o: MetadataLogOptions): Promise<MetadataLog> {
-    const log = await o.directory.openMetadataLog({ ...METADATA_LOG_CONFIG, ...o.segments });
-    const loaded = await loadMetadata(o.files, log);
-    const { state } = loaded;
-    const isNew = !state.isFormatted;
-    if (isNew) state.kraftVersion = o.hasListedVoters === true ? 0 : 1;
-    checkVoters(state, o.nodeId, o.directory);
-    if (state.committed.features.size > 0) checkFeatures(state.committed, o.directory.path);
-    o.onLoaded?.(state.committed);
-    const metadataLog = new MetadataLog(o, log, loaded);
-    await metadataLog.#lead(isNew);
-    metadataLog.#snapshots.start();
-    return metadataLog;
+    const metadata = new MetadataLog(o, await loadMetadata(o));
+    if (metadata.isOnlyVoter) await metadata.#leadAlone();
+    metadata.#publisher.startSnapshots();
+    return metadata;
   }
 
   get image(): MetadataImage {
     return this.#state.committed;
   }
 
-  /** The only voter is the leader. */
+  /** Constant while the node runs. */
+  get isOnlyVoter(): boolean {
+    return this.quorum.isOnlyVoter;
+  }
+
+  get isActive(): boolean {
+    return this.#controller !== undefined;
+  }
+
   get leaderId(): number {
-    return this.#o.nodeId;
+    return currentLeader(this.quorum.state).id;
+  }
+
+  get leaderEpoch(): number {
+    return this.quorum.state.epoch;
   }
 
   get nodeId(): number {
     return this.#o.nodeId;
   }
 
-  /** Epoch of this broker's registration. A clean shutdown stores it in .kafka_cleanshutdown. */
+  /** Epoch of the registration of the only voter's broker. A clean shutdown stores it in .kafka_cleanshutdown. */
   get brokerEpoch(): number {
     return this.#brokerEpoch;
   }
 
   get kraftVersion(): number {
-    return this.#state.kraftVersion;
+    return this.quorum.kraftVersion;
   }
 
-  /** The only voter: this node, with its controller listener, and with its directory id from kraft.version 1 on. */
   voters(): readonly VotersRecordVoterDraft[] {
-    return this.#votersAt(this.kraftVersion);
+    return votersOf(this.quorum.state).map(recordOfVoter);
   }
 
-  #votersAt(kraftVersion: number): readonly VotersRecordVoterDraft[] {
-    const { nodeId, directory, controllerEndpoint } = this.#o;
-    return this.#state.voters ?? [onlyVoter(nodeId, kraftVersion > 0 ? directory.directoryId : ZERO_UUID, controllerEndpoint)];
+  quorumProgress(): QuorumProgress | undefined {
+    return this.quorum.progress();
   }
 
   /** Set once the log or its directory has failed. All later operations are rejected. */
   get failure(): Error | undefined {
-    return this.#failure ?? this.log.failure;
+    return this.quorum.failure;
   }
 
   get isClosed(): boolean {
-    return this.#stopped || this.failure !== undefined;
+    return this.#stopping !== undefined || this.failure !== undefined;
   }
 
-  /** Resolves once the records are synced and applied. Rejects with StorageFailure, or if the log is stopped. */
+  /**
+   * Resolves once the records are committed and applied. Rejects with NOT_CONTROLLER if this node is not the active controller, or
+   * stops being it before the commit: the next leader may or may not commit the records. The only voter rejects with
+   * StorageFailure, or if it is stopped.
+   */
   submit<K extends ControllerOperation>(
     operation: K,
     request: ControllerOperations[K]['request'],
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
-    const { isControllerListener, mayChangePartitions } = origin ?? {};
-    return this.#perform(() =>
-      deciding(operation, request, { ...this.#operationContext(mayChangePartitions), isControllerListener }),
-    );
+    const { isControllerListener, mayChangePartitions = () => true } = origin ?? {};
+    return this.decide((around) => deciding(operation, request, { ...around, isControllerListener, mayChangePartitions }));
   }
 
   /** Like `submit`, for decisions that no client requests. */
-  decide<Reply>(decision: (around: AroundTopics) => Decision<Reply>): Promise<Reply> {
-    return this.#perform(() => decision(this.#operationContext()));
+  decide<Reply>(decision: Decide<Reply>): Promise<Reply> {
+    if (this.#controller === undefined || this.isClosed) return Promise.reject(this.#refusal());
+    return this.#controller.perform(decision);
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
@@ -198,61 +199,149 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   get appliedOffset(): number {
-    return this.log.highWatermark;
+    return this.image.offset + 1;
   }
 
   beforeChange(prepare: MetadataPreparation): void {
-    this.#preparations.push(prepare);
-  }
-
-  /** `run` is called whenever the high watermark advances. */
-  onCommitted(run: () => void): void {
-    this.#onCommitted = run;
+    this.#publisher.preparations.push(prepare);
   }
 
   onChange(listener: MetadataListener): void {
-    this.#listeners.push(listener);
+    this.#publisher.listeners.push(listener);
   }
 
-  /** Afterwards, stop the directory and pass `brokerEpoch` to it. Rejects with StorageFailure. */
-  async stop(): Promise<void> {
-    if (this.#stopped) return;
-    const fenced = this.failure === undefined ? this.submit('fenceBroker', { brokerId: this.#o.nodeId }) : undefined;
-    this.#stopped = true;
+  /** Runs the task whenever this node is the active controller. */
+  whileActive(task: ControllerTask): void {
+    this.#tasks.push(task);
+    if (this.isActive) this.#endsOfTasks.push(task());
+  }
+
+  /** Delays changes of the image until the promise of `run` has settled. The node goes on fetching, voting and deciding. */
+  hold<T>(run: () => Promise<T>): Promise<T> {
+    return this.#publisher.hold(run);
+  }
+
+  /** Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`. */
+  applied(offset: number, timeoutMs?: number): Promise<boolean> {
+    const { quorum } = this;
+    return quorum.conditions.until(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
+  }
+
+  /** Resolves when the image has reached the first high watermark that this node has learned, or the log is closed. */
+  async caughtUp(): Promise<void> {
+    const { quorum } = this;
+    // A new cluster has no features until the bootstrap records of its first leader are committed.
+    const isReached = (): boolean =>
+      this.image.features.size > 0 && this.#publisher.appliedOffset >= (quorum.firstReportedOffset ?? Infinity);
+    await quorum.conditions.until(() => quorum.isStopped || isReached());
+  }
+
+  /** Lets another voter take over, and answers the waiting fetches. Call it before the controller listener closes. */
+  async resign(): Promise<void> {
+    await this.quorum.remote?.resign();
+  }
+
+  /** Afterwards, stop the directory and pass `brokerEpoch` to it. May be called repeatedly. Rejects with StorageFailure. */
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  async #stop(): Promise<void> {
     try {
-      await fenced;
+      if (this.isOnlyVoter && this.failure === undefined) await this.submit('fenceBroker', { brokerId: this.#o.nodeId });
     } finally {
-      this.#snapshots.stop();
+      this.quorum.stop();
+      await this.quorum.settled();
       await this.log.close({ clean: this.failure === undefined });
     }
   }
 
-  async #lead(isNew: boolean): Promise<void> {
-    const { files, nodeId, directory, brokerConfigs } = this.#o;
-    const state = this.#state;
-    const isFirst = state.kraftVersion > 0 && (isNew || this.log.logEndOffset === 0);
-    this.#appendControlRecords([leaderChange(nodeId), ...(isFirst ? dynamicQuorum(1, this.#votersAt(1)) : [])]);
-    if (state.inTransaction)
-      this.#appendNow([{ kind: 'AbortTransactionRecord', value: { reason: 'the leader has changed' }, version: 0 }]);
-    if (state.ahead.features.size === 0) {
-      const minInsyncReplicas = brokerConfigs.int('min.insync.replicas');
-      this.#appendNow(bootstrapRecords(files, directory.path, this.log.directory, minInsyncReplicas, this.#o.enablesElr ?? true));
-      checkFeatures(state.ahead, directory.path);
-    }
-    if (this.#o.isBroker !== false) this.#register();
-    // Brokers that died while the controller was down are fenced after a full session timeout.
-    this.#sessions.start(state.committed, this.#sessionMs());
-    const { leaderEpoch } = this;
-    const quorumState = { leaderId: nodeId, leaderEpoch, kraftVersion: state.kraftVersion };
-    // The file and the log may be written in parallel: the log contains the epoch, too, and startup uses the higher of the two.
-    await Promise.all([writeQuorumState(files, this.log.directory, quorumState), this.log.flush()]);
-    this.log.setHighWatermark(this.log.logEndOffset);
+  #refusal(): Error {
+    if (this.isOnlyVoter) return this.failure ?? new Error('the metadata log is stopped');
+    return new ControllerUnavailable(`node ${this.nodeId} is not the active controller`, ErrorCode.NOT_CONTROLLER);
   }
 
-  #register(): void {
-    const registered = step('registerBroker', this.#registration(randomUuid(this.#o.random)), this.#operationContext());
-    this.#appendNow(registered.records);
+  /** `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup uses the higher of the two. */
+  async #leadAlone(): Promise<void> {
+    const { quorum } = this;
+    try {
+      this.#o.onLoaded?.(this.image);
+      quorum.start();
+      await this.decide(() => ({ records: [], reply: null }));
+      await quorum.conditions.until(() => quorum.isStopped || quorum.state.storing === 'nothing');
+      if (this.failure !== undefined) throw this.failure;
+    } catch (error) {
+      quorum.fail(error);
+      await quorum.settled();
+      throw error;
+    }
+    if (this.#o.isBroker === false) return;
+    this.onChange((changes) => {
+      if (changes.some(({ kind }) => kind === 'featureChanged')) this.#amendRegistration();
+    });
+  }
+
+  #onChange(): void {
+    const { quorum } = this;
+    if (this.#controller !== undefined && !(quorum.isLeader && this.#controller.epoch === this.leaderEpoch)) this.#deactivate();
+    if (quorum.isStopped) return this.#publisher.stop(this.#refusal());
+    this.#publisher.settleEarly();
+    if (this.#controller !== undefined || !quorum.isLeader) return;
+    // All records of the only voter are committed with its first sync, so it need not wait for that sync.
+    const isEpochCommitted = quorum.isOnlyVoter || leaderHighWatermark(quorum.state) >= 0;
+    if (isEpochCommitted && this.#publisher.isAtLogEnd) this.#activate();
+  }
+
+  #activate(): void {
+    const { clock, random, brokerConfigs, diskNames, isBroker } = this.#o;
+    const { quorum } = this;
+    const controller = new ActiveController({
+      clock,
+      random,
+      brokerConfigs,
+      diskNames,
+      quorum,
+      state: this.#state,
+      publisher: this.#publisher,
+      firstLeaderEpoch: () => this.firstLeaderEpoch,
+    });
+    this.#controller = controller;
+    quorum.firstReportedOffset ??= quorum.state.highWatermark;
+    const first: Decide<unknown>[] = [(around) => this.#bootstrap(around)];
+    if (quorum.isOnlyVoter && isBroker !== false) first.push((around) => this.#register(around));
+    controller.begin(first);
+    if (this.isActive) this.#endsOfTasks = this.#tasks.map((task) => task());
+    quorum.conditions.check();
+  }
+
+  #deactivate(): void {
+    const controller = this.#controller;
+    this.#controller = undefined;
+    controller?.end(this.#refusal());
+    for (const end of this.#endsOfTasks.splice(0)) end();
+  }
+
+  /** Only the first leader of a cluster finds no features. */
+  #bootstrap({ image }: AroundTopics): Decision<null> {
+    const { files, directory, brokerConfigs, enablesElr = true } = this.#o;
+    if (image.features.size > 0) {
+      checkMetadataVersion(image.featureLevel(METADATA_VERSION), directory.path);
+      return { records: [], reply: null };
+    }
+    const minInsyncReplicas = brokerConfigs.int('min.insync.replicas');
+    const records = bootstrapRecords(files, directory.path, this.log.directory, minInsyncReplicas, enablesElr);
+    const levels = records.flatMap(({ kind, value }) =>
+      kind === 'FeatureLevelRecord' && value.name === METADATA_VERSION ? [value.featureLevel] : [],
+    );
+    checkMetadataVersion(levels.at(-1) ?? 0, directory.path);
+    return { records, reply: null };
+  }
+
+  #register(around: AroundTopics): Decision<unknown> {
+    const registered = step('registerBroker', this.#registration(randomUuid(this.#o.random)), around);
     this.#brokerEpoch = registered.reply.brokerEpoch;
+    return registered;
   }
 
   #registration(incarnationId: string): BrokerRegistration {
@@ -271,165 +360,4 @@ export class MetadataLog implements Controller, Metadata {
     // Ignored here, because a failure of the metadata log is reported to all pending operations.
     amended.catch(() => undefined);
   }
-
-  #appendControlRecords(records: readonly ControlRecordDraft[]): void {
-    const place = { baseOffset: this.log.logEndOffset, leaderEpoch: this.leaderEpoch, nowMs: this.#o.clock.now() };
-    const batch = controlBatch(records, place);
-    const lastOffset = this.#appendBatch(batch);
-    this.#state.ahead.offset = lastOffset;
-    this.#state.ahead.epoch = this.leaderEpoch;
-    for (const { record } of batchesOf(batch).flatMap(controlEntries)) this.#state.control(record);
-  }
-
-  /** Appends and applies records immediately. Only for use in `open`, which syncs them at the end. */
-  #appendNow(drafts: readonly MetadataRecordDraft[]): void {
-    if (drafts.length === 0) return;
-    const records = atOnce(this.#append(drafts, new MetadataChanges()));
-    const lastOffset = this.log.logEndOffset - 1;
-    const end = { lastOffset, epoch: this.leaderEpoch, timestampMs: this.#o.clock.now() };
-    this.#state.commit(records, new MetadataChanges(), end);
-  }
-
-  *#append(drafts: readonly MetadataRecordDraft[], upcoming: MetadataChanges): Stepwise<readonly MetadataRecord[]> {
-    const { leaderEpoch } = this;
-    const nowMs = this.#o.clock.now();
-    const batches: EncodedBatch[] = [];
-    let baseOffset = this.log.logEndOffset;
-    for (const batchDrafts of inBatches(drafts, hasTransactions(this.#state.ahead))) {
-      batches.push(yield* encodingBatch(batchDrafts, { baseOffset, leaderEpoch, nowMs }));
-      baseOffset += batchDrafts.length;
-    }
-    if (this.failure !== undefined) throw this.failure;
-    for (const { bytes } of batches) this.#appendBatch(bytes);
-    const records = batches.flatMap((batch) => batch.records);
-    yield* this.#state.append(records, upcoming, baseOffset - 1, leaderEpoch);
-    return records;
-  }
-
-  #appendBatch(bytes: Buffer): number {
-    const appended = this.log.append(bytes, { leaderEpoch: this.leaderEpoch, origin: 'raft' });
-    if (!appended.ok) throw this.log.failure ?? new Error(refusalOf(bytes.length, this.log.config.segmentBytes, appended));
-    this.#snapshots.noteAppended(bytes.length);
-    return appended.lastOffset;
-  }
-
-  /** Calls `decide` after all earlier operations are appended, which is usually at once. */
-  #perform<Reply>(decide: () => Deciding<Reply>): Promise<Reply> {
-    if (this.failure !== undefined) return Promise.reject(this.failure);
-    if (this.#stopped) return Promise.reject(new Error('the metadata log is stopped'));
-    return new Promise((resolve, reject) => this.#decisions.add(this.#performing(decide, resolve, reject), reject));
-  }
-
-  /** Even a decision without records may depend on uncommitted records, so its reply waits for all earlier operations. */
-  *#performing<Reply>(
-    decide: () => Deciding<Reply>,
-    resolve: (reply: Reply) => void,
-    reject: (failure: Error) => void,
-  ): Stepwise {
-    const { records, reply, kraftVersion } = yield* decisionOf(decide());
-    if (this.failure !== undefined) throw this.failure;
-    const isAppended = records.length > 0 || kraftVersion !== undefined;
-    if (!isAppended && this.#pending.length === 0 && !this.#committing) return resolve(reply);
-    if (kraftVersion !== undefined) this.#appendControlRecords(dynamicQuorum(kraftVersion, this.#votersAt(kraftVersion)));
-    const changes = new MetadataChanges();
-    const applied = records.length === 0 ? [] : yield* this.#append(records, changes);
-    const lastOffset = this.log.logEndOffset - 1;
-    const settle = (failure?: Error): void => (failure === undefined ? resolve(reply) : reject(failure));
-    this.#pending.push({
-      records: applied,
-      upcoming: changes.list,
-      isAppended,
-      lastOffset,
-      timestampMs: this.#o.clock.now(),
-      settle,
-    });
-    this.#wake();
-  }
-
-  #wake(): void {
-    if (this.#committing) return;
-    this.#committing = true;
-    this.#o.clock.endOfTurn(() => void this.#commitAll());
-  }
-
-  /** Syncs the log once for all pending operations. Operations that arrive during the sync wait for the next one. */
-  async #commitAll(): Promise<void> {
-    do {
-      const group = this.#pending;
-      this.#pending = [];
-      try {
-        // An operation can arrive here after a failure during its last slices.
-        if (this.#failure !== undefined) throw this.#failure;
-        if (group.some(({ isAppended }) => isAppended)) await this.log.flush();
-        for (const step of commitGroups(group)) {
-          await this.#commit(step);
-          for (const { settle } of step) settle();
-        }
-        // A snapshot is taken only between commits, so that it matches one offset of the log.
-        if (this.#snapshots.isDue && !this.#stopped) await this.#snapshots.take();
-      } catch (error) {
-        const failure = this.#fail(error);
-        for (const { settle } of [...group, ...this.#pending]) settle(failure);
-        this.#pending = [];
-      }
-    } while (this.#pending.length > 0);
-    this.#committing = false;
-  }
-
-  #fail(error: unknown): Error {
-    const failure = asError(error);
-    this.#failure = failure;
-    if (failure instanceof StorageFailure) this.log.fail(failure);
-    return failure;
-  }
-
-  /** Commits operations whose records are synced. All earlier operations must already be committed. */
-  async #commit(group: readonly Pending[]): Promise<void> {
-    const last = group.at(-1);
-    if (last === undefined || !group.some(({ isAppended }) => isAppended)) return;
-    const upcoming = group.flatMap((pending) => pending.upcoming);
-    if (upcoming.length > 0) for (const prepare of this.#preparations) await prepare(upcoming, this.#state.ahead);
-    this.log.setHighWatermark(last.lastOffset + 1);
-    this.#onCommitted();
-    const changes = new MetadataChanges();
-    for (const { records, lastOffset, timestampMs } of group) {
-      this.#state.commit(records, changes, { lastOffset, epoch: this.leaderEpoch, timestampMs });
-    }
-    if (changes.list.length === 0) return;
-    for (const listener of this.#listeners) await listener(changes.list);
-    if (changes.list.some(({ kind }) => kind === 'featureChanged')) this.#amendRegistration();
-  }
-
-  /** The current time for broker sessions. */
-  #sessionMs(): number {
-    const { clock } = this.#o;
-    return (clock.steady ?? clock).monotonic();
-  }
-
-  #operationContext(mayChangePartitions: PartitionChangeQuota = () => true): AroundTopics {
-    return {
-      image: this.#state.ahead,
-      diskNames: this.#o.diskNames,
-      brokerConfigs: this.#o.brokerConfigs,
-      nodeId: this.#o.nodeId,
-      kraftVersion: this.#state.kraftVersion,
-      nowMs: this.#o.clock.now(),
-      monotonicMs: this.#sessionMs(),
-      sessions: this.#sessions,
-      firstLeaderEpoch: this.firstLeaderEpoch,
-      nextOffset: this.log.logEndOffset,
-      uuid: () => randomUuid(this.#o.random),
-      below: (bound) => this.#o.random.below(bound),
-      mayChangePartitions,
-    };
-  }
-}
-
-/** The log refuses a batch only if its segments are too small, which only an internal config can cause. */
-function refusalOf(batchBytes: number, segmentBytes: number, { error, message }: Pick<Refused, 'error' | 'message'>): string {
-  if (batchBytes <= segmentBytes) return `the metadata log refused its own batch: error ${error}, ${message}`;
-  return (
-    `internal.metadata.log.segment.bytes is ${segmentBytes}, and a batch of metadata takes ${batchBytes} bytes: ` +
-    `remove that setting, or set it to ${METADATA_LOG_CONFIG.maxMessageBytes}`
-  );
 }

@@ -23,7 +23,7 @@ export interface SnapshotId {
 const NAME = /^(\d{20})-(\d{10})\.checkpoint$/;
 
 /** Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded. */
-const PART_SUFFIX = '.part';
+export const PART_SUFFIX = '.part';
 export const DELETED_SUFFIX = '.deleted';
 /** The same number as in Apache Kafka. */
 const RECORDS_PER_BATCH = 1024;
@@ -51,8 +51,8 @@ export class TruncatedSnapshot extends Error {
 }
 
 /** Includes header and footer. Throws if the snapshot is damaged: TruncatedSnapshot if it is only truncated. */
-export function readSnapshot(files: Files, directory: string, id: SnapshotId): RecordBatch[] {
-  const path = `${directory}/${snapshotName(id)}`;
+export function readSnapshot(files: Files, directory: string, id: SnapshotId, suffix = ''): RecordBatch[] {
+  const path = `${directory}/${snapshotName(id)}${suffix}`;
   const bytes = files.readFile(path);
   const batches = soundBatches(bytes);
   const last = batches.at(-1);

@@ -93,17 +93,18 @@ export class MetadataSnapshots {
     return isOld || this.#bytesSince >= maxBytesBetween;
   }
 
-  /** Nothing may be committed before the promise resolves. Rejects with StorageFailure. */
-  async take(): Promise<void> {
+  /** Nothing may be committed before the promise resolves. Undefined if no new snapshot is needed. Rejects with StorageFailure. */
+  async take(): Promise<SnapshotId | undefined> {
     const { files, clock, log, state } = this.#o;
     const { committed, committedTimestampMs, kraftVersion, voters } = state;
     const id: SnapshotId = { endOffset: committed.offset + 1, epoch: committed.epoch };
     this.#bytesSince = 0;
     this.#lastMs = clock.monotonic();
     const newest = snapshotsIn(files, log.directory).at(-1);
-    if (newest !== undefined && newest.endOffset >= id.endOffset) return;
+    if (newest !== undefined && newest.endOffset >= id.endOffset) return undefined;
     const contents = { id, lastTimestampMs: committedTimestampMs, kraftVersion, voters, records: imageRecords(committed) };
     await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }));
+    return id;
   }
 
   /** Deletes old snapshots, and the log before the oldest remaining one. Throws StorageFailure. */
@@ -132,14 +133,15 @@ export class MetadataSnapshots {
   #deleteWhile(ids: readonly SnapshotId[], mayDelete: (id: SnapshotId) => boolean): void {
     for (const [index, id] of ids.entries()) {
       const next = ids[index + 1];
-      if (next === undefined || !mayDelete(id) || !this.#deleteBefore(next, ids.slice(0, index + 1))) return;
+      if (next === undefined || !mayDelete(id)) return;
+      this.#deleteBefore(next, ids.slice(0, index + 1));
     }
   }
 
-  #deleteBefore(id: SnapshotId, older: readonly SnapshotId[]): boolean {
+  #deleteBefore(id: SnapshotId, older: readonly SnapshotId[]): void {
     const { files, log } = this.#o;
-    if (log.logStartOffset >= id.endOffset) return false;
-    log.advanceLogStartOffset(id.endOffset);
+    // A follower's log may start at the snapshot that it has fetched.
+    if (log.logStartOffset < id.endOffset) log.advanceLogStartOffset(id.endOffset);
     log.deleteOldSegments();
     for (const each of older) {
       const path = `${log.directory}/${snapshotName(each)}`;
@@ -147,7 +149,6 @@ export class MetadataSnapshots {
       files.rename(path, path + DELETED_SUFFIX);
       this.#jobs.later(log.config.fileDeleteDelayMs, () => this.#remove(path + DELETED_SUFFIX));
     }
-    return true;
   }
 
   #remove(path: string): void {

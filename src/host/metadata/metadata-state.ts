@@ -1,115 +1,117 @@
 /**
- * State replayed from the metadata log: two images, and the quorum's control records.
+ * State replayed from the metadata log: two images, and the committed control records.
  *
- * `ahead` includes every appended record; the controller decides on it. `committed` includes only committed records; everything
- * else reads it. Both images share the contents of the records.
+ * `committed` includes only committed records, and handlers read it. `ahead` includes these and later ones: the controller decides
+ * on it. Both images share the contents of the records.
  */
+import { atOnce, forEach, type Stepwise } from '../../basics/stepwise.ts';
 import { differenceRecords } from '../../machine/metadata/image-difference.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
-import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
+import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
 import type { ControlRecord } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
-import { forEach, type Stepwise } from '../../basics/stepwise.ts';
-import { controlEntries, decodingBatch, metadataEntries } from './metadata-batch.ts';
+import { controlEntries, decodingBatch, type Entry } from './metadata-batch.ts';
 import type { SnapshotId } from './metadata-snapshot.ts';
 
+/** Decoded records that change an image together: those of a batch or an operation, or those that lead to a snapshot. */
+export interface LogPart {
+  readonly records: readonly MetadataRecord[];
+  readonly controls: readonly ControlRecord[];
+  readonly lastOffset: number;
+  readonly epoch: number;
+  readonly timestampMs: number;
+  readonly sizeInBytes: number;
+  /** A snapshot ends an open transaction. */
+  readonly isSnapshot?: boolean;
+}
+
+/** Decodes a batch from offset `from` on. */
+export function* partOf(batch: RecordBatch, from: number): Stepwise<LogPart> {
+  const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs, sizeInBytes } = batch;
+  const wanted = <R>(entries: readonly Entry<R>[]): R[] =>
+    entries.filter(({ offset }) => offset >= from).map(({ record }) => record);
+  const controls = batch.isControl ? wanted(controlEntries(batch)) : [];
+  const records = batch.isControl ? [] : wanted(yield* decodingBatch(batch));
+  return { records, controls, lastOffset, epoch, timestampMs, sizeInBytes };
+}
+
 export class MetadataState {
-  readonly ahead = new MetadataImage();
   readonly committed = new MetadataImage();
-  #aheadReplay = new MetadataReplay(this.ahead);
-  #committedReplay = new MetadataReplay(this.committed);
   /** 0 until a KRaftVersion record sets it. */
   kraftVersion = 0;
   /** Voters of a dynamic quorum, from the last Voters record. */
   voters: readonly VotersRecordVoter[] | undefined;
-  /** Voter ids of any quorum, from the last LeaderChange record. */
-  voterIds: readonly number[] | undefined;
-  lastEpoch = 0;
   committedTimestampMs = 0;
-  /** True if the directory contained a log or a snapshot. */
-  isFormatted = false;
+  #aheadReplay = new MetadataReplay(new MetadataImage());
+  #committedReplay = new MetadataReplay(this.committed);
+
+  /** Another object after `rewind`. */
+  get ahead(): MetadataImage {
+    return this.#aheadReplay.image;
+  }
 
   get inTransaction(): boolean {
     return this.#aheadReplay.inTransaction;
   }
 
-  /** Replays a committed batch on startup, from offset `from` on. */
+  get isCommittedInTransaction(): boolean {
+    return this.#committedReplay.inTransaction;
+  }
+
+  /** Replays a committed batch into both images, from offset `from` on. */
   load(batch: RecordBatch, from: number): void {
-    if (batch.partitionLeaderEpoch > this.lastEpoch) this.lastEpoch = batch.partitionLeaderEpoch;
-    if (batch.isControl) {
-      for (const { offset, record } of controlEntries(batch)) if (offset >= from) this.control(record);
-    } else {
-      const unseen = new MetadataChanges();
-      for (const { offset, record } of metadataEntries(batch)) {
-        if (offset < from) continue;
-        this.#aheadReplay.replay(record, unseen);
-        this.#committedReplay.replay(record, unseen);
-      }
-    }
-    for (const image of [this.ahead, this.committed]) {
-      image.offset = batch.lastOffset;
-      image.epoch = batch.partitionLeaderEpoch;
-    }
-    this.committedTimestampMs = batch.maxTimestamp;
+    const part = atOnce(partOf(batch, from));
+    atOnce(this.append(part));
+    this.commit(part, new MetadataChanges());
   }
 
-  /** Applies a committed batch to `ahead` on an observer, from offset `from` on. Returns its records, for `follow`. */
-  *preview(batch: RecordBatch, from: number, upcoming: MetadataChanges): Stepwise<readonly MetadataRecord[]> {
-    if (batch.isControl) return [];
-    const entries = yield* decodingBatch(batch);
-    const records = entries.filter(({ offset }) => offset >= from).map(({ record }) => record);
-    yield* this.append(records, upcoming, batch.lastOffset, batch.partitionLeaderEpoch);
-    return records;
-  }
-
-  /** Applies the same batch to `committed`. */
-  follow(batch: RecordBatch, from: number, records: readonly MetadataRecord[], changes: MetadataChanges): void {
-    if (batch.isControl) for (const { offset, record } of controlEntries(batch)) if (offset >= from) this.control(record);
-    const { lastOffset, partitionLeaderEpoch: epoch, maxTimestamp: timestampMs } = batch;
-    this.commit(records, changes, { lastOffset, epoch, timestampMs });
-  }
-
-  /** The records that lead to the image of a snapshot. Only for observers, whose two images are equal. */
-  *recordsTo(snapshot: MetadataState): Stepwise<readonly MetadataRecord[]> {
-    this.#aheadReplay = new MetadataReplay(this.ahead);
-    this.#committedReplay = new MetadataReplay(this.committed);
-    const records: MetadataRecord[] = [];
-    const drafts = differenceRecords(this.committed, snapshot.committed);
-    yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
-    return records;
-  }
-
-  /** Adopts the control records of a snapshot, which `recordsTo` does not return. */
-  takeControls({ kraftVersion, voters }: MetadataState): void {
-    this.kraftVersion = kraftVersion;
-    this.voters = voters;
-  }
-
-  control(record: ControlRecord): void {
-    if (record.kind === 'KRaftVersion') this.kraftVersion = record.value.kRaftVersion;
-    else if (record.kind === 'KRaftVoters') this.voters = record.value.voters;
-    else if (record.kind === 'LeaderChange') this.voterIds = record.value.voters.map((voter) => voter.voterId);
-  }
-
-  *append(records: readonly MetadataRecord[], changes: MetadataChanges, lastOffset: number, epoch: number): Stepwise {
+  /** Changes `ahead`. */
+  *append({ records, lastOffset, epoch, isSnapshot }: LogPart): Stepwise<readonly MetadataChange[]> {
+    const { ahead } = this;
+    if (isSnapshot === true) this.#aheadReplay = new MetadataReplay(ahead);
+    ahead.offset = lastOffset;
+    ahead.epoch = epoch;
+    const changes = new MetadataChanges();
     yield* this.#aheadReplay.replayAll(records, changes);
-    this.ahead.offset = lastOffset;
-    this.ahead.epoch = epoch;
+    return changes.list;
   }
 
-  /** Takes one step, so that handlers never see half a change. */
-  commit(
-    records: readonly MetadataRecord[],
-    changes: MetadataChanges,
-    { lastOffset, epoch, timestampMs }: { readonly lastOffset: number; readonly epoch: number; readonly timestampMs: number },
-  ): void {
+  /** Changes `committed` in one step, so that handlers never see half a change. */
+  commit({ records, controls, lastOffset, epoch, timestampMs, isSnapshot }: LogPart, changes: MetadataChanges): void {
+    if (isSnapshot === true) this.#committedReplay = new MetadataReplay(this.committed);
+    for (const { kind, value } of controls) {
+      if (kind === 'KRaftVersion') this.kraftVersion = value.kRaftVersion;
+      else if (kind === 'KRaftVoters') this.voters = value.voters;
+    }
     for (const record of records) this.#committedReplay.replay(record, changes);
     this.committed.offset = lastOffset;
     this.committed.epoch = epoch;
     this.committedTimestampMs = timestampMs;
+  }
+
+  /** Makes `ahead` equal to `committed`. */
+  rewind(): void {
+    this.#aheadReplay = this.#committedReplay.copy();
+  }
+
+  /** The records that lead from `ahead` to a snapshot. */
+  *partTo(batches: readonly RecordBatch[], { endOffset, epoch }: SnapshotId): Stepwise<LogPart> {
+    const target = new MetadataReplay(new MetadataImage());
+    const controls: ControlRecord[] = [];
+    let timestampMs = 0;
+    for (const batch of batches) {
+      const part = yield* partOf(batch, 0);
+      yield* target.replayAll(part.records, new MetadataChanges());
+      controls.push(...part.controls);
+      timestampMs = part.timestampMs;
+    }
+    const records: MetadataRecord[] = [];
+    const drafts = differenceRecords(this.ahead, target.image);
+    yield* forEach(drafts, (draft) => records.push(readMetadataRecord(writeMetadataRecord(draft, 0))));
+    return { records, controls, lastOffset: endOffset - 1, epoch, timestampMs, sizeInBytes: 0, isSnapshot: true };
   }
 }
 

@@ -1,29 +1,45 @@
-/** Control records of a quorum with one voter: leader change, kraft.version and voters (KIP-853). */
-import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
+/** The control records of a quorum: leader change, kraft.version and voters (KIP-595, KIP-853). */
+import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
-import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
+import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 
 /** The controller listener of a voter. */
-export type ControllerEndpoint = Omit<ListenerEndpoint, 'securityProtocol'>;
+export type ControllerEndpoint = Endpoint;
 
-export function leaderChange(nodeId: number): ControlRecordDraft {
-  const voter = { voterId: nodeId };
-  return { kind: 'LeaderChange', value: { version: 0, leaderId: nodeId, voters: [voter], grantingVoters: [voter] } };
+/** A voter with the levels of kraft.version that Blumfeld supports. */
+export function voterOf(id: number, directoryId: string, endpoints: readonly Endpoint[]): Voter {
+  return { id, directoryId, endpoints, minVersion: 0, maxVersion: 1 };
 }
 
-export function onlyVoter(nodeId: number, directoryId: string, endpoint: ControllerEndpoint): VotersRecordVoterDraft {
+export function onlyVoter(nodeId: number, directoryId: string, endpoint: ControllerEndpoint): VotersRecordVoter {
+  return recordOfVoter(voterOf(nodeId, directoryId, [endpoint]));
+}
+
+export function recordOfVoter({ id, directoryId, endpoints, minVersion, maxVersion }: Voter): VotersRecordVoter {
   return {
-    voterId: nodeId,
+    voterId: id,
     voterDirectoryId: directoryId,
-    endpoints: [endpoint],
-    kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 },
+    endpoints: endpoints.map(({ name, host, port }) => ({ name, host, port })),
+    kRaftVersionFeature: { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion },
   };
 }
 
+export function voterOfRecord({ voterId, voterDirectoryId, endpoints, kRaftVersionFeature }: VotersRecordVoter): Voter {
+  const { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion } = kRaftVersionFeature;
+  return { id: voterId, directoryId: voterDirectoryId, endpoints, minVersion, maxVersion };
+}
+
+/** Apache Kafka writes version 0 in dynamic quorums, too. */
+export function leaderChange(leaderId: number, voterIds: readonly number[], grantingIds: readonly number[]): ControlRecordDraft {
+  const listed = (ids: readonly number[]) => ids.toSorted((a, b) => a - b).map((voterId) => ({ voterId }));
+  return { kind: 'LeaderChange', value: { version: 0, leaderId, voters: listed(voterIds), grantingVoters: listed(grantingIds) } };
+}
+
+export function votersRecord(voters: readonly Voter[]): ControlRecordDraft {
+  return { kind: 'KRaftVoters', value: { version: 0, voters: voters.map(recordOfVoter) } };
+}
+
 /** Makes the quorum dynamic: its voters are stored in the log. */
-export function dynamicQuorum(kraftVersion: number, voters: readonly VotersRecordVoterDraft[]): readonly ControlRecordDraft[] {
-  return [
-    { kind: 'KRaftVersion', value: { version: 0, kRaftVersion: kraftVersion } },
-    { kind: 'KRaftVoters', value: { version: 0, voters } },
-  ];
+export function dynamicQuorum(voters: readonly Voter[]): readonly ControlRecordDraft[] {
+  return [{ kind: 'KRaftVersion', value: { version: 0, kRaftVersion: 1 } }, votersRecord(voters)];
 }

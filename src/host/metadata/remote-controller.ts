@@ -10,11 +10,30 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Peer } from '../../client/connections/peer.ts';
-import { type Controller, ControllerUnavailable, type ForwardedBy, type Metadata } from './controller.ts';
+import type { Log } from '../../log/log.ts';
+import type { DescribedConfigs } from '../../machine/metadata/config-description.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
+import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
+import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
+import type { Clock } from '../../world/clock.ts';
+import { highWatermarkRequest } from '../quorum/quorum-requests.ts';
+import type { QuorumProgress } from '../quorum/quorum-service.ts';
+import {
+  type Controller,
+  ControllerUnavailable,
+  type ForwardedBy,
+  type Metadata,
+  type MetadataListener,
+  type MetadataPreparation,
+} from './controller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
-import { MetadataObserver, type MetadataObserverOptions, type ObservedMetadata } from './metadata-observer.ts';
+import type { MetadataLog } from './metadata-log.ts';
 
-export interface RemoteControllerOptions extends MetadataObserverOptions {
+export interface RemoteControllerOptions {
+  /** This node's copy of the metadata log. If the node is also a voter, the controller may be this node. */
+  readonly metadata: MetadataLog;
+  readonly channel: ControllerChannel;
+  readonly clock: Clock;
   brokerEpoch(): number;
   readonly timeoutMs: number;
 }
@@ -25,7 +44,7 @@ type Requests = {
   ) => Promise<ControllerOperations[K]['reply']>;
 };
 
-export class RemoteController extends MetadataObserver implements Controller, Metadata {
+export class RemoteController implements Controller, Metadata {
   readonly #o: RemoteControllerOptions;
   /** AlterPartition uses separate connections, so that slow topic creations do not delay it. */
   readonly #isrChannel: ControllerChannel;
@@ -33,9 +52,7 @@ export class RemoteController extends MetadataObserver implements Controller, Me
   /** The pending call that all callers share until its request is sent. */
   #upToDate: Promise<void> | undefined;
 
-  /** Fetches of the metadata log use separate connections, too, because they wait for new records. */
-  constructor(o: RemoteControllerOptions, observed: ObservedMetadata) {
-    super({ ...o, channel: o.channel.withSeparateConnections() }, observed);
+  constructor(o: RemoteControllerOptions) {
     this.#o = o;
     this.#isrChannel = o.channel.withSeparateConnections();
     this.#requests = {
@@ -60,9 +77,12 @@ export class RemoteController extends MetadataObserver implements Controller, Me
     return send(request);
   }
 
-  /** Resolves with undefined, after a delay, if no controller responds. */
-  alterPartition(request: ApiTypes['alterPartition']['requestDraft']): Promise<AlterPartitionResponse | undefined> {
-    return this.#isrChannel.requestFromLeader((peer) => peer.request('alterPartition', request));
+  /** Resolves with undefined, after a delay, if no active controller responds. */
+  async alterPartition(request: ApiTypes['alterPartition']['requestDraft']): Promise<AlterPartitionResponse | undefined> {
+    const answer = await this.#isrChannel.requestFromLeader((peer) => peer.request('alterPartition', request));
+    if (answer?.errorCode !== ErrorCode.NOT_CONTROLLER) return answer;
+    await this.#isrChannel.refused();
+    return undefined;
   }
 
   /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
@@ -91,34 +111,82 @@ export class RemoteController extends MetadataObserver implements Controller, Me
       return data?.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
     };
     const answer = await this.#request(
-      (peer) => peer.request('fetch', this.request(0)),
+      (peer) => peer.request('fetch', highWatermarkRequest(this.#o.metadata.quorum)),
       (one) => (committedIn(one) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE),
     );
     const { timeoutMs } = this.#o;
-    if (!(await this.applied(committedIn(answer), timeoutMs)))
+    if (!(await this.#o.metadata.applied(committedIn(answer), timeoutMs)))
       throw new ControllerUnavailable(`this broker has not received the latest metadata for ${timeoutMs} ms`);
   }
 
+  get image(): MetadataImage {
+    return this.#o.metadata.image;
+  }
+
+  get log(): Log {
+    return this.#o.metadata.log;
+  }
+
+  get appliedOffset(): number {
+    return this.#o.metadata.appliedOffset;
+  }
+
   get nodeId(): number {
-    return this.#o.nodeId;
+    return this.#o.metadata.nodeId;
   }
 
   get brokerEpoch(): number {
     return this.#o.brokerEpoch();
   }
 
+  get isClosed(): boolean {
+    return this.#o.metadata.isClosed;
+  }
+
+  get kraftVersion(): number {
+    return this.#o.metadata.kraftVersion;
+  }
+
   get leaderId(): number {
-    return this.#o.channel.leaderId;
+    return this.#o.metadata.leaderId;
   }
 
   get leaderEpoch(): number {
-    return this.#o.channel.leaderEpoch;
+    return this.#o.metadata.leaderEpoch;
   }
 
-  override stop(): Promise<void> {
+  get isActive(): boolean {
+    return this.#o.metadata.isActive;
+  }
+
+  quorumProgress(): QuorumProgress | undefined {
+    return this.#o.metadata.quorumProgress();
+  }
+
+  voters(): readonly VotersRecordVoterDraft[] {
+    return this.#o.metadata.voters();
+  }
+
+  describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
+    return this.#o.metadata.describeConfigs(resource, names);
+  }
+
+  beforeChange(prepare: MetadataPreparation): void {
+    this.#o.metadata.beforeChange(prepare);
+  }
+
+  onChange(listener: MetadataListener): void {
+    this.#o.metadata.onChange(listener);
+  }
+
+  hold<T>(run: () => Promise<T>): Promise<T> {
+    return this.#o.metadata.hold(run);
+  }
+
+  stop(): Promise<void> {
     this.#isrChannel.stop();
     this.#o.channel.stop();
-    return super.stop();
+    return this.#o.metadata.stop();
   }
 
   #monotonic(): number {
@@ -136,7 +204,7 @@ export class RemoteController extends MetadataObserver implements Controller, Me
       // A stopped channel returns immediately, so further attempts would block the event loop.
       if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
       if (this.#monotonic() >= deadline) throw new ControllerUnavailable(`no controller has responded for ${timeoutMs} ms`);
-      if (answer !== undefined) await channel.refused(ErrorCode.NOT_CONTROLLER);
+      if (answer !== undefined) await channel.refused();
     }
   }
 
@@ -158,13 +226,13 @@ export class RemoteController extends MetadataObserver implements Controller, Me
     const isMissing = (name: string): boolean => !this.image.topicsByName.has(name);
     while (names.some(isMissing) && !this.isClosed) {
       const leftMs = deadline - this.#monotonic();
-      if (leftMs <= 0 || !(await this.applied(this.appliedOffset + 1, leftMs))) return;
+      if (leftMs <= 0 || !(await this.#o.metadata.applied(this.appliedOffset + 1, leftMs))) return;
     }
   }
 
   async #allocateProducerIds() {
-    const { nodeId: brokerId, brokerEpoch } = this.#o;
-    const draft = { brokerId, brokerEpoch: brokerEpoch() };
+    const { nodeId: brokerId, brokerEpoch } = this;
+    const draft = { brokerId, brokerEpoch };
     const answer = await this.#request((peer) => peer.request('allocateProducerIds', draft));
     if (answer.errorCode !== ErrorCode.NONE) {
       throw new ControllerUnavailable('the controller does not allocate producer ids', answer.errorCode as ErrorCode);
@@ -173,7 +241,7 @@ export class RemoteController extends MetadataObserver implements Controller, Me
   }
 
   async #assignReplicasToDirs(assignments: ControllerOperations['assignReplicasToDirs']['request']['assignments']) {
-    const { nodeId: brokerId, brokerEpoch } = this.#o;
+    const { nodeId: brokerId, brokerEpoch } = this;
     const directories = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
       const topics = getOrAdd(directories, directoryId, () => new Map());
@@ -181,7 +249,7 @@ export class RemoteController extends MetadataObserver implements Controller, Me
     }
     const draft = {
       brokerId,
-      brokerEpoch: brokerEpoch(),
+      brokerEpoch,
       directories: [...directories].map(([id, topics]) => ({
         id,
         topics: [...topics].map(([topicId, indexes]) => ({

@@ -105,7 +105,10 @@ const endQuorumEpoch: Answer<'endQuorumEpoch'> = (request, call) =>
     // Version 0 has the first list, and later versions have the second.
     successors: [
       ...preferredSuccessors.map((id) => ({ id, directoryId: ZERO_UUID })),
-      ...preferredCandidates.map(({ candidateId, candidateDirectoryId }) => ({ id: candidateId, directoryId: candidateDirectoryId })),
+      ...preferredCandidates.map(({ candidateId, candidateDirectoryId }) => ({
+        id: candidateId,
+        directoryId: candidateDirectoryId,
+      })),
     ],
   }));
 
@@ -167,7 +170,11 @@ const fetchSnapshot: Answer<'fetchSnapshot'> = async (request, call) => {
   const wanted = onlyOf(topic?.partitions);
   if (topic === undefined || wanted === undefined) return refusal(ErrorCode.INVALID_REQUEST);
   const { snapshotId, partition: index } = wanted;
-  const answer = (errorCode: ErrorCode, leader: Leader, part = { size: 0, position: 0, unalignedRecords: NO_BYTES as Buffer }) => {
+  const answer = (
+    errorCode: ErrorCode,
+    leader: Leader,
+    part = { size: 0, position: 0, unalignedRecords: NO_BYTES as Buffer },
+  ) => {
     const data = { index, errorCode, snapshotId, currentLeader: { leaderId: leader.id, leaderEpoch: leader.epoch }, ...part };
     return {
       throttleTimeMs: 0,
@@ -181,7 +188,13 @@ const fetchSnapshot: Answer<'fetchSnapshot'> = async (request, call) => {
   const snapshot = epochEndOf(snapshotId);
   const position = Number(wanted.position);
   const replica = { id: request.replicaId, directoryId: wanted.replicaDirectoryId };
-  const { errorCode, leader } = await ask(call, { kind: 'fetchSnapshot', epoch: wanted.currentLeaderEpoch, replica, snapshot, position });
+  const { errorCode, leader } = await ask(call, {
+    kind: 'fetchSnapshot',
+    epoch: wanted.currentLeaderEpoch,
+    replica,
+    snapshot,
+    position,
+  });
   if (errorCode !== ErrorCode.NONE) return answer(errorCode, leader);
   const part = readSnapshotPart(driver.log, snapshot, position, request.maxBytes);
   if (part === undefined) return answer(ErrorCode.SNAPSHOT_NOT_FOUND, leader);

@@ -11,7 +11,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Instant } from '../../machine/machine.ts';
 import type { Address, ElectionState, LocalInput, QuorumEffect, ReplicaDescription } from '../../machine/quorum/contract.ts';
 import { describeQuorum, upgradedVoters } from '../../machine/quorum/description.ts';
-import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
+import type { Voter } from '../../machine/quorum/messages.ts';
 import { currentLeader, isOnlyVoter, newQuorum, type Quorum, stepAlone } from '../../machine/quorum/quorum.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
@@ -63,7 +63,7 @@ export class QuorumDriver {
   /** Checked after every step. */
   readonly conditions: Conditions;
   remote: QuorumRemote | undefined;
-  /** The first high watermark that a leader has reported to this node. */
+  /** The first high watermark that a leader has reported to this node, or that it has reached as leader. */
   firstReportedOffset: number | undefined;
   readonly #listener: QuorumListener;
   readonly #bootstrapServers: Address[] = [];
@@ -118,9 +118,9 @@ export class QuorumDriver {
   }
 
   /** Undefined while the leader is unknown. */
-  get leaderAddress(): Endpoint | undefined {
+  get leaderAddress(): Address | undefined {
     const { endpoints } = currentLeader(this.state);
-    return endpoints.find(({ name }) => name === this.options.listenerName) ?? endpoints[0];
+    return this.state.leaderAddress ?? endpoints.find(({ name }) => name === this.options.listenerName) ?? endpoints[0];
   }
 
   /** Undefined unless this node is the leader. */
@@ -142,8 +142,10 @@ export class QuorumDriver {
     this.#syncSoon();
   }
 
-  /** Appends a batch of this leader's epoch at the end of the log. */
+  /** Appends a batch of this leader's epoch, and sets its base offset. */
   append(batch: Buffer): void {
+    // The checksum does not cover this field.
+    batch.writeBigInt64BE(BigInt(this.log.endOffset));
     this.log.appendAsLeader(batch, this.state.epoch);
     this.#syncSoon();
   }
@@ -231,7 +233,7 @@ export class QuorumDriver {
   }
 
   #appendControls(records: readonly ControlRecordDraft[]): void {
-    const place = { baseOffset: this.log.endOffset, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
+    const place = { baseOffset: 0, leaderEpoch: this.state.epoch, nowMs: this.options.clock.now() };
     const batch = controlBatch(records, place);
     this.append(batch);
     this.#listener.onControlBatch(new RecordBatch(batch, 0));

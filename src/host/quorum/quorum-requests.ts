@@ -17,7 +17,8 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
-import type { QuorumDriverOptions } from './quorum-driver.ts';
+import { ZERO_UUID } from '../../wire/uuid.ts';
+import type { QuorumDriver, QuorumDriverOptions } from './quorum-driver.ts';
 
 export type Received =
   | { readonly kind: 'response'; readonly response: QuorumResponse; readonly bytes?: Buffer }
@@ -110,7 +111,14 @@ function ofElection({ errorCode, topics, nodeEndpoints }: ElectionResponse, send
   return { kind: 'response', response };
 }
 
-export function fetchDraft(
+/** A fetch that returns at once. It names no replica, so that the leader does not count it as progress. */
+export function highWatermarkRequest({ state, log, options }: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
+  const replica = { id: -1, directoryId: ZERO_UUID };
+  const logEnd = { epoch: log.lastEpoch, endOffset: log.endOffset };
+  return fetchDraft({ epoch: state.epoch, replica, logEnd, highWatermark: -1, maxWaitMs: 0 }, options.clusterId, 1);
+}
+
+function fetchDraft(
   { epoch, replica, logEnd, highWatermark, maxWaitMs }: Omit<FetchRequest, 'kind'>,
   clusterId: string,
   maxBytes: number,
@@ -160,7 +168,13 @@ async function fetch(peer: Peer, request: FetchRequest, sender: Sender): Promise
 
 async function fetchSnapshot(peer: Peer, request: FetchSnapshotRequest, sender: Sender): Promise<Received> {
   const { epoch, replica, snapshot, position } = request;
-  const wanted = { partition: 0, currentLeaderEpoch: epoch, snapshotId: snapshot, position, replicaDirectoryId: replica.directoryId };
+  const wanted = {
+    partition: 0,
+    currentLeaderEpoch: epoch,
+    snapshotId: snapshot,
+    position,
+    replicaDirectoryId: replica.directoryId,
+  };
   const { errorCode, topics, nodeEndpoints } = await peer.request('fetchSnapshot', {
     clusterId: sender.clusterId,
     replicaId: replica.id,

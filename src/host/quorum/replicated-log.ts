@@ -112,7 +112,11 @@ export class ReplicatedLog implements QuorumLog {
   appendAsFollower(records: Buffer, epoch: number): void {
     const { log } = this;
     for (const batch of soundBatches(records)) {
-      if (batch.partitionLeaderEpoch > epoch || batch.baseOffset !== log.logEndOffset) return;
+      if (batch.partitionLeaderEpoch > epoch) return;
+      if (batch.baseOffset !== log.logEndOffset)
+        throw new Error(
+          `the quorum's leader has sent a batch at offset ${batch.baseOffset} for a log that ends at ${log.logEndOffset}`,
+        );
       // One batch at a time, since the leader's segments may be larger than those of this log.
       const bytes = records.subarray(batch.position, batch.position + batch.sizeInBytes);
       const appended = log.append(bytes, { leaderEpoch: epoch, origin: 'replication' });
@@ -198,7 +202,8 @@ export class ReplicatedLog implements QuorumLog {
     for (const entry of controlEntries(batch)) {
       const { kind, value } = entry.record;
       const offset = logOffset ?? entry.offset;
-      if (kind === 'KRaftVoters' && value.voters.length > 0) this.#voters.push({ offset, voters: value.voters.map(voterOfRecord) });
+      if (kind === 'KRaftVoters' && value.voters.length > 0)
+        this.#voters.push({ offset, voters: value.voters.map(voterOfRecord) });
       if (kind === 'LeaderChange') this.#leaderChanges.push({ offset, voterIds: value.voters.map(({ voterId }) => voterId) });
     }
   }

@@ -32,10 +32,11 @@ export function registerRemoteBroker(request: Request<'brokerRegistration'>, aro
 }
 
 function problemOf(request: Request<'brokerRegistration'>, around: Surroundings): ApiError | undefined {
-  const { image, sessions, monotonicMs } = around;
+  const { image, sessions, monotonicMs, otherVoterIds = [] } = around;
+  const isOwn = request.brokerId === around.nodeId && otherVoterIds.length === 0;
   const existing = image.brokers.get(request.brokerId);
   const isOther = existing !== undefined && existing.incarnationId !== request.incarnationId;
-  if (isOther && !existing.fenced && (request.brokerId === around.nodeId || sessions.isValid(request.brokerId, monotonicMs))) {
+  if (isOther && !existing.fenced && (isOwn || sessions.isValid(request.brokerId, monotonicMs))) {
     return { error: ErrorCode.DUPLICATE_BROKER_REGISTRATION, message: 'Another broker is registered with that broker id.' };
   }
   if (request.isMigratingZkBroker) {

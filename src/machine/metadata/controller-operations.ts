@@ -12,19 +12,17 @@ import { hasControllerRegistrations, hasControllerUnregistrations } from './reco
 export interface ControllerRegistration {
   readonly controllerId: number;
   readonly endpoints: readonly ListenerEndpoint[];
+  /** Default: a new id. */
+  readonly incarnationId?: string;
+  /** Default: those of this controller. */
+  readonly features?: ReturnType<typeof featureRanges>;
 }
 
-/** Writes no record if metadata.version does not support controller registrations. */
-export function registerController({ controllerId, endpoints }: ControllerRegistration, around: Surroundings): Decision<null> {
-  if (!hasControllerRegistrations(around.image)) return { records: [], reply: null };
-  const value = {
-    controllerId,
-    incarnationId: around.uuid(),
-    zkMigrationReady: false,
-    endPoints: [...endpoints],
-    features: featureRanges(SUPPORTED_FEATURES),
-  };
-  return { records: [{ kind: 'RegisterControllerRecord', value }], reply: null };
+export function registerController(registration: ControllerRegistration, around: Surroundings): Decision<ErrorCode> {
+  if (!hasControllerRegistrations(around.image)) return { records: [], reply: ErrorCode.UNSUPPORTED_VERSION };
+  const { controllerId, endpoints, incarnationId = around.uuid(), features = featureRanges(SUPPORTED_FEATURES) } = registration;
+  const value = { controllerId, incarnationId, zkMigrationReady: false, endPoints: [...endpoints], features };
+  return { records: [{ kind: 'RegisterControllerRecord', value }], reply: ErrorCode.NONE };
 }
 
 export function unregisterController(

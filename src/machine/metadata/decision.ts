@@ -8,8 +8,12 @@ import type { MetadataImage } from './image.ts';
 export interface Surroundings {
   readonly image: MetadataImage;
   readonly brokerConfigs: BrokerConfigs;
-  /** Id of this node, which is both controller and broker. */
+  /** Id of this node, which is the controller, and may be a broker. */
   readonly nodeId: number;
+  /** Default: none. The broker of the only voter is registered directly, and has no session. */
+  readonly otherVoterIds?: readonly number[];
+  /** Whether all voters are known to support kraft.version 1. Default: true. */
+  canUpgradeQuorum?(): boolean;
   /** The finalized level of kraft.version, which is not in any metadata record. */
   readonly kraftVersion: number;
   readonly nowMs: number;

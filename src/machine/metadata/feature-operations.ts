@@ -92,7 +92,7 @@ function updateOne(update: Update, proposed: Levels, around: Surroundings): Outc
   }
   if (level > current && !isUpgrade) return invalid(update, "Can't downgrade to a newer version.");
   if (name === METADATA_VERSION) return metadataVersionUpdate(update, current);
-  if (name === KRAFT_VERSION) return kraftVersionUpdate(update, current);
+  if (name === KRAFT_VERSION) return kraftVersionUpdate(update, current, around);
   const unmet = unmetDependency(name, level, proposed);
   return unmet === undefined ? { records: [featureLevel(name, level)] } : invalid(update, unmet);
 }
@@ -110,16 +110,21 @@ function metadataVersionUpdate({ name, level, upgradeType }: Update, current: nu
 }
 
 /** An upgrade to the current level still writes a NoOpRecord, as in Apache Kafka. */
-function kraftVersionUpdate(update: Update, current: number): Outcome {
+function kraftVersionUpdate(update: Update, current: number, around: Surroundings): Outcome {
   const { level, upgradeType } = update;
   if (upgradeType === UpgradeType.UPGRADE) {
+    if (level > current && around.canUpgradeQuorum?.() === false) {
+      const message = `Invalid upgrade of ${KRAFT_VERSION} to ${level}: not all voters have told the leader that they support it. Start all controllers, and try again.`;
+      return { error: ErrorCode.INVALID_UPDATE_VERSION, message };
+    }
     const records: MetadataRecordDraft[] = [{ kind: 'NoOpRecord', value: {} }];
     return level > current ? { records, kraftVersion: level } : { records };
   }
   return level === current ? { records: [] } : invalid(update, "Can't downgrade the version of this feature.");
 }
 
-function reasonNotSupported(name: string, level: number, { image, nodeId }: Surroundings): string | undefined {
+function reasonNotSupported(name: string, level: number, around: Surroundings): string | undefined {
+  const { image, nodeId, otherVoterIds = [] } = around;
   const controllers = hasControllerRegistrations(image) ? [...image.controllers.values()].filter(({ id }) => id !== nodeId) : [];
   const nodes = [
     { who: `Local controller ${nodeId}`, features: SUPPORTED_FEATURES },
@@ -132,7 +137,8 @@ function reasonNotSupported(name: string, level: number, { image, nodeId }: Surr
     if (max === 0) return `${who} does not support this feature.`;
     return `${who} only supports versions ${min === max ? min : `${min}-${max}`}`;
   }
-  return undefined;
+  const unknown = hasControllerRegistrations(image) ? otherVoterIds.find((id) => !image.controllers.has(id)) : undefined;
+  return unknown === undefined ? undefined : `controller ${unknown} has not registered, and may not support this feature`;
 }
 
 function unmetDependency(name: string, level: number, proposed: Levels): string | undefined {

@@ -111,6 +111,30 @@ export class MetadataImage {
     return this.#collidable.get(withoutPeriods(name));
   }
 
+  /** An equal image that changes independently of this one. */
+  copy(): MetadataImage {
+    const copy = new MetadataImage();
+    for (const { name, id, partitions } of this.#topicsById.values()) {
+      const topic: MutableTopicImage = { name, id, partitions: new Map(partitions) };
+      copy.#topicsByName.set(name, topic);
+      copy.#topicsById.set(id, topic);
+    }
+    for (const [key, names] of this.#collidable) copy.#collidable.set(key, new Set(names));
+    for (const [key, configs] of this.#configs) copy.#configs.set(key, new Map(configs));
+    for (const [key, { entity, values }] of this.#quotas) copy.#quotas.set(key, { entity, values: new Map(values) });
+    copyEntries(this.#brokers, copy.#brokers);
+    copyEntries(this.#controllers, copy.#controllers);
+    copyEntries(this.#features, copy.#features);
+    copyEntries(this.#acls, copy.#acls);
+    copyEntries(this.#scram, copy.#scram);
+    copyEntries(this.#tokens, copy.#tokens);
+    copy.#nextProducerId = this.#nextProducerId;
+    copy.#partitionCount = this.#partitionCount;
+    copy.offset = this.offset;
+    copy.epoch = this.epoch;
+    return copy;
+  }
+
   /**
    * Applies one record, and adds to `changes` what the record has changed. Throws if the record contradicts the image, which
    * means that the log is corrupt.
@@ -299,6 +323,10 @@ export class MetadataImage {
       throw contradiction(`changes broker ${id} at epoch ${epoch}, which is at epoch ${broker.epoch}`);
     return broker;
   }
+}
+
+function copyEntries<K, V>(from: ReadonlyMap<K, V>, to: Map<K, V>): void {
+  for (const [key, value] of from) to.set(key, value);
 }
 
 function contradiction(what: string): Error {

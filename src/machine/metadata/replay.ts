@@ -8,11 +8,11 @@ import type { MetadataImage } from './image.ts';
 import type { MetadataChanges } from './metadata-change.ts';
 
 export class MetadataReplay {
-  readonly #image: MetadataImage;
+  readonly image: MetadataImage;
   #pending: MetadataRecord[] | undefined;
 
   constructor(image: MetadataImage) {
-    this.#image = image;
+    this.image = image;
   }
 
   /** True after a BeginTransactionRecord, until the transaction ends or aborts. */
@@ -20,16 +20,23 @@ export class MetadataReplay {
     return this.#pending !== undefined;
   }
 
+  /** A replay at the same point, with an image of its own. */
+  copy(): MetadataReplay {
+    const copy = new MetadataReplay(this.image.copy());
+    copy.#pending = this.#pending?.slice();
+    return copy;
+  }
+
   /** Throws when the records of transactions are out of order. */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
-    for (const due of this.#dueAfter(record)) this.#image.apply(due, changes);
+    for (const due of this.#dueAfter(record)) this.image.apply(due, changes);
   }
 
   /** Others can see half a change at each `yield`, so this is not for an image that handlers read. */
   *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): Stepwise {
     for (const record of records) {
       for (const due of this.#dueAfter(record)) {
-        this.#image.apply(due, changes);
+        this.image.apply(due, changes);
         yield;
       }
     }

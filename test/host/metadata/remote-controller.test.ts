@@ -1,12 +1,15 @@
 /** A broker's requests to its controller, while the broker stops, or receives no metadata. */
 import { expect } from 'chai';
 import { ControllerChannel } from '../../../src/host/metadata/controller-channel.ts';
-import type { ObservedMetadata } from '../../../src/host/metadata/metadata-observer.ts';
-import { MetadataState } from '../../../src/host/metadata/metadata-state.ts';
+import { MetadataLog } from '../../../src/host/metadata/metadata-log.ts';
 import { RemoteController, type RemoteControllerOptions } from '../../../src/host/metadata/remote-controller.ts';
+import { LogDirectory } from '../../../src/log/log-directory.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../../src/world/node-network.ts';
+import { FakeFiles } from '../../sim/fake-files.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+import { BrokerProperties } from '../../machine/metadata/cluster.ts';
 
 /** A clock that advances by a second whenever it is read, so that even a loop without a delay reaches its timeout. */
 class FastClock extends NodeClock {
@@ -35,10 +38,33 @@ describe('RemoteController', () => {
     return controllerOf({ clock, channel, timeoutMs: 30_000 });
   }
 
+  /** The log of a broker that has not joined its quorum. */
+  let metadata: MetadataLog;
+  let directory: LogDirectory;
+  beforeEach(async () => {
+    const world = { files: new FakeFiles(() => 0), clock: new NodeClock(), random: new SeededRandom(1) };
+    const identity = { clusterId: 'AAAAAAAAAAAAAAAAAAAABQ', nodeId: 1, directoryId: 'BBBBBBBBBBBBBBBBBBBBBQ' };
+    directory = await LogDirectory.open({ ...world, path: '/data', identity });
+    metadata = await MetadataLog.open({
+      ...world,
+      directory,
+      nodeId: 1,
+      isController: false,
+      logDirIds: () => [],
+      previousBrokerEpoch: -1,
+      controllerEndpoint: { name: 'CONTROLLER', host: 'localhost', port: 9093 },
+      endpoints: [],
+      rack: null,
+      brokerConfigs: new BrokerProperties(),
+    });
+  });
+  afterEach(async () => {
+    await metadata.stop();
+    await directory.stop({ clean: true, brokerEpoch: -1 });
+  });
+
   function controllerOf(o: Pick<RemoteControllerOptions, 'clock' | 'channel' | 'timeoutMs'>): RemoteController {
-    const options: Partial<RemoteControllerOptions> = { ...o, nodeId: 1, brokerEpoch: () => 1 };
-    const observed: Partial<ObservedMetadata> = { state: new MetadataState(), appliedOffset: 0 };
-    return new RemoteController(options as RemoteControllerOptions, observed as ObservedMetadata);
+    return new RemoteController({ ...o, metadata, brokerEpoch: () => 1 });
   }
 
   it('fails requests immediately while the broker shuts down, so that they do not block the shutdown', async () => {

@@ -1,0 +1,73 @@
+/** Connects a node's metadata log to the other nodes of its quorum. A node that is the only voter does not load this file. */
+import { featureRanges, type ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
+import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
+import { hasControllerRegistrations } from '../../machine/metadata/record-versions.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { randomUuid } from '../../wire/uuid.ts';
+import type { QuorumDriver } from '../quorum/quorum-driver.ts';
+import { type QuorumConnections, QuorumNetwork } from '../quorum/quorum-network.ts';
+import { ControllerChannel } from './controller-channel.ts';
+import type { MetadataLog } from './metadata-log.ts';
+
+/** The pause before a controller repeats its registration, unless the registration appears in its image. */
+const REGISTRATION_RETRY_MS = 100;
+const REGISTRATION_TIMEOUT_MS = 5000;
+
+/** Starts to fetch and to vote, until the log is stopped. Returns a channel to the leader, which may be this node. */
+export function joinQuorum({ quorum }: MetadataLog, connections: QuorumConnections): ControllerChannel {
+  const channel = new ControllerChannel(connections);
+  QuorumNetwork.of(quorum).join(connections);
+  void followLeader(quorum, channel);
+  return channel;
+}
+
+async function followLeader(quorum: QuorumDriver, channel: ControllerChannel): Promise<void> {
+  while (!quorum.isStopped) {
+    const known = quorum.leaderAddress;
+    channel.setLeader(known);
+    await quorum.conditions.until(() => {
+      const current = quorum.leaderAddress;
+      return quorum.isStopped || current?.host !== known?.host || current?.port !== known?.port;
+    });
+  }
+  channel.stop();
+}
+
+/** Keeps this controller registered (KIP-919), until the returned function is called. */
+export function registerWithLeader(
+  metadata: MetadataLog,
+  channel: ControllerChannel,
+  listeners: readonly ListenerEndpoint[],
+): () => void {
+  const { quorum } = metadata;
+  keepRegistered(metadata, channel, listeners).catch((error: unknown) => quorum.fail(error));
+  return () => {
+    channel.stop();
+    quorum.conditions.check();
+  };
+}
+
+async function keepRegistered(
+  { quorum, image, nodeId: controllerId }: MetadataLog,
+  channel: ControllerChannel,
+  listeners: readonly ListenerEndpoint[],
+): Promise<void> {
+  const incarnationId = randomUuid(quorum.options.random);
+  const request = {
+    controllerId,
+    incarnationId,
+    zkMigrationReady: false,
+    listeners,
+    features: featureRanges(SUPPORTED_FEATURES),
+  };
+  const isOver = (): boolean => quorum.isStopped || channel.isStopped;
+  const isMissing = (): boolean =>
+    hasControllerRegistrations(image) && image.controllers.get(controllerId)?.incarnationId !== incarnationId;
+  for (;;) {
+    await quorum.conditions.until(() => isOver() || (isMissing() && quorum.leaderAddress !== undefined));
+    if (isOver()) return;
+    const answer = await channel.requestFromLeader((peer) => peer.request('controllerRegistration', request));
+    const isRetriable = answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER;
+    await quorum.conditions.until(() => isOver() || !isMissing(), isRetriable ? REGISTRATION_RETRY_MS : REGISTRATION_TIMEOUT_MS);
+  }
+}
