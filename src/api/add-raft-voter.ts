@@ -1,11 +1,11 @@
 /**
- * AddRaftVoter, versions 0 and 1 (KIP-853). Always refused: this controller is the only voter of its quorum.
+ * AddRaftVoter, versions 0 and 1 (KIP-853). Always refused: a Blumfeld leader does not change the voters of its quorum.
  *
  * Source: Apache Kafka's KafkaRaftClient and AddVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler } from './context.ts';
-import { voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
+import { unsupportedChange, voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
 
 export const addRaftVoter: Handler<'addRaftVoter'> = (request, context) => {
   const { error: errorCode, message: errorMessage } = voterChangeError(request, 'adding', context) ?? refusal(request, context);
@@ -13,11 +13,8 @@ export const addRaftVoter: Handler<'addRaftVoter'> = (request, context) => {
 };
 
 function refusal(request: Parameters<Handler<'addRaftVoter'>>[0], context: Context) {
-  const voters = context.controller.voters();
-  if (voters.some(({ voterId }) => voterId === request.voterId)) {
-    const message = `The voter id for ${voterText(request)} is already part of the set of voters ${votersText(context)}.`;
-    return { error: ErrorCode.DUPLICATE_VOTER, message };
-  }
-  const message = `Cannot add voter ${voterText(request)}: Blumfeld's quorum has one voter, node ${context.controller.leaderId}, and supports no other`;
-  return { error: ErrorCode.UNSUPPORTED_VERSION, message };
+  if (context.controller.voters().every(({ voterId }) => voterId !== request.voterId))
+    return unsupportedChange(request, 'add', context);
+  const message = `The voter id for ${voterText(request)} is already part of the set of voters ${votersText(context)}.`;
+  return { error: ErrorCode.DUPLICATE_VOTER, message };
 }

@@ -4,7 +4,8 @@ import type { Handler } from './context.ts';
 
 export const allocateProducerIds: Handler<'allocateProducerIds'> = async ({ brokerId, brokerEpoch }, { controller, image }) => {
   if (image.brokers.get(brokerId)?.epoch !== Number(brokerEpoch)) {
-    return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, producerIdStart: 0, producerIdLen: 0 };
+    const errorCode = controller.isActive ? ErrorCode.STALE_BROKER_EPOCH : ErrorCode.NOT_CONTROLLER;
+    return { throttleTimeMs: 0, errorCode, producerIdStart: 0, producerIdLen: 0 };
   }
   const { firstProducerId, size } = await controller.submit('allocateProducerIds', {
     brokerId,

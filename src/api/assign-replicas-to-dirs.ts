@@ -5,7 +5,8 @@ import type { Handler } from './context.ts';
 export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (request, { controller, image }) => {
   const { brokerId, directories } = request;
   if (image.brokers.get(brokerId)?.epoch !== Number(request.brokerEpoch)) {
-    return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, directories: [] };
+    const errorCode = controller.isActive ? ErrorCode.STALE_BROKER_EPOCH : ErrorCode.NOT_CONTROLLER;
+    return { throttleTimeMs: 0, errorCode, directories: [] };
   }
   const assignments = directories.flatMap(({ id, topics }) =>
     topics.flatMap(({ topicId, partitions }) =>

@@ -12,7 +12,7 @@ import type { TransactionCoordinator } from '../host/transactions/transaction-co
 import type { TransactionMarkers } from '../host/transactions/transaction-markers.ts';
 import type { TransactionVerifier } from '../host/transactions/transaction-verifier.ts';
 import type { Controller, ForwardedBy, Metadata } from '../host/metadata/controller.ts';
-import type { QuorumServer } from '../host/metadata/quorum-server.ts';
+import type { QuorumService } from '../host/quorum/quorum-service.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
@@ -37,6 +37,7 @@ import type { ProduceQueue } from './shared/produce-queue.ts';
 
 export type { ProducerIdentity, TransactionClaim } from '../host/transactions/transaction-coordinator.ts';
 export type { Verified, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
+export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { ReadBound } from '../log/log-contract.ts';
 export type { Prevalidated } from '../log/validator-contract.ts';
@@ -178,11 +179,11 @@ export interface Services {
   readonly controller: Controller & Metadata;
   /** True for a controller listener. Brokers validate changes to their own configs before they forward them. */
   readonly isControllerListener?: boolean | undefined;
-  /** Serves the metadata log to other nodes. Undefined if this node does not lead a quorum that other nodes can join. */
-  readonly quorum?: QuorumServer | undefined;
-  /** Handles a request from an Envelope. Resolves with undefined if it cannot be parsed. Only for a controller listener. */
-  answerForwarded?(requestData: Buffer, by: ForwardedBy, connection: ConnectionInfo): Promise<Buffer | undefined>;
-  /** The endpoints of the quorum's controllers, as the client of this connection can reach them. */
+  /** Answers the voters and observers of the metadata log. Only for a controller listener. */
+  readonly quorum?: QuorumService | undefined;
+  /** Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only for a controller listener. */
+  answerForwarded?(requestData: Buffer, by: ForwardedBy, connection: ConnectionInfo): Promise<Buffer | ErrorCode>;
+  /** The endpoints of the controllers, as the client of this connection can reach them. This node comes first. */
   controllers(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;
   /** `validation` is undefined unless a topic validates schema ids. */

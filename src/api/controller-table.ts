@@ -1,4 +1,4 @@
-/** The handlers of a controller listener. They serve brokers, forwarded requests, and tools that use `--bootstrap-controller`. */
+/** The handlers of a controller listener. They serve voters, brokers, forwarded requests, and tools that use `--bootstrap-controller`. */
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { allocateProducerIds } from './allocate-producer-ids.ts';
@@ -6,13 +6,12 @@ import { alterPartition } from './alter-partition.ts';
 import { assignReplicasToDirs } from './assign-replicas-to-dirs.ts';
 import { brokerHeartbeat } from './broker-heartbeat.ts';
 import { brokerRegistration } from './broker-registration.ts';
+import { controllerRegistration } from './controller-registration.ts';
 import { describeControllers } from './describe-controllers.ts';
 import { envelope } from './envelope.ts';
-import { fetchMetadata } from './fetch-metadata.ts';
-import { fetchSnapshot } from './fetch-snapshot.ts';
 import type { HandlerTable } from './context.ts';
+import { quorumHandler } from './shared/quorum-handler.ts';
 import { HANDLERS } from './table.ts';
-import { updateRaftVoter } from './update-raft-voter.ts';
 
 /** APIs that have the same handler on brokers and controllers. */
 const SHARED: readonly ApiName[] = [
@@ -54,11 +53,15 @@ export const CONTROLLER_HANDLERS: HandlerTable = {
   allocateProducerIds,
   alterPartition,
   assignReplicasToDirs,
+  beginQuorumEpoch: quorumHandler('beginQuorumEpoch'),
   brokerHeartbeat,
   brokerRegistration,
+  controllerRegistration,
   describeCluster: describeControllers,
+  endQuorumEpoch: quorumHandler('endQuorumEpoch'),
   envelope,
-  fetch: fetchMetadata,
-  fetchSnapshot,
-  updateRaftVoter,
+  fetch: quorumHandler('fetch'),
+  fetchSnapshot: quorumHandler('fetchSnapshot'),
+  updateRaftVoter: quorumHandler('updateRaftVoter'),
+  vote: quorumHandler('vote'),
 };

@@ -1,12 +1,11 @@
 /**
- * RemoveRaftVoter, version 0 (KIP-853). Always refused: this controller is the only voter of its quorum, and a quorum needs at
- * least one voter.
+ * RemoveRaftVoter, version 0 (KIP-853). Always refused: a Blumfeld leader does not change the voters of its quorum.
  *
  * Source: Apache Kafka's KafkaRaftClient and RemoveVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler } from './context.ts';
-import { voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
+import { unsupportedChange, voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
 
 export const removeRaftVoter: Handler<'removeRaftVoter'> = (request, context) => {
   const { error: errorCode, message: errorMessage } = voterChangeError(request, 'removing', context) ?? refusal(request, context);
@@ -14,9 +13,11 @@ export const removeRaftVoter: Handler<'removeRaftVoter'> = (request, context) =>
 };
 
 function refusal(request: Parameters<Handler<'removeRaftVoter'>>[0], context: Context) {
-  const isVoter = context.controller
-    .voters()
-    .some(({ voterId, voterDirectoryId }) => voterId === request.voterId && voterDirectoryId === request.voterDirectoryId);
+  const voters = context.controller.voters();
+  const isVoter = voters.some(
+    ({ voterId, voterDirectoryId }) => voterId === request.voterId && voterDirectoryId === request.voterDirectoryId,
+  );
+  if (isVoter && voters.length > 1) return unsupportedChange(request, 'remove', context);
   if (isVoter) {
     const message = `Cannot remove voter ${voterText(request)}: it is the only voter of the quorum`;
     return { error: ErrorCode.INVALID_REQUEST, message };

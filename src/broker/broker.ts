@@ -33,7 +33,6 @@ import { actorsHere, circumstancesOf, openControl } from './laboratory/control.t
 import type { ControlConfig, OpenControl } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerOptions, BrokerSources } from './options.ts';
-import { isMember } from './roles.ts';
 import { createTopics, withOneReplica } from './topics.ts';
 import { type Timed, timeOf } from './laboratory/time.ts';
 import { Settings, type SettingsSource } from './settings/settings.ts';
@@ -165,6 +164,7 @@ export class Broker {
       const settings = settingsWith([]);
       const log = loggers.of('kafka.server.BrokerServer');
       for (const warning of settings.warnings) log.warn(warning);
+      const formatting = await options.formatting?.(settings, (sentence) => log.warn(sentence));
       let onRunning: (running: RunningBroker) => void = () => undefined;
       const starting = new Promise<RunningBroker>((resolve, reject) => {
         onRunning = resolve;
@@ -198,6 +198,7 @@ export class Broker {
           topics: options.topics,
           olderRelease,
           clusterId: options.clusterId,
+          formatting,
           onFatal: (reason) => options.onFatal?.(reason),
           onTransactionStep: options.onTransactionStep,
           turnMeter,
@@ -379,7 +380,7 @@ export class Broker {
   }
 
   async #forkWith(options: ForkOptions, control: ControlConfig | undefined): Promise<Broker> {
-    if (isMember(this.settings))
+    if (this.services.controller.forward !== undefined)
       throw new SettingsError(
         'a single broker of a cluster cannot be forked, since its fork would be the same node; fork the whole cluster',
       );

@@ -10,11 +10,9 @@ import type { HandlerTable, Services } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';
 import { advertisedApis, HANDLERS } from '../api/table.ts';
 import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
-import { MetadataLog } from '../host/metadata/metadata-log.ts';
 import { shareSettingsOf } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
-import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
 import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
@@ -24,7 +22,6 @@ import type { TurnMeter } from '../world/turn-meter.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
-import type { Guarded } from './security/authorization.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
 import { checkCompaction, startCompaction } from './storage/compaction.ts';
 import { limitsConnections } from './connections/connection-limits.ts';
@@ -38,16 +35,17 @@ import { interceptionOf } from './laboratory/interception.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from './connections/listener-config.ts';
 import { Listeners, type ListenersOptions } from './connections/listeners.ts';
 import { LongTurns } from './long-turns.ts';
+import { nodeServices } from './node-services.ts';
 import { producerIdsFrom } from './producer-ids.ts';
-import { clientQuotasBy, mutationsOfBroker } from './quotas.ts';
+import { mutationsOfBroker } from './quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
-import { checkRoles, isBroker, isMember } from './roles.ts';
+import { checkRoles, isBroker, isMember, namesSeveralControllers } from './roles.ts';
 import type { ListenerSecurity } from './security/security.ts';
 import { refusedProtocols } from './connections/refused-protocols.ts';
 import { ShareParts } from './share-groups.ts';
 import { followSchemaValidation } from './registry/schema-validation.ts';
 import type { Settings } from './settings/settings.ts';
-import type { StorageOptions } from './clusters/cluster-node.ts';
+import type { Listening, StorageOptions } from './clusters/cluster-node.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, internalTopics, topicsOfOneBroker } from './topics.ts';
 import type { StoreCheck } from './security/tls-changes.ts';
@@ -85,10 +83,11 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   checkCordons(settings);
   checkRequirements(settings);
   const configured = listenerConfigs(settings);
-  const authorizer =
+  const hasZooKeeper = olderRelease?.hasZooKeeper === true;
+  const authorizers =
     settings.string('authorizer.class.name') === ''
       ? undefined
-      : (await import('./security/authorization.ts')).authorizerOf(settings, loggers, olderRelease?.hasZooKeeper === true);
+      : (await import('./security/authorization.ts')).authorizersOf(settings, loggers, world.files, hasZooKeeper);
   const hasPeers = isMember(settings) || configured.controller.length > 0;
   const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
   const undo: Undo[] = [];
@@ -108,13 +107,14 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     for (const listener of configured.client) bound.push(await listeners.bind(listener, securities.get(listener.name)));
     const quorum = await openControllerListener(options, configured, securities, undo);
     const addresses = quorum === undefined ? configured : { ...configured, controller: [quorum.bound] };
-    const { services, telemetry, leave, elsewhere } = await openServices(options, addresses, bound, undo, authorizer);
+    const listening = { addresses, bound, controller: quorum, authorizers, turnAwayClients: () => listeners.turnAway() };
+    const { services, metadata, telemetry, leave, elsewhere } = await openServices(options, listening, undo);
     const { controller } = services;
-    const server = controller instanceof MetadataLog ? quorum?.serve(services, controller, undo) : undefined;
-    if (controller instanceof MetadataLog && settings.optional('delegation.token.secret.key')) {
+    if (metadata.isOnlyVoter) quorum?.serveAlone(services, metadata, undo);
+    if (!isMember(settings) && settings.optional('delegation.token.secret.key')) {
       const { removeExpiredTokens } = await import('./security/delegation-tokens.ts');
       const log = loggers.of('kafka.server.BrokerServer');
-      undo.push(removeExpiredTokens({ controller, settings, clock: world.clock, log }));
+      metadata.whileActive(() => removeExpiredTokens({ controller: metadata, settings, clock: world.clock, log }));
     }
     followConfigs(services, options, listeners, securities);
     const stores = await checkOfStores(services, securities);
@@ -123,20 +123,19 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const served = olderCluster?.advertisingToPeers(imitating, latest) ?? imitating;
     const handlers =
       services.authorizer === undefined ? served : (await import('../api/access/table.ts')).guardedHandlers(served);
-    const around = server === undefined ? services : { ...services, quorum: server };
     const forward = forwardTo(services, settings, stores?.check);
-    const dispatch = dispatchTo(handlers, around, forward);
+    const dispatch = dispatchTo(handlers, services, forward);
     // The broker's own requests are those of the newest release, and need no permissions.
     const ownDispatch = (): Dispatch => {
       if (services.authorizer === undefined && olderRelease === undefined) return dispatch;
-      const own = { ...around, olderRelease: undefined, authorizer: services.authorizer && ALLOWS_ALL };
+      const own = { ...services, olderRelease: undefined, authorizer: services.authorizer && ALLOWS_ALL };
       return dispatchTo(latest, own, forward);
     };
     followSchemaValidation({ services, ownDispatch, elsewhere });
     const interception = interceptionOf(loggers.logRequests(dispatch, world.clock));
     listeners.serve(watched(interception.dispatch, options, listeners, undo), services.quotas);
     let isStopped = false;
-    if ((isMember(settings) || !isBroker(settings)) && options.topics.length > 0) {
+    if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
       const { createClusterTopics } = await import('./clusters/cluster-topics.ts');
       const log = loggers.of('kafka.server.BrokerServer');
       await createClusterTopics({ controller, clock: world.clock, log, isStopped: () => isStopped }, options.topics);
@@ -206,23 +205,22 @@ async function openSecurity({ client, controller }: ListenerConfigs, settings: S
   return new Map(secured.map((listener) => [listener.name, securityOf(listener, settings)]));
 }
 
-/** Opens the listener at which other brokers join. Its code is loaded only if other brokers may join. */
+/** Opens the listener at which other nodes join. Its code is loaded only if other nodes may join. */
 async function openControllerListener(
-  { settings, world, loggers }: CompositionOptions,
+  options: CompositionOptions,
   { controller: [listener] }: ListenerConfigs,
   securities: Securities,
   undo: Undo[],
 ): Promise<ControllerListener | undefined> {
+  const { settings, loggers } = options;
   if (listener === undefined || isMember(settings)) return undefined;
   const { ControllerListener: Loaded } = await import('./clusters/controller-listener.ts');
-  const log = loggers.of('kafka.network.SocketServer');
-  const { files, clock, network } = world;
   try {
-    return await Loaded.open({ files, clock, network, settings, log }, listener, securities.get(listener.name), undo);
+    return await Loaded.open(options, listener, securities.get(listener.name), undo);
   } catch (error) {
-    if (!isBroker(settings)) throw error;
-    // A combined node can serve clients without its controller listener.
-    log.warn(`no other broker can join: ${messageOf(error)}`);
+    if (!isBroker(settings) || namesSeveralControllers(settings)) throw error;
+    // The only voter can serve clients without its controller listener.
+    loggers.of('kafka.network.SocketServer').warn(`no other broker can join: ${messageOf(error)}`);
     return undefined;
   }
 }
@@ -253,26 +251,19 @@ function followConfigs(
   });
 }
 
-async function openServices(
-  options: CompositionOptions,
-  addresses: ListenerConfigs,
-  bound: readonly Listener[],
-  undo: Undo[],
-  openAuthorizer: ((guarded: Guarded) => Authorizer) | undefined,
-) {
+async function openServices(options: CompositionOptions, listening: Listening, undo: Undo[]) {
   const { world, settings, loggers, olderRelease } = options;
   const { clock, random } = world;
-  const storage = await openStorage(options, addresses, bound, undo);
-  const { directories, controller, partitions, configs } = storage;
+  const storage = await openStorage(options, listening, undo);
+  const { directories, metadata, controller, partitions, configs } = storage;
   const { image, nodeId, brokerEpoch } = controller;
-  const { metadata, areNew } = directories;
-  const authorizer = openAuthorizer?.({ metadata: controller, files: world.files, directory: metadata.path, isNew: areNew });
+  const authorizer = listening.authorizers?.following(metadata, directories);
+  const ofNode = nodeServices(options, { clusterId: directories.clusterId, controller, authorizer });
   const nextProducerId = producerIdsFrom(() => controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch }));
-  const quotas = clientQuotasBy(controller, settings);
   const createInternalTopic = internalTopics(
     controller,
     loggers.of('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
-    mutationsOfBroker(quotas, nodeId, clock),
+    mutationsOfBroker(ofNode.quotas, nodeId, clock),
   );
   const coordinatorsLog = loggers.of(COORDINATORS);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
@@ -293,7 +284,7 @@ async function openServices(
   const coordinators = coordinatorsOver(options, parts);
   undo.push(() => stopCoordinators(coordinators));
   undo.push(() => shareGroups.stop());
-  if (isBroker(settings) && !isMember(settings))
+  if (isBroker(settings) && metadata.isOnlyVoter)
     await createTopics(controller, topicsOfOneBroker(options.topics, loggers.of('kafka.server.BrokerServer')));
   const log = loggers.of('org.apache.kafka.storage.internals.log.LogCleaner');
   const compaction = startCompaction({ world, settings, directories: directories.all, log, configs });
@@ -307,25 +298,11 @@ async function openServices(
   const threads = new Map<string, WorkThread<unknown, unknown>>();
   undo.push(() => threads.forEach((thread) => thread.end()));
   const services: Services = {
-    clock,
-    random,
-    settings,
+    ...ofNode,
     configs,
-    loggers,
-    clusterId: directories.clusterId,
-    nodeId,
-    image,
-    controller,
     controllers: () => [],
-    quotas,
     schemas: {},
-    supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
-    finalizedFeatures:
-      olderRelease === undefined
-        ? () => reliableFeatures(image, controller.kraftVersion)
-        : () => [...olderRelease.features].map(([name, { max }]) => ({ name, level: max })),
     partitions,
-    authorizer,
     logDirectories: directories.all,
     fetchSessions: new FetchSessions({
       clock,
@@ -339,15 +316,13 @@ async function openServices(
     shareState: shareGroups.state,
     sharePartitions: shareGroups.partitions,
     nextProducerId,
-    endpointOf: endpointLookup({ nodeId, rack, image, advertised: addresses.advertised }),
-    addressOf: (host) => world.network.addressOf(host),
+    endpointOf: endpointLookup({ nodeId, rack, image, advertised: listening.addresses.advertised }),
     threadFor: <Work, Result>(kind: string) =>
       getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
     clientMetrics: () => telemetry.load(),
-    olderRelease,
     advertisedApis: telemetry.advertising(olderRelease?.advertisedApis ?? advertisedApis(HANDLERS)),
   };
-  return { services, telemetry, leave, elsewhere };
+  return { services, metadata, telemetry, leave, elsewhere };
 }
 
 const COORDINATORS = 'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime';

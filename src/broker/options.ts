@@ -14,7 +14,8 @@ import { LOG_LEVELS, type Logger, type LogLevel } from './logger.ts';
 import { nearestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from './laboratory/registry-config.ts';
-import type { SettingsSource } from './settings/settings.ts';
+import type { Settings, SettingsSource } from './settings/settings.ts';
+import type { Formatting } from './storage/formatting.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
 /**
@@ -98,6 +99,8 @@ export interface BrokerSources
   readonly schemaRegistry?: OwnRegistryConfig;
   /** In a container: the address for clients that connect through a published port. */
   readonly published?: PublishedAddress;
+  /** @internal Returns what a new metadata log starts with. Rejects with SettingsError. */
+  readonly formatting?: ((settings: Settings, warn: (sentence: string) => void) => Promise<Formatting>) | undefined;
   readonly topics: readonly TopicToCreate[];
   /** For the controller of a cluster in this process: the topics that it creates after a reset. */
   readonly topicsOfCluster?: readonly TopicToCreate[];

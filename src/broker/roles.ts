@@ -1,10 +1,11 @@
 /**
  * The roles of this node: a combined broker and controller, which is the default; a broker with a remote controller; or a
- * dedicated controller. A quorum always has a single voter here, so settings for several voters are refused.
+ * dedicated controller. Also the settings that name the controllers.
  */
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
+import type { ListedVoter } from '../host/quorum/quorum-service.ts';
 
 const has = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);
 
@@ -27,7 +28,10 @@ export function checkRoles(settings: BrokerConfigs): void {
     );
   }
   if (nodeId < 0) throw new SettingsError(`Invalid value ${nodeId} for configuration node.id: Value must be at least 0`);
-  const voters = votersOf(settings);
+  const voters = listedVoters(settings);
+  const repeated = voters.find(({ id }, index) => voters.findIndex((one) => one.id === id) < index);
+  if (repeated !== undefined && !isMember(settings))
+    throw new SettingsError(`controller.quorum.voters names node ${repeated.id} twice; give each controller its own id`);
   const servers = bootstrapServers(settings);
   if (isMember(settings)) {
     if (voters.length + servers.length === 0) {
@@ -39,26 +43,25 @@ export function checkRoles(settings: BrokerConfigs): void {
     if (own === undefined) return;
     throw new SettingsError(`node.id=${nodeId} is a controller in controller.quorum.voters; give this broker another id`);
   }
-  const other = voters.find(({ id }) => id !== nodeId);
-  if (other !== undefined) {
-    throw new SettingsError(
-      `controller.quorum.voters names node ${other.id}: a Blumfeld controller is the only voter of its quorum; name node.id=${nodeId} alone or leave it out`,
-    );
-  }
-  if (servers.length > 1) {
-    throw new SettingsError(
-      'controller.quorum.bootstrap.servers names several controllers: a Blumfeld controller is the only voter of its quorum; leave it out',
-    );
-  }
+  const [only, ...others] = voters;
+  if (only === undefined || only.id === nodeId || others.length > 0) return;
+  throw new SettingsError(
+    `controller.quorum.voters names node ${only.id}, but not this controller: add node.id=${nodeId} to it on all nodes, or set process.roles=broker`,
+  );
 }
 
 /** Addresses at which this node looks for the quorum's controllers. */
 export function controllerAddresses(settings: BrokerConfigs): readonly Address[] {
   const servers = bootstrapServers(settings);
-  return servers.length > 0 ? servers : votersOf(settings);
+  return servers.length > 0 ? servers : listedVoters(settings);
 }
 
-function votersOf(settings: BrokerConfigs): readonly (Address & { readonly id: number })[] {
+/** Whether the settings name several controllers. The metadata log may name them instead. */
+export const namesSeveralControllers = (settings: BrokerConfigs): boolean =>
+  listedVoters(settings).length > 1 || bootstrapServers(settings).length > 1;
+
+/** The voters in `controller.quorum.voters`, in the listed order. */
+export function listedVoters(settings: BrokerConfigs): readonly ListedVoter[] {
   return settings.list('controller.quorum.voters').map((voter) => {
     const [, id, server = ''] = /^(\d+)@(.+)$/.exec(voter) ?? [];
     const address = addressOf(server);
@@ -79,7 +82,7 @@ function bootstrapServers(settings: BrokerConfigs): readonly Address[] {
   });
 }
 
-function addressOf(text: string): Address | undefined {
+export function addressOf(text: string): Address | undefined {
   const [, ipv6, host = ipv6, port] = /^(?:\[(.+)\]|(.+)):(\d+)$/.exec(text) ?? [];
-  return host === undefined ? undefined : { host, port: Number(port) };
+  return host === undefined || Number(port) > 65535 ? undefined : { host, port: Number(port) };
 }

@@ -17,6 +17,7 @@ export const LOGGERS = [
   'kafka.server.ConfigAdminManager',
   'org.apache.kafka',
   'org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime',
+  'org.apache.kafka.raft.KafkaRaftClient',
   'org.apache.kafka.server.DefaultAutoTopicCreationManager',
   'org.apache.kafka.storage.internals.log.LogCleaner',
   'org.apache.kafka.storage.internals.log.LogManager',
@@ -82,7 +83,7 @@ const OF_PARTS: Readonly<Partial<Record<LoggerName, string>>> = {
     kafka.server.ControllerServer kafka.server.KafkaRaftServer kafka.server.SharedServer
     org.apache.kafka.common.config.AbstractConfig org.apache.kafka.common.config.ConfigDef org.apache.kafka.raft.CandidateState
     org.apache.kafka.raft.FileQuorumStateStore org.apache.kafka.raft.KafkaNetworkChannel
-    org.apache.kafka.raft.KafkaNetworkChannel$SendThread org.apache.kafka.raft.KafkaRaftClient
+    org.apache.kafka.raft.KafkaNetworkChannel$SendThread
     org.apache.kafka.raft.KafkaRaftClientDriver org.apache.kafka.raft.LeaderState org.apache.kafka.raft.ProspectiveState
     org.apache.kafka.raft.QuorumState org.apache.kafka.raft.TimingWheelExpirationService$ExpiredOperationReaper
     org.apache.kafka.raft.UnattachedState org.apache.kafka.raft.internals.AddVoterHandler

@@ -32,13 +32,12 @@ function isUnclean({ leader }: PartitionImage, previous: PartitionImage): boolea
   return leader !== NO_LEADER && leader !== previous.leader && !previous.isr.includes(leader) && !previous.elr.includes(leader);
 }
 
-/** False if this node forwards requests to the controller. */
-const isController = ({ controller }: Services): boolean => controller.forward === undefined;
+const isController = ({ settings }: Services): boolean => settings.list('process.roles').includes('controller');
 
 /** Yields after each topic, so that other work can run. */
 export function* writeCluster(services: Services, to: Exposition): Generator<undefined> {
   if (!isController(services)) return;
-  const { image, controller, nodeId } = services;
+  const { image, controller } = services;
   let offline = 0;
   let imbalanced = 0;
   for (const { partitions } of image.topicsByName.values()) {
@@ -49,7 +48,7 @@ export function* writeCluster(services: Services, to: Exposition): Generator<und
     }
   }
   const fenced = [...image.brokers.values()].filter((broker) => broker.fenced).length;
-  to.add(CONTROLLER_METRICS.active, controller.leaderId === nodeId ? 1 : 0);
+  to.add(CONTROLLER_METRICS.active, controller.isActive ? 1 : 0);
   to.add(CONTROLLER_METRICS.topics, image.topicsByName.size);
   to.add(CONTROLLER_METRICS.partitions, image.partitionCount);
   to.add(CONTROLLER_METRICS.offline, offline);

@@ -4,13 +4,13 @@ import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { withPart } from './generated-part.ts';
 
 const ONLY_COLLECTED = 'active only while metrics are scraped';
-const ONE_VOTER = 'refused: the quorum has one voter';
+const FIXED_VOTERS = 'refused by a Blumfeld controller';
 
 /** Supported requests that have no effect, or only a part of their usual effect. */
 const LIMITED: Partial<Record<ApiName, string>> = {
   saslHandshake: 'every mechanism but GSSAPI',
-  addRaftVoter: ONE_VOTER,
-  removeRaftVoter: ONE_VOTER,
+  addRaftVoter: FIXED_VOTERS,
+  removeRaftVoter: FIXED_VOTERS,
   getTelemetrySubscriptions: ONLY_COLLECTED,
   pushTelemetry: ONLY_COLLECTED,
   streamsGroupTopologyDescriptionUpdate: 'refused: no plug-in stores descriptions',

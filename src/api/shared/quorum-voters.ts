@@ -1,4 +1,4 @@
-/** Common parts of AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter. The quorum always has exactly one voter. */
+/** Common parts of AddRaftVoter and RemoveRaftVoter. */
 import type { ApiError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -15,6 +15,11 @@ export const voterText = ({ voterId, voterDirectoryId }: Voter): string =>
 
 export const votersText = ({ controller }: Context): string => `[${controller.voters().map(voterText).join(', ')}]`;
 
+export function unsupportedChange(voter: Voter, verb: 'add' | 'remove', { nodeId }: Context): ApiError {
+  const message = `Cannot ${verb} voter ${voterText(voter)}: the leader of the quorum, node ${nodeId}, runs Blumfeld, which does not add or remove voters. To change the voters, stop the cluster and use blumfeld export-quorum`;
+  return { error: ErrorCode.UNSUPPORTED_VERSION, message };
+}
+
 /** `doing` completes the error message: adding or removing. */
 export function voterChangeError(
   request: Voter & { readonly clusterId: string | null },
@@ -25,6 +30,7 @@ export function voterChangeError(
     const message = `The given id "${request.clusterId}" doesn't match the cluster id "${clusterId}"`;
     return { error: ErrorCode.INCONSISTENT_CLUSTER_ID, message };
   }
+  if (!controller.isActive) return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: '' };
   if (request.voterId < 0 || request.voterDirectoryId === ZERO_UUID) {
     const message = `${doing === 'adding' ? 'Add' : 'Remove'} voter request didn't include a valid voter`;
     return { error: ErrorCode.INVALID_REQUEST, message };

@@ -4,6 +4,11 @@ import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { Elsewhere } from '../../host/coordinators.ts';
 import type { Replication } from '../../partition/replication.ts';
 import type { World } from '../../world/world.ts';
+import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
+import type { Listener, ListenerConfigs } from '../connections/listener-config.ts';
+import type { Authorizers } from '../security/authorization.ts';
+import type { Formatting } from '../storage/formatting.ts';
+import type { ControllerListener } from './controller-listener.ts';
 import type { Loggers } from '../loggers.ts';
 import type { Settings } from '../settings/settings.ts';
 
@@ -13,14 +18,30 @@ export interface StorageOptions {
   readonly loggers: Loggers;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
+  /** What a new metadata log starts with. */
+  readonly formatting?: Formatting | undefined;
   /** The release that the broker imitates. Default: the newest. */
   readonly olderRelease?: OlderRelease | undefined;
   /** Called when the broker cannot continue, because its metadata or all of its data has become unavailable. */
   onFatal(reason: Error): void;
 }
 
-/** This node in its cluster: a combined controller and broker, or a broker with a remote controller. */
+/** The listeners of a node, which are bound before its storage is opened. */
+export interface Listening {
+  readonly addresses: ListenerConfigs;
+  /** The client listeners, with their actual ports. */
+  readonly bound: readonly Listener[];
+  readonly controller: ControllerListener | undefined;
+  readonly authorizers: Authorizers | undefined;
+  /** Closes the connections of clients until the node is ready. */
+  turnAwayClients(): void;
+}
+
+/** This node in its cluster: the only voter of its quorum, one of several controllers, or a broker with remote controllers. */
 export interface ClusterNode {
+  /** This node's copy of the metadata log. */
+  readonly metadata: MetadataLog;
+  /** Reaches the active controller. For the only voter, this is `metadata`. */
   readonly controller: Controller & Metadata;
   /** Undefined if every partition has a single replica. */
   readonly replication?: Replication;
@@ -31,6 +52,6 @@ export interface ClusterNode {
   serve(): Promise<unknown>;
   /** Controlled shutdown: moves this broker's leaderships to other brokers before it stops. */
   leave?(): Promise<void>;
-  /** Closes connections and stops heartbeats, including after a failed startup. */
-  close?(): void;
+  /** Closes connections, stops heartbeats and leaves the quorum, including after a failed startup. */
+  close?(): void | Promise<void>;
 }

@@ -13,9 +13,9 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy } from '../../host/metadata/controller.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
-import type { ErrorCode } from '../../wire/generated/errors.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
-import { readHead, type RequestHead, responseFrame, type ServedApis, withErrors } from '../../wire/header.ts';
+import { failedResponseOf, readHead, type RequestHead, responseFrame, type ServedApis, withErrors } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Requester } from '../../wire/requester.ts';
@@ -94,25 +94,33 @@ function refused({ served, apiVersion, correlationId, body }: RequestHead, error
   return responseFrame(served.api, apiVersion, correlationId, refusalOf(served.name, request, error, apiVersion));
 }
 
-/** Returns undefined for a request that cannot be forwarded. */
+/** Returns the response, or the error of the Envelope. */
 export async function answerForwarded(
   dispatch: Dispatch,
   requestData: Buffer,
   { principal, address }: ForwardedBy,
   apis: ServedApis | undefined,
   connection: MutableConnection,
-): Promise<Buffer | undefined> {
+): Promise<Buffer | ErrorCode> {
   try {
     const head = readHead(requestData, apis);
-    if (!FORWARDABLE.has(head.served.api.key)) return undefined;
+    if (!FORWARDABLE.has(head.served.api.key)) return ErrorCode.INVALID_REQUEST;
     const host = addressText(address);
     const requester: Requester = { ...connection.requester, principal: principalOf(principal), host, isForwarded: true };
     const chunks = await dispatch(head, onBehalf(connection, requester));
-    return chunks === undefined ? undefined : Buffer.concat(chunks.map(bytesOf)).subarray(4);
+    if (chunks === undefined) return ErrorCode.INVALID_REQUEST;
+    // The controller has lost its leadership meanwhile. The broker, not its client, has to find the new one.
+    if (hasError(failedResponseOf(chunks), ErrorCode.NOT_CONTROLLER)) return ErrorCode.NOT_CONTROLLER;
+    return Buffer.concat(chunks.map(bytesOf)).subarray(4);
   } catch (error) {
-    if (error instanceof DecodeError || error instanceof ProtocolViolation) return undefined;
+    if (error instanceof DecodeError || error instanceof ProtocolViolation) return ErrorCode.INVALID_REQUEST;
     throw error;
   }
+}
+
+function hasError(part: unknown, error: ErrorCode): boolean {
+  if (typeof part !== 'object' || part === null || Buffer.isBuffer(part)) return false;
+  return ('errorCode' in part && part.errorCode === error) || Object.values(part).some((one) => hasError(one, error));
 }
 
 function bytesOf(chunk: Chunk): Buffer {

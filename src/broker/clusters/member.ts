@@ -1,9 +1,8 @@
-/** Assembles a broker with a remote controller. Loaded only with `process.roles=broker`. */
+/** Makes a broker a member of its cluster, unless its node is the only voter: registration, heartbeats and replication. */
 import { unmappedAddress } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
-import { loadObserved } from '../../host/metadata/metadata-observer.ts';
-import { RemoteController } from '../../host/metadata/remote-controller.ts';
+import type { RemoteController } from '../../host/metadata/remote-controller.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { knowsCordons } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
@@ -12,42 +11,32 @@ import type { DataDirectories } from '../storage/data-directories.ts';
 import { registeredEndpoints } from '../connections/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../connections/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
-import { controllerConnectionOptions, peersOf } from './peers.ts';
-import type { ClusterNode, StorageOptions } from './cluster-node.ts';
+import { controllerAddresses } from '../roles.ts';
+import { hostAndPort } from '../../basics/host-and-port.ts';
+import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
+import { controllerConnectionOptions } from './peers.ts';
+import type { Listening, StorageOptions } from './cluster-node.ts';
 
-export async function openMember(
-  options: StorageOptions,
-  configs: ListenerConfigs,
-  bound: readonly Listener[],
-  directories: DataDirectories,
-): Promise<ClusterNode> {
-  const localHost = await refuseControllerId(options);
-  const { settings, world, loggers } = options;
-  const { clock, files, random } = world;
-  const nodeId = settings.int('node.id');
-  const channel = new ControllerChannel(await controllerConnectionOptions(options));
+interface Joining {
+  readonly controller: RemoteController;
+  readonly channel: ControllerChannel;
+  readonly directories: DataDirectories;
+  /** The address at which the controllers reach this node. */
+  readonly localHost: string;
+}
+
+export function lifecycleOf(
+  { settings, world: { clock, random }, loggers }: StorageOptions,
+  { addresses: configs, bound }: Listening,
+  { controller, channel, directories, localHost }: Joining,
+): BrokerLifecycle {
   const log = loggers.of('kafka.server.BrokerServer');
-  const observed = await loadObserved(files, directories.metadata);
-  const controller = new RemoteController(
-    {
-      files,
-      clock,
-      directory: directories.metadata,
-      nodeId,
-      channel,
-      brokerConfigs: settings,
-      brokerEpoch: () => lifecycle.brokerEpoch,
-      timeoutMs: settings.int('request.timeout.ms'),
-      onFailure: (error) => options.onFatal(error),
-    },
-    observed,
-  );
-  const lifecycle = new BrokerLifecycle({
+  return new BrokerLifecycle({
     clock: clock.steady ?? clock,
     random,
     channel: channel.withSeparateConnections(),
     clusterId: directories.clusterId,
-    brokerId: nodeId,
+    brokerId: controller.nodeId,
     endpoints: reachable(registeredEndpoints(bound, configs.advertised), bound, configs, localHost),
     rack: settings.optional('broker.rack'),
     logDirIds: () => online(directories),
@@ -59,26 +48,6 @@ export async function openMember(
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
     log: (message) => log.warn(message),
   });
-  controller.start();
-  try {
-    await lifecycle.join();
-  } catch (error) {
-    lifecycle.kill();
-    await controller.stop();
-    throw error;
-  }
-  const { close, ...peers } = await peersOf(options, controller, (request) => controller.alterPartition(request));
-  return {
-    controller,
-    ...peers,
-    hold: (run) => controller.hold(run),
-    serve: () => lifecycle.serve(),
-    leave: () => lifecycle.leave(settings.int('broker.session.timeout.ms')),
-    close: () => {
-      lifecycle.kill();
-      close();
-    },
-  };
 }
 
 /** Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error message for the operator. */
@@ -89,11 +58,19 @@ export async function clusterIdFor(options: StorageOptions): Promise<string> {
 }
 
 /** Rejects if a controller has this node.id. Resolves with the address at which the controller reaches this node. */
-async function refuseControllerId(options: StorageOptions): Promise<string> {
+export async function localHostOfMember(options: StorageOptions): Promise<string> {
   const nodeId = options.settings.int('node.id');
   const { answer, localHost } = await describedCluster(options);
   if (answer.brokers.every(({ brokerId }) => brokerId !== nodeId)) return localHost;
   throw new Error(`node.id=${nodeId} is the id of a controller; give this broker another`);
+}
+
+/** The address at which the leader of the quorum reaches this node. */
+export async function localHostOfVoter(channel: ControllerChannel): Promise<string> {
+  for (;;) {
+    const localHost = await channel.requestFromLeader((peer) => peer.versions().then(() => peer.localHost ?? ''));
+    if (localHost !== undefined || channel.isStopped) return unmappedAddress(localHost ?? '');
+  }
 }
 
 interface Described {
@@ -108,12 +85,11 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
   const channel = new ControllerChannel({ ...connection, ...reportingRefusals(connection, (sentence) => (refusal = sentence)) });
   const timeoutMs = settings.int('initial.broker.registration.timeout.ms');
   const deadline = world.clock.monotonic() + timeoutMs;
-  const request = { includeClusterAuthorizedOperations: false, endpointType: ENDPOINT_CONTROLLER };
   let early: Described | undefined;
   try {
     while (world.clock.monotonic() < deadline) {
       const described = await channel.requestFromLeader(async (peer) => {
-        const answer = await peer.request('describeCluster', request);
+        const answer = await peer.request('describeCluster', DESCRIBE_CONTROLLERS);
         return { answer, localHost: unmappedAddress(peer.localHost ?? '') };
       });
       // An Apache Kafka controller returns this error until it has read the cluster's metadata.version.
@@ -122,7 +98,7 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
         continue;
       }
       early = described;
-      await channel.refused(ErrorCode.UNSUPPORTED_VERSION);
+      await channel.refused();
     }
   } finally {
     channel.stop();
@@ -130,7 +106,7 @@ async function describedCluster(options: StorageOptions): Promise<Described> {
   if (early !== undefined) return early;
   const why = refusal ?? 'start it, or correct controller.quorum.bootstrap.servers';
   throw new Error(
-    `no controller has answered at ${settings.list('controller.quorum.bootstrap.servers').join()} for ${timeoutMs} ms: ${why}`,
+    `no controller has answered at ${controllerAddresses(settings).map(hostAndPort).join()} for ${timeoutMs} ms: ${why}`,
   );
 }
 
@@ -156,8 +132,6 @@ function reportingRefusals({ login, tls }: PeerSecurity, report: (sentence: stri
     },
   };
 }
-
-const ENDPOINT_CONTROLLER = 2;
 
 const cordoned = ({ all }: DataDirectories): readonly string[] =>
   all.filter(({ isCordoned }) => isCordoned).map(({ directoryId }) => directoryId);

@@ -120,7 +120,8 @@ function replicationThrottles(settings: Settings, image: MetadataImage, clock: C
   };
 }
 
-async function unlessGone<T>(answer: Promise<T> | undefined): Promise<T | undefined> {
+/** Resolves with undefined if the other node does not respond. */
+export async function unlessGone<T>(answer: Promise<T> | undefined): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

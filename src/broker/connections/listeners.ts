@@ -77,8 +77,7 @@ export class Listeners {
   readonly #maxIdleMs: number;
   #keptUntilMs = 0;
   readonly #backlog: number;
-  /** Startup may wait long for a remote controller, so clients should use another broker meanwhile. */
-  readonly #isMember: boolean;
+  #turnsAway: boolean;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly areSet: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
@@ -104,7 +103,7 @@ export class Listeners {
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
     this.#backlog = settings.int('socket.listen.backlog.size');
-    this.#isMember = isMember(settings);
+    this.#turnsAway = isMember(settings);
   }
 
   get connections(): ReadonlySet<ClientConnection> {
@@ -174,6 +173,12 @@ export class Listeners {
     }
   }
 
+  /** Closes connections until `serve`. Startup may wait long for other nodes, so clients should use another broker meanwhile. */
+  turnAway(): void {
+    this.#turnsAway = true;
+    for (const { connection } of this.#waiting.splice(0)) connection.destroy();
+  }
+
   serve(dispatch: Dispatch, quotas = NO_QUOTAS): void {
     this.#dispatch = dispatch;
     this.#quotas = quotas;
@@ -216,7 +221,7 @@ export class Listeners {
 
   #accept(arrived: Waiting): void {
     const { connection, listener } = arrived;
-    const isEarly = this.#dispatch === undefined && this.#isMember;
+    const isEarly = this.#dispatch === undefined && this.#turnsAway;
     if (this.#stopping || isEarly || this.#waiting.length > this.#backlog) {
       connection.destroy();
       return;

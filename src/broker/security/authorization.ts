@@ -3,37 +3,42 @@ import { join } from 'node:path';
 import type { Authorizer } from '../../api/authorizer.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { type AuthorizerSettings, authorizerSettings, StandardAuthorizer } from '../../security/authorizer.ts';
 import type { Files } from '../../world/files.ts';
 import type { Logger } from '../logger.ts';
 import type { Loggers } from '../loggers.ts';
+import type { DataDirectories } from '../storage/data-directories.ts';
 
 const LOGGER = 'kafka.authorizer.logger';
 
-/** The metadata that contains the ACLs, and the directory with the file that records whether ACLs were enforced before. */
-export interface Guarded {
-  readonly metadata: Metadata;
-  readonly files: Files;
-  readonly directory: string;
-  /** The directory was empty before this startup. */
-  readonly isNew: boolean;
+export interface Authorizers {
+  /** The node's authorizer, which follows the ACLs in the metadata. Each call returns the same one. */
+  following(metadata: Metadata, directories: DataDirectories): Authorizer;
+  /** An authorizer with the ACLs that the image has now. */
+  of(image: MetadataImage): Authorizer;
 }
 
-/** Checks the settings, and returns a function that creates the authorizer once the metadata is loaded. Throws SettingsError. */
-export function authorizerOf(settings: BrokerConfigs, loggers: Loggers, hasZooKeeper: boolean): (guarded: Guarded) => Authorizer {
+/** Checks the settings. The authorizers are created once the metadata is loaded. Throws SettingsError. */
+export function authorizersOf(settings: BrokerConfigs, loggers: Loggers, files: Files, hasZooKeeper: boolean): Authorizers {
   const own = authorizerSettings(settings, hasZooKeeper);
   const log = { ...loggers.of(LOGGER), isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isAt(LOGGER, level) };
-  const authorizer = new StandardAuthorizer({ ...own, log });
-  return (guarded) => {
-    const { metadata } = guarded;
+  const of = ({ acls }: MetadataImage): StandardAuthorizer => {
+    const authorizer = new StandardAuthorizer({ ...own, log });
+    for (const [id, acl] of acls) authorizer.put(id, acl);
+    return authorizer;
+  };
+  const follow = (metadata: Metadata, directories: DataDirectories): Authorizer => {
     const { image } = metadata;
-    tellOfChange(guarded, own, log);
-    for (const [id, acl] of image.acls) authorizer.put(id, acl);
+    const authorizer = of(image);
+    tellOfChange(image, files, directories, own, log);
     metadata.onChange((changes) => {
       for (const change of changes) if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
     });
     return authorizer;
   };
+  let following: Authorizer | undefined;
+  return { of, following: (metadata, directories) => (following ??= follow(metadata, directories)) };
 }
 
 /** This file is next to the data. It records that the ACLs in the data have been enforced before. */
@@ -41,17 +46,19 @@ const MARK = '.acls-are-enforced';
 
 /** Warns that ACLs are now enforced, since earlier releases allowed every request regardless of the settings and ACLs. */
 function tellOfChange(
-  { metadata: { image }, files, directory, isNew }: Guarded,
+  image: MetadataImage,
+  files: Files,
+  { metadata, areNew }: DataDirectories,
   { superUsers, allowsWithoutAcl }: AuthorizerSettings,
   log: Logger,
 ): void {
-  const mark = join(directory, MARK);
+  const mark = join(metadata.path, MARK);
   const who =
     superUsers.size === 0 ? 'super.users is empty' : `super.users (${[...superUsers].join(', ')}) may perform any operation`;
   if (files.stat(mark) === undefined) {
     files.writeFile(mark, '');
     const concerned = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);
-    if (!isNew && concerned > 0) {
+    if (!areNew && concerned > 0) {
       log.warn(`ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${who}`);
     }
   }

@@ -3,7 +3,6 @@ import type { Controller } from '../../host/metadata/controller.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Logger } from '../logger.ts';
-import type { Undo } from '../undo.ts';
 
 export interface TokenRemoval {
   readonly controller: Pick<Controller, 'submit'>;
@@ -13,7 +12,7 @@ export interface TokenRemoval {
 }
 
 /** Runs every `delegation.token.expiry.check.interval.ms`, until the returned function is called or the controller fails. */
-export function removeExpiredTokens({ controller, settings, clock, log }: TokenRemoval): Undo {
+export function removeExpiredTokens({ controller, settings, clock, log }: TokenRemoval): () => void {
   const intervalMs = settings.long('delegation.token.expiry.check.interval.ms');
   let timer: Timer | undefined;
   let isStopped = false;
@@ -25,7 +24,7 @@ export function removeExpiredTokens({ controller, settings, clock, log }: TokenR
   };
   const wait = (): void => {
     if (isStopped) return;
-    // This fails only if the controller has stopped or failed, which is reported elsewhere.
+    // This fails only if the controller is no longer active.
     timer = clock.after(intervalMs, () => void remove().catch(() => undefined));
   };
   wait();

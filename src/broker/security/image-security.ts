@@ -6,6 +6,7 @@ import type { Environment } from '../../basics/environment.ts';
 import { listOfText } from '../../config/list.ts';
 import { listenerProtocols } from '../../config/listener-protocols.ts';
 import { fileText } from '../../basics/file-text.ts';
+import { shellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { jaasSectionsOf } from '../../security/jaas.ts';
 import { isMechanism, jaasConfigOf, LOGIN_MODULES, loginModuleFor, userOptions } from '../../security/login-modules.ts';
@@ -69,14 +70,10 @@ function contentOf(files: Files, path: string, variable: string): string {
   }
 }
 
-/** Returns the `-D` options of a command line. Quotes work as in a shell. */
+/** Returns the `-D` options of a command line. */
 function propertiesOf(options: string): Map<string, string> {
-  const words = options.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
-  const plain = words.map((word) =>
-    word.replaceAll(/"([^"]*)"|'([^']*)'/g, (_all, one?: string, two?: string) => one ?? two ?? ''),
-  );
   return new Map(
-    plain.flatMap((word) => {
+    shellWords(options).flatMap((word) => {
       const [, name, value = ''] = /^-D([^=]+)(?:=([\s\S]*))?$/.exec(word) ?? [];
       return name === undefined ? [] : [[name, value] as const];
     }),

@@ -3,6 +3,7 @@ import type { BrokerConfigs } from '../../config/reader.ts';
 import { brokerRequirementProblem, REQUIREMENT } from '../../config/broker-requirements.ts';
 import type { ConfigLayers } from '../../config/sources.ts';
 import { SettingsError } from '../../config/settings-error.ts';
+import { namesSeveralControllers } from '../roles.ts';
 
 /** The config layers at startup, which contain no dynamic configs. */
 export function startLayers(settings: BrokerConfigs): ConfigLayers {
@@ -14,7 +15,7 @@ export function startLayers(settings: BrokerConfigs): ConfigLayers {
 export function checkRequirements(settings: BrokerConfigs): void {
   const problem = brokerRequirementProblem(startLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT, ''));
-  if (settings.list('process.roles').length === 1) checkAmongOthers(settings);
+  if (settings.list('process.roles').length === 1 || namesSeveralControllers(settings)) checkAmongOthers(settings);
 }
 
 /** The `replica.selector.class` that lets consumers fetch from the replica in their rack. */

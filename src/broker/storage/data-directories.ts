@@ -39,6 +39,13 @@ export interface DataDirectories {
   readonly diskNames: DiskNames;
 }
 
+/** The ids for directories that are not formatted yet. Undefined stands for a random id. */
+export interface NewIdentity {
+  /** Called only if no directory is formatted. */
+  clusterId(this: void): Promise<string | undefined>;
+  readonly metadataDirectoryId: string | undefined;
+}
+
 export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
@@ -73,11 +80,10 @@ function absolute(path: string): string {
   return whole.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1');
 }
 
-/** `clusterId` is called only if there are new directories. If it is undefined, an id is generated. */
 export async function openDirectories(
   world: World,
   settings: BrokerConfigs,
-  clusterId: string | (() => Promise<string>) | undefined,
+  { clusterId, metadataDirectoryId }: NewIdentity,
   batchThread: BatchThread,
   heard: DirectoryEvents,
 ): Promise<DataDirectories> {
@@ -88,13 +94,13 @@ export async function openDirectories(
   refuseOtherOwners(surveyed, nodeId, metadata);
   refuseOrphans(surveyed, metadata);
   const found = surveyed.find(({ meta }) => meta !== undefined)?.meta;
-  const given = found?.clusterId ?? (typeof clusterId === 'function' ? await clusterId() : clusterId);
-  const cluster = given ?? randomUuid(world.random);
+  const cluster = found?.clusterId ?? (await clusterId()) ?? randomUuid(world.random);
   const tailMemory = new TailMemory();
   const opened = new Map<string, LogDirectory>();
   try {
     for (const one of surveyed) {
-      const directoryId = one.meta?.directoryId || randomUuid(world.random);
+      const wanted = one.path === metadata ? metadataDirectoryId : undefined;
+      const directoryId = one.meta?.directoryId || (wanted ?? randomUuid(world.random));
       const identity = { clusterId: cluster, nodeId, directoryId };
       const options = { ...optionsFor(world, settings, one.path, identity, heard), tailMemory, batchThread };
       opened.set(one.path, await openOne(options, one, one.path === metadata));

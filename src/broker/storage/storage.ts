@@ -19,13 +19,13 @@ import type { Replication } from '../../partition/replication.ts';
 import type { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
 import { applyCordons, concernsCordons } from './cordons.ts';
-import { type DataDirectories, openDirectories } from './data-directories.ts';
+import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
 import { registeredEndpoints } from '../connections/endpoints.ts';
 import { missingDirectories } from './known-directories.ts';
-import type { Listener, ListenerConfigs } from '../connections/listener-config.ts';
+import { isWildcard } from '../connections/listener-config.ts';
 import type { Logger } from '../logger.ts';
-import { isBroker, isMember } from '../roles.ts';
-import type { ClusterNode, StorageOptions } from '../clusters/cluster-node.ts';
+import { isBroker, isMember, listedVoters, namesSeveralControllers } from '../roles.ts';
+import type { ClusterNode, Listening, StorageOptions } from '../clusters/cluster-node.ts';
 import type { Undo } from '../undo.ts';
 
 export interface Storage extends ClusterNode {
@@ -35,21 +35,13 @@ export interface Storage extends ClusterNode {
 }
 
 /** Rejects with StorageFailure or a one-sentence Error. `undo` closes everything that was opened, even then. */
-export async function openStorage(
-  options: StorageOptions,
-  addresses: ListenerConfigs,
-  bound: readonly Listener[],
-  undo: Undo[],
-): Promise<Storage> {
+export async function openStorage(options: StorageOptions, listening: Listening, undo: Undo[]): Promise<Storage> {
   const earlyFailures: [path: string, failure: StorageFailure][] = [];
   let onFailure = (path: string, failure: StorageFailure): void => void earlyFailures.push([path, failure]);
   const { world, settings } = options;
-  const clusterId =
-    options.clusterId ??
-    (isMember(settings) ? async () => (await import('../clusters/member.ts')).clusterIdFor(options) : undefined);
   const batchThread = new BatchThread(world.threads, world.clock);
   undo.push(() => batchThread.end());
-  const directories = await openDirectories(world, settings, clusterId, batchThread, {
+  const directories = await openDirectories(world, settings, newIdentity(options, listening), batchThread, {
     onFailure: (path, failure) => onFailure(path, failure),
     onStray: (folder) =>
       directoriesLog(options).warn(
@@ -62,12 +54,14 @@ export async function openStorage(
   const shutdown = { brokerEpoch: -1, clean: false };
   undo.push(() => stopAll([...new Set([...directories.all, directories.metadata])], shutdown));
   logDirectoryStates(directories, directoriesLog(options));
+  if (options.formatting !== undefined)
+    await (await import('./formatting.ts')).formatIfNew(world, directories.metadata.path, options.formatting);
 
-  const node = await openNode(options, addresses, bound, directories);
+  const node = await openNode(options, listening, directories);
   const { controller } = node;
   shutdown.brokerEpoch = controller.brokerEpoch;
   undo.push(async () => {
-    node.close?.();
+    await node.close?.();
     await controller.stop();
     shutdown.clean = true;
   });
@@ -83,7 +77,7 @@ export async function openStorage(
   const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.all, controller);
   for (const sentence of removedTopics) directoriesLog(options).warn(sentence);
   await node.hold(async () => {
-    if (isMember(settings)) warnOfMissing(options, directories, controller.image);
+    if (!node.metadata.isOnlyVoter) warnOfMissing(options, directories, controller.image);
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
@@ -95,24 +89,36 @@ export async function openStorage(
   return { ...node, directories, partitions, configs };
 }
 
+/** A node without data and without a cluster id gets the id from the other nodes. */
+function newIdentity(options: StorageOptions, listening: Listening): NewIdentity {
+  const { settings, formatting } = options;
+  const voters = formatting?.voters ?? listedVoters(settings);
+  const own = formatting?.voters?.find(({ id }) => id === settings.int('node.id'));
+  const isVoter = voters.some(({ id }) => id === settings.int('node.id'));
+  const hasOthers = isMember(settings) || formatting?.voters !== undefined || namesSeveralControllers(settings);
+  const clusterId = async (): Promise<string | undefined> => {
+    if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOthers)) return options.clusterId;
+    listening.turnAwayClients();
+    if (!isVoter) return (await import('../clusters/member.ts')).clusterIdFor(options);
+    return (await import('../clusters/quorum-node.ts')).clusterIdOfVoter(options, listening, voters);
+  };
+  return { clusterId, metadataDirectoryId: own?.directoryId };
+}
+
 /** Loads the cluster code only if the broker is in a cluster. */
-async function openNode(
-  options: StorageOptions,
-  addresses: ListenerConfigs,
-  bound: readonly Listener[],
-  directories: DataDirectories,
-): Promise<ClusterNode> {
-  if (isMember(options.settings))
-    return (await import('../clusters/member.ts')).openMember(options, addresses, bound, directories);
-  const controller = await openMetadata(options, addresses, bound, directories);
+async function openNode(options: StorageOptions, listening: Listening, directories: DataDirectories): Promise<ClusterNode> {
+  const controller = await openMetadata(options, listening, directories);
+  if (!controller.isOnlyVoter)
+    return (await import('../clusters/quorum-node.ts')).openQuorumNode(options, listening, directories, controller);
   const isOne = isBroker(options.settings);
   return {
+    metadata: controller,
     controller,
     hold: (run) => run(),
     serve: async () => {
       if (isOne) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
-    ...(isOne && addresses.controller.length > 0
+    ...(isOne && listening.addresses.controller.length > 0
       ? await (await import('../clusters/combined.ts')).amongOthers(options, controller)
       : {}),
   };
@@ -176,14 +182,15 @@ async function followMetadata(
 
 function openMetadata(
   options: StorageOptions,
-  addresses: ListenerConfigs,
-  bound: readonly Listener[],
+  { addresses, bound }: Listening,
   directories: DataDirectories,
 ): Promise<MetadataLog> {
   const { world, settings } = options;
   const { files, clock, random } = world;
   const named = addresses.controller[0];
   const controllerName = named?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
+  const advertised = named && addresses.advertised.get(controllerName);
+  const host = advertised?.host || (named?.host ?? '');
   const clientPort = bound[0]?.port ?? 0;
   return MetadataLog.open({
     files,
@@ -192,7 +199,9 @@ function openMetadata(
     directory: directories.metadata,
     logDirIds: () => directories.all.filter(({ failure }) => failure === undefined).map(({ directoryId }) => directoryId),
     nodeId: settings.int('node.id'),
-    hasListedVoters: settings.list('controller.quorum.voters').length > 0,
+    listedVoters: listedVoters(settings),
+    joinsQuorum: namesSeveralControllers(settings),
+    isController: !isMember(settings),
     isBroker: isBroker(settings),
     // They would restrict changes of min.insync.replicas, which older releases allow.
     enablesElr: options.olderRelease === undefined,
@@ -201,9 +210,12 @@ function openMetadata(
     onLoaded: (image) => warnOfMissing(options, directories, image),
     controllerEndpoint: {
       name: controllerName,
-      host: named?.host || 'localhost',
-      port: named?.port || Math.min(clientPort + 1, 65535),
+      host: isWildcard(host) ? 'localhost' : host,
+      port: advertised?.port || named?.port || Math.min(clientPort + 1, 65535),
     },
+    isEndpointGuessed: isWildcard(host),
+    onFailure: (error) => options.onFatal(error),
+    report: (level, message) => options.loggers.of('org.apache.kafka.raft.KafkaRaftClient')[level](message),
     endpoints: registeredEndpoints(bound, addresses.advertised),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,

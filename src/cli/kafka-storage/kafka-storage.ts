@@ -7,47 +7,28 @@ import { dirname } from 'node:path';
 import { plural } from '../../basics/plural.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { featureRecords, OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
-import { snapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
+import { writeFormatting } from '../../broker/storage/formatting.ts';
 import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
-import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
-import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
-import { scramUser } from './add-scram.ts';
-import { featureDependencies, formatFeatures, versionMapping } from './format-features.ts';
-import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
-import { ToolOptions } from '../kafka-tools/tool-options.ts';
+import { featureDependencies, versionMapping } from './format-features.ts';
+import { formattingOf, storageOptions } from './format-options.ts';
+import type { ToolOptions } from '../kafka-tools/tool-options.ts';
 
 const USAGE =
-  'usage: kafka-storage format -t CLUSTER_ID -c FILE [--ignore-formatted] [--release-version VERSION] [--feature NAME=LEVEL]... [--add-scram SCRAM-SHA-256=[name=USER,password=PASSWORD]]... ' +
+  'usage: kafka-storage format -t CLUSTER_ID -c FILE [--ignore-formatted] [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY_ID,... | --no-initial-controllers] [--release-version VERSION] [--feature NAME=LEVEL]... [--add-scram SCRAM-SHA-256=[name=USER,password=PASSWORD]]... ' +
   '| info -c FILE | version-mapping [--release-version VERSION] | feature-dependencies --feature NAME=LEVEL... | random-uuid | --version';
-
-const SHORT: Readonly<Record<string, string>> = {
-  '-t': '--cluster-id',
-  '-c': '--config',
-  '-g': '--ignore-formatted',
-  '-r': '--release-version',
-  '-f': '--feature',
-  '-s': '--standalone',
-  '-N': '--no-initial-controllers',
-  '-I': '--initial-controllers',
-  '-S': '--add-scram',
-};
 
 /** Returns the exit code. */
 export async function kafkaStorage([command, ...args]: readonly string[]): Promise<number> {
   try {
     if (command === 'random-uuid') return said(randomUuid(new NodeRandom()));
     if (command === '--version') return said(`${RELEASE}.0`);
-    const options = new ToolOptions(
-      args.map((arg) => SHORT[arg] ?? arg),
-      STORAGE_FLAGS.options,
-    );
+    const options = storageOptions(args);
     if (command === 'version-mapping') return said(versionMapping(options.value('release-version')).trimEnd());
     if (command === 'feature-dependencies') return said(featureDependencies(options.values('feature')).trimEnd());
     if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
@@ -89,16 +70,10 @@ async function format(settings: Settings, options: ToolOptions): Promise<number>
   const clusterId = options.value('cluster-id');
   if (clusterId === undefined) throw new Error(`kafka-storage: error: argument --cluster-id/-t is required\n${USAGE}`);
   if (clusterId.trim() === '') throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
-  const features = formatFeatures({
-    release: options.value('release-version'),
-    features: options.values('feature'),
-    hasListedVoters: settings.list('controller.quorum.voters').length > 0,
-  });
-  const files = new NodeFiles();
-  const random = new NodeRandom();
-  const users = options.values('add-scram').map((argument) => scramUser(argument, random));
-  if (users.length > 0 && (features.levels.get(METADATA_VERSION) ?? 0) < FIRST_WITH_SCRAM)
-    throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+  const formatting = formattingOf(options, settings, (sentence) => void process.stderr.write(`${sentence}\n`));
+  const world = { files: new NodeFiles(), clock: new NodeClock() };
+  const { files, clock } = world;
+  const nodeId = settings.int('node.id');
   const directories = directoriesOf(settings);
   const formatted = directories.filter((path) => readMetaProperties(files, path) !== undefined);
   if (formatted.length > 0 && !options.has('ignore-formatted'))
@@ -108,22 +83,14 @@ async function format(settings: Settings, options: ToolOptions): Promise<number>
   if (formatted.length === directories.length) return said('All of the log directories are already formatted.');
   for (const path of directories.filter((one) => !formatted.includes(one))) {
     files.makeDirectory(path);
-    if (path === directories[0] && (users.length > 0 || options.has('release-version') || options.has('feature')))
-      await writeBootstrap(files, path, [...featureRecords(features.levels), ...users]);
-    const identity = { clusterId, nodeId: settings.int('node.id'), directoryId: randomUuid(random) };
-    await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, new NodeClock().now()));
+    const hasMetadata = path === directories[0];
+    if (hasMetadata) await writeFormatting(world, path, formatting);
+    const voter = hasMetadata ? formatting.voters?.find(({ id }) => id === nodeId) : undefined;
+    const identity = { clusterId, nodeId, directoryId: voter?.directoryId ?? randomUuid(new NodeRandom()) };
+    await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, clock.now()));
     await files.syncDirectory(dirname(path));
-    said(
-      `Formatting ${path === directories[0] ? 'metadata' : 'data'} directory ${path} with metadata.version ${features.version}.`,
-    );
+    const kind = voter === undefined ? 'metadata' : 'dynamic metadata voter';
+    said(`Formatting ${hasMetadata ? kind : 'data'} directory ${path} with metadata.version ${formatting.version}.`);
   }
   return 0;
-}
-
-/** Writes the bootstrap records, which the broker copies to the metadata log when it first starts. */
-async function writeBootstrap(files: NodeFiles, path: string, records: readonly MetadataRecordDraft[]): Promise<void> {
-  const id = { endOffset: 0, epoch: 0 };
-  const contents = { id, lastTimestampMs: 0, kraftVersion: 0, voters: undefined, records };
-  await writeSnapshot(files, path, contents, new NodeClock().now());
-  files.rename(`${path}/${snapshotName(id)}`, `${path}/${OLDER_BOOTSTRAP_FILE}`);
 }

@@ -23,7 +23,7 @@ import { publishedOf } from './container.ts';
 import { CONTROL_FLAGS, controlConfigOf, ownRegistryOf } from './control-options.ts';
 import { dataDirectory, volumeWarnings } from './data-volumes.ts';
 import { readNodeControl } from '../cluster/node-control.ts';
-import { withOneController } from './one-controller.ts';
+import { formattingOfEnvironment } from './format-variables.ts';
 import { SECURITY_FLAGS, securityOptions } from './security-options.ts';
 
 const DEFAULT_DATA_DIR = './data';
@@ -75,8 +75,6 @@ export type StartOptions = BrokerSources & {
   readonly stopAtEof: boolean;
   /** If defined, the command writes the settings to this file and does not start a broker. */
   readonly settingsFile: string | undefined;
-  /** True for a surplus controller of a cluster: the process does nothing until it is stopped. */
-  readonly isIdle: boolean;
 };
 
 /** Throws an Error whose message is one sentence. */
@@ -85,13 +83,12 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
   const files = new NodeFiles();
   const written = sourcesOf(environment, positionals, values.override, isInContainer);
   const given = withProvidedValues(written, environment, files);
-  const node = isInContainer ? withOneController(given) : { sources: given, isIdle: false };
-  const sources = [...withImageSecurity(withListeners(node.sources, port), environment, files)];
+  const sources = [...withImageSecurity(withListeners(given, port), environment, files)];
   if (values.host !== undefined) sources.push(onHost(values.host, sources));
   const isTemporary = isTemporaryOf(values);
   const dataDir = isTemporary ? undefined : (values['data-dir'] ?? defaultDataDir(sources, likeProduction, isInContainer));
   if (dataDir !== undefined) sources.push(dataDirSource(dataDir, '--data-dir', files));
-  if (isInContainer && !node.isIdle) sources.push(volumeWarnings(files, sources));
+  if (isInContainer) sources.push(volumeWarnings(files, sources));
   const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
   const published = isInContainer || values.published !== undefined ? publishedOf(values.published ?? 'localhost') : undefined;
   const control = controlConfigOf(values, environment, { isInContainer, published });
@@ -111,7 +108,7 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
     stopAtEof: values['stop-at-eof'],
     requests: values.requests,
     settingsFile: values['write-settings'],
-    isIdle: node.isIdle,
+    formatting: formattingOfEnvironment(environment),
     ...securityOptions(values, environment, files),
     ...ownRegistryOf(values, environment, { isInContainer }),
     ...(published === undefined ? {} : { published }),

@@ -23,8 +23,6 @@ import { START_FLAGS, type StartOptions, startOptions } from './options.ts';
  * The next startup recovers the logs, as after a crash.
  */
 const START_GRACE_MS = 1000;
-/** A process without a timer or an open socket would exit. */
-const KEEP_ALIVE_MS = 86_400_000;
 
 export const START = command({
   usage: '[server.properties] [options]',
@@ -51,10 +49,6 @@ export const START = command({
     };
     onSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
-    if (options.isIdle) {
-      isStarted = true;
-      return idle(options, stopRequested);
-    }
     const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host));
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
@@ -80,15 +74,6 @@ function promiseOf<T>(): { readonly promise: Promise<T>; readonly resolve: (valu
     resolve = resolvePromise;
   });
   return { promise, resolve };
-}
-
-async function idle({ sources, clock }: StartOptions, stopRequested: Promise<number>): Promise<number> {
-  for (const warning of sources.flatMap(({ warnings }) => warnings ?? [])) process.stderr.write(`blumfeld: ${warning}\n`);
-  const keepAlive = (): void => void (timer = clock.after(KEEP_ALIVE_MS, keepAlive));
-  let timer = clock.after(KEEP_ALIVE_MS, keepAlive);
-  const code = await stopRequested;
-  timer.cancel();
-  return code;
 }
 
 async function reportReady(broker: Broker, options: StartOptions): Promise<void> {

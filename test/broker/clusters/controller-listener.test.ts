@@ -52,13 +52,12 @@ describe('The controller listener', () => {
     assert.equal(other.errorCode, ErrorCode.MISMATCHED_ENDPOINT_TYPE);
   });
 
-  it('advertises only APIs that controllers serve', async () => {
+  it('advertises all APIs of a controller', async () => {
     const request = { clientSoftwareName: 'test', clientSoftwareVersion: '1' };
     const { apiKeys } = await cluster.ask(CONTROLLER_ID, 'apiVersions', request, 4);
     const served = new Set(apiKeys.map(({ apiKey }) => apiKey));
-    const NOT_OF_ONE_VOTER = [52, 53, 54, 70];
     const missing = CONTROLLER_APIS.filter(({ key }) => !served.has(key)).map(({ key }) => key);
-    assert.deepEqual(missing, NOT_OF_ONE_VOTER);
+    assert.deepEqual(missing, []);
   });
 
   it('refuses to unregister the controller itself, and controllers that are not registered', async () => {
@@ -74,7 +73,7 @@ describe('The controller listener', () => {
     for (const node of [CONTROLLER_ID, 1]) {
       const add = await cluster.ask(node, 'addRaftVoter', added, 1);
       assert.equal(add.errorCode, ErrorCode.UNSUPPORTED_VERSION);
-      assert.match(add.errorMessage ?? '', /one voter, node 100/);
+      assert.match(add.errorMessage ?? '', /node 100, runs Blumfeld, which does not add or remove voters/);
     }
     const twice = await cluster.ask(CONTROLLER_ID, 'addRaftVoter', { ...added, voterId: CONTROLLER_ID }, 1);
     assert.equal(twice.errorCode, ErrorCode.DUPLICATE_VOTER);

@@ -1,0 +1,59 @@
+/**
+ * Finds the cluster id for a voter that has no data and was given no id.
+ *
+ * The voter takes the id of any other voter. Only the voter with the lowest node id creates an id, so there are never two
+ * clusters. It does so once a majority has answered that it has none. This majority has to include the first listed voter, since
+ * earlier releases stored the cluster's data only there.
+ */
+import { hostAndPort } from '../../basics/host-and-port.ts';
+import { sleep } from '../../basics/sleep.ts';
+import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { randomUuid } from '../../wire/uuid.ts';
+import type { StorageOptions } from './cluster-node.ts';
+import { isMajority, type OtherVoter, remindWhile, withOtherVoters } from './other-voters.ts';
+import { unlessGone } from './peers.ts';
+
+/** The error message with which a controller without a cluster id answers DescribeCluster. */
+export const NOT_FORMATTED = 'This controller has no cluster id yet.';
+
+export const DESCRIBE_CONTROLLERS = { includeClusterAuthorizedOperations: false, endpointType: 2 };
+
+const RETRY_MS = 20;
+
+/** Waits for the other voters without a time limit. Rejects with a message for the operator. */
+export function agreedClusterId(options: StorageOptions, voters: readonly ListedVoter[]): Promise<string> {
+  const { settings, world } = options;
+  const nodeId = settings.int('node.id');
+  const lowestId = Math.min(...voters.map(({ id }) => id));
+  const withoutId = new Set([nodeId]);
+  const mayCreate = (): boolean =>
+    nodeId === lowestId && withoutId.has(voters[0]?.id ?? nodeId) && isMajority(withoutId.size, voters);
+  let isOver = false;
+  const ask = async ({ id, peer }: OtherVoter): Promise<string> => {
+    for (;;) {
+      const answer = await unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS));
+      if (answer?.errorCode === ErrorCode.NONE) return answer.clusterId;
+      if (answer !== undefined && answer.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
+        const error = ERROR_NAMES.get(answer.errorCode) ?? answer.errorCode;
+        throw new Error(`controller ${id} did not return the cluster id (${error}): set CLUSTER_ID`);
+      }
+      if (answer?.errorMessage === NOT_FORMATTED) withoutId.add(id);
+      else withoutId.delete(id);
+      if (mayCreate()) return randomUuid(world.random);
+      if (isOver) throw new Error('another controller has returned the cluster id');
+      await sleep(world.clock.steady ?? world.clock, RETRY_MS);
+    }
+  };
+  const reminder = (): string => {
+    const silent = voters.filter(({ id }) => !withoutId.has(id)).map((voter) => `${voter.id}@${hostAndPort(voter)}`);
+    return `this node has no data, and waits for the cluster id from ${silent.join(', ')}: start these controllers, or set the same CLUSTER_ID on all nodes`;
+  };
+  return withOtherVoters(options, voters, async (others) => {
+    try {
+      return await remindWhile(options, Promise.race(others.map(ask)), reminder);
+    } finally {
+      isOver = true;
+    }
+  });
+}

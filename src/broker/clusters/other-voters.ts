@@ -1,0 +1,109 @@
+/** Finds out which voters of the quorum run, while this node starts or stops. */
+import { hostAndPort } from '../../basics/host-and-port.ts';
+import { Peer } from '../../client/connections/peer.ts';
+import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import { pause } from '../../world/pause.ts';
+import type { StorageOptions } from './cluster-node.ts';
+import { controllerConnectionOptions, unlessGone } from './peers.ts';
+
+export interface OtherVoter extends ListedVoter {
+  readonly peer: Peer;
+}
+
+/** Nodes that start together have found each other within this time. */
+const FIRST_REMINDER_MS = 3000;
+const REMINDER_MS = 30_000;
+/** The time between two checks of a node that stops. */
+const CHECK_MS = 100;
+
+export const isMajority = (count: number, voters: readonly unknown[]): boolean => 2 * count > voters.length;
+
+/** The connections close when `use` has finished. */
+export async function withOtherVoters<T>(
+  options: StorageOptions,
+  voters: readonly ListedVoter[],
+  use: (others: readonly OtherVoter[]) => Promise<T>,
+): Promise<T> {
+  const { settings } = options;
+  const timeoutMs = settings.int('controller.quorum.request.timeout.ms');
+  const connection = {
+    ...(await controllerConnectionOptions(options)),
+    requestTimeoutMs: timeoutMs,
+    connectTimeoutMs: timeoutMs,
+  };
+  const others = voters
+    .filter(({ id }) => id !== settings.int('node.id'))
+    .map((voter) => ({ ...voter, peer: new Peer({ ...connection, address: voter }) }));
+  try {
+    return await use(others);
+  } finally {
+    for (const { peer } of others) peer.close();
+  }
+}
+
+async function silentAmong(others: readonly OtherVoter[]): Promise<readonly OtherVoter[]> {
+  const request = { clientSoftwareName: '', clientSoftwareVersion: '' };
+  const answers = await Promise.all(others.map(({ peer }) => unlessGone(peer.request('apiVersions', request, { version: 0 }))));
+  return others.filter((_voter, index) => answers[index] === undefined);
+}
+
+/** Calls `check` after each pause, until `work` has settled or `check` returns true. */
+async function checkWhile(
+  { world: { clock } }: StorageOptions,
+  work: Promise<unknown>,
+  pauseMs: (count: number) => number,
+  check: (isOver: () => boolean) => Promise<boolean>,
+): Promise<void> {
+  let isOver = false;
+  const over = work.then(
+    () => (isOver = true),
+    () => (isOver = true),
+  );
+  for (let count = 0; ; count++) {
+    const pausing = pause(clock.steady ?? clock, pauseMs(count));
+    await Promise.race([over, pausing.over]);
+    pausing.end();
+    if (isOver || (await Promise.race([over, check(() => isOver)]))) return;
+  }
+}
+
+/** Logs the reminder from time to time, until `work` has settled. */
+export async function remindWhile<T>(
+  options: StorageOptions,
+  work: Promise<T>,
+  reminder: () => string | Promise<string>,
+): Promise<T> {
+  const pauseMs = (count: number): number => (count === 0 ? FIRST_REMINDER_MS : REMINDER_MS);
+  await checkWhile(options, work, pauseMs, async (isOver) => {
+    const sentence = await reminder();
+    if (!isOver()) options.loggers.of('kafka.server.BrokerServer').warn(sentence);
+    return false;
+  });
+  return work;
+}
+
+/** Waits for `elected` without a time limit, and logs which voters are missing. */
+export function waitForLeader(options: StorageOptions, voters: readonly ListedVoter[], elected: Promise<void>): Promise<void> {
+  const reminder = async (others: readonly OtherVoter[]): Promise<string> => {
+    if (voters.length === 0) {
+      const servers = options.settings.list('controller.quorum.bootstrap.servers').join();
+      return `this controller is no voter, and waits for the leader of the quorum at ${servers}: start its voters, or format the controllers of a new cluster with --initial-controllers`;
+    }
+    const silent = await silentAmong(others);
+    const names = silent.map((voter) => `${voter.id}@${hostAndPort(voter)}`).join(', ');
+    if (!isMajority(voters.length - silent.length, voters))
+      return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
+    if (silent.length > 0)
+      return `waiting for the controllers to elect a leader: no answer from ${names}; a new or upgraded cluster needs the first controller in controller.quorum.voters`;
+    return 'waiting for the controllers to elect a leader: all of them answer; check that they have the same cluster id, voters and release, and may use CLUSTER_ACTION';
+  };
+  return withOtherVoters(options, voters, (others) => remindWhile(options, elected, () => reminder(others)));
+}
+
+/** Waits for `work`, which needs an active controller, but only while a majority of the voters runs. */
+export function whileMajorityRuns(options: StorageOptions, voters: readonly ListedVoter[], work: Promise<void>): Promise<void> {
+  return withOtherVoters(options, voters, (others) => {
+    const isLost = async (): Promise<boolean> => !isMajority(voters.length - (await silentAmong(others)).length, voters);
+    return checkWhile(options, work, () => CHECK_MS, isLost);
+  });
+}

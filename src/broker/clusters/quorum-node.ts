@@ -1,0 +1,132 @@
+/** Assembles a node that is not the only voter of its quorum: one of several controllers, a broker, or both. */
+import { SettingsError } from '../../config/settings-error.ts';
+import type { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
+import { bootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
+import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
+import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
+import { joinQuorum, registerWithLeader } from '../../host/metadata/quorum-member.ts';
+import { RemoteController } from '../../host/metadata/remote-controller.ts';
+import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
+import { MetadataImage } from '../../machine/metadata/image.ts';
+import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
+import { MetadataReplay } from '../../machine/metadata/replay.ts';
+import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
+import { usesSasl } from '../../wire/security-protocol.ts';
+import { isWildcard, type ListenerConfigs } from '../connections/listener-config.ts';
+import { nodeServices } from '../node-services.ts';
+import { isBroker, isMember } from '../roles.ts';
+import type { DataDirectories } from '../storage/data-directories.ts';
+import { agreedClusterId } from './cluster-id.ts';
+import type { ClusterNode, Listening, StorageOptions } from './cluster-node.ts';
+import type { ControllerListener } from './controller-listener.ts';
+import { runControllerTasks } from './controller-tasks.ts';
+import { lifecycleOf, localHostOfMember, localHostOfVoter } from './member.ts';
+import { waitForLeader, whileMajorityRuns } from './other-voters.ts';
+import { controllerConnectionOptions, peersOf } from './peers.ts';
+import { undoAll, type Undo } from '../undo.ts';
+
+export async function openQuorumNode(
+  options: StorageOptions,
+  listening: Listening,
+  directories: DataDirectories,
+  metadata: MetadataLog,
+): Promise<ClusterNode> {
+  const { settings, world } = options;
+  // The controller listener stays open until a successor is elected, since the election needs this node's vote.
+  const undo: Undo[] = [() => metadata.resign(), () => metadata.stop()];
+  try {
+    listening.turnAwayClients();
+    const memberHost = isMember(settings) ? await localHostOfMember(options) : undefined;
+    const channel = joinQuorum(metadata, await controllerConnectionOptions(options));
+    let lifecycle: BrokerLifecycle | undefined;
+    const brokerEpoch = (): number => lifecycle?.brokerEpoch ?? -1;
+    const timeoutMs = settings.int('request.timeout.ms');
+    const controller = new RemoteController({ metadata, channel, clock: world.clock, brokerEpoch, timeoutMs });
+    undo.push(() => controller.stop());
+    if (memberHost === undefined) {
+      const listener = listenerOf(options, listening);
+      undo.push(() => listener.stop());
+      const endpoint = endpointOf(listener, listening.addresses, metadata);
+      await serveVoters(options, listening, directories, metadata, (services) => listener.serve(services, metadata, endpoint));
+      undo.push(registerWithLeader(metadata, channel.withSeparateConnections(), [endpoint]));
+      runControllerTasks(options, metadata);
+    }
+    const node = { metadata, controller, hold: controller.hold.bind(controller), close: () => undoAll(undo) };
+    if (!isBroker(settings)) return { ...node, serve: () => Promise.resolve() };
+    const localHost = memberHost ?? (await localHostOfVoter(channel));
+    const broker = lifecycleOf(options, listening, { controller, channel, directories, localHost });
+    lifecycle = broker;
+    undo.push(() => broker.kill());
+    await broker.join();
+    const { close, ...peers } = await peersOf(options, controller, (request) => controller.alterPartition(request));
+    undo.push(close);
+    const leave = (): Promise<void> => {
+      const leaving = broker.leave(settings.int('broker.session.timeout.ms'));
+      const voters = votersOf(metadata);
+      return voters.length > 1 ? whileMajorityRuns(options, voters, leaving) : leaving;
+    };
+    return { ...node, ...peers, serve: () => broker.serve(), leave };
+  } catch (error) {
+    await undoAll(undo);
+    throw error;
+  }
+}
+
+export function clusterIdOfVoter(options: StorageOptions, listening: Listening, voters: readonly ListedVoter[]): Promise<string> {
+  return listenerOf(options, listening).withoutClusterId(() => agreedClusterId(options, voters));
+}
+
+function listenerOf({ settings }: StorageOptions, { controller }: Listening): ControllerListener {
+  if (controller !== undefined) return controller;
+  const [name = 'CONTROLLER'] = settings.list('controller.listener.names');
+  throw new SettingsError(
+    `this node is one of several controllers, but has no listener ${name}; add one to listeners, such as ${name}://:9093`,
+  );
+}
+
+function votersOf(metadata: MetadataLog): readonly ListedVoter[] {
+  return metadata
+    .voters()
+    .flatMap(({ voterId, endpoints: [endpoint] }) =>
+      endpoint === undefined ? [] : [{ id: voterId, host: endpoint.host, port: endpoint.port }],
+    );
+}
+
+/** If neither the listener nor `advertised.listeners` has a host, the voters contain the address of this node. */
+function endpointOf({ bound }: ControllerListener, { advertised }: ListenerConfigs, metadata: MetadataLog): ListenerEndpoint {
+  const candidates = [advertised.get(bound.name), bound, votersOf(metadata).find(({ id }) => id === metadata.nodeId)];
+  const known = candidates.find((one) => one !== undefined && !isWildcard(one.host));
+  return { ...bound, host: known?.host ?? 'localhost', port: known?.port || bound.port };
+}
+
+/**
+ * Resolves when this node has the metadata that the quorum has committed. The voters have to talk before they know what is
+ * committed, so the users and ACLs of the whole local log apply until then.
+ */
+async function serveVoters(
+  options: StorageOptions,
+  { authorizers, controller: listener }: Listening,
+  directories: DataDirectories,
+  metadata: MetadataLog,
+  serve: (services: Parameters<ControllerListener['serve']>[0]) => void,
+): Promise<void> {
+  const services = nodeServices(options, { clusterId: directories.clusterId, controller: metadata });
+  const isSecured = authorizers !== undefined || (listener !== undefined && usesSasl(listener.bound.securityProtocol));
+  const image = isSecured ? storedImage(options, directories, metadata) : metadata.image;
+  serve({ ...services, image, authorizer: authorizers?.of(image) });
+  await waitForLeader(options, votersOf(metadata), metadata.caughtUp());
+  if (metadata.failure !== undefined) throw metadata.failure;
+  serve({ ...services, authorizer: authorizers?.following(metadata, directories) });
+}
+
+/** The metadata in the local log, committed or not; in a new cluster, the records with which the directory was formatted. */
+function storedImage({ world: { files } }: StorageOptions, directories: DataDirectories, { log }: MetadataLog): MetadataImage {
+  const stored = log.logEndOffset === 0 ? undefined : readMetadataCopy(files, log.directory).state.committed;
+  if (stored !== undefined && stored.features.size > 0) return stored;
+  const image = new MetadataImage();
+  const replay = new MetadataReplay(image);
+  for (const draft of bootstrapRecords(files, directories.metadata.path, log.directory, 1, false))
+    replay.replay(readMetadataRecord(writeMetadataRecord(draft, 0)), new MetadataChanges());
+  return image;
+}

@@ -1,0 +1,36 @@
+/** The services that do not depend on partitions or coordinators. The handlers of a controller listener need no others. */
+import type { Services } from '../api/context.ts';
+import { ConfigsInForce } from '../config/in-force.ts';
+import { configLayers } from '../config/sources.ts';
+import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
+import type { StorageOptions } from './clusters/cluster-node.ts';
+import { clientQuotasBy } from './quotas.ts';
+
+export function nodeServices(
+  { world, settings, loggers, olderRelease }: StorageOptions,
+  { clusterId, controller, authorizer }: Pick<Services, 'clusterId' | 'controller' | 'authorizer'>,
+) {
+  const { image, nodeId } = controller;
+  return {
+    clock: world.clock,
+    random: world.random,
+    settings,
+    configs: new ConfigsInForce(() => configLayers(image, nodeId, settings)),
+    loggers,
+    clusterId,
+    nodeId,
+    image,
+    controller,
+    authorizer,
+    quotas: clientQuotasBy(controller, settings),
+    supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
+    finalizedFeatures:
+      olderRelease === undefined
+        ? () => reliableFeatures(image, controller.kraftVersion)
+        : () => [...olderRelease.features].map(([name, { max }]) => ({ name, level: max })),
+    addressOf: (host: string) => world.network.addressOf(host),
+    olderRelease,
+  } satisfies Partial<Services>;
+}
+
+export type NodeServices = Pick<Services, keyof ReturnType<typeof nodeServices>>;

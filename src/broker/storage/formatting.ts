@@ -1,0 +1,60 @@
+/** Writes what a new metadata log starts with: bootstrap records, and the voters of a dynamic quorum (KIP-853). */
+import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { snapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
+import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import type { World } from '../../world/world.ts';
+
+export interface InitialVoter extends ListedVoter {
+  readonly directoryId: string;
+}
+
+export interface Formatting {
+  /** Feature levels and users. Without records, the first leader writes its default levels. */
+  readonly records: readonly MetadataRecordDraft[];
+  /** Empty for a controller that joins an existing quorum; undefined if the settings determine the voters. */
+  readonly voters: readonly InitialVoter[] | undefined;
+  /** The name of the voters' controller listener. */
+  readonly listenerName: string;
+}
+
+const BOOTSTRAP_ID = { endOffset: 0, epoch: 0 };
+
+/** `path`: the data directory that will contain the metadata log. */
+export async function writeFormatting(
+  { files, clock }: Pick<World, 'files' | 'clock'>,
+  path: string,
+  { records, voters, listenerName }: Formatting,
+): Promise<void> {
+  const write = (directory: string, kraftVersion: number, named: readonly InitialVoter[]): Promise<void> => {
+    const stored = named.length === 0 ? undefined : named.map((voter) => storedVoter(voter, listenerName));
+    const contents = { id: BOOTSTRAP_ID, lastTimestampMs: 0, kraftVersion, voters: stored, records };
+    return writeSnapshot(files, directory, contents, clock.now());
+  };
+  if (voters !== undefined) {
+    files.makeDirectory(`${path}/${METADATA_DIRECTORY}`);
+    await write(`${path}/${METADATA_DIRECTORY}`, 1, voters);
+  } else if (records.length > 0) {
+    await write(path, 0, []);
+    files.rename(`${path}/${snapshotName(BOOTSTRAP_ID)}`, `${path}/${OLDER_BOOTSTRAP_FILE}`);
+  }
+  await files.syncDirectory(path);
+}
+
+/** Also completes a formatting that a crash has interrupted after `meta.properties` was written. */
+export async function formatIfNew(world: World, path: string, formatting: Formatting): Promise<void> {
+  const { files } = world;
+  const directory = `${path}/${METADATA_DIRECTORY}`;
+  const names = files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);
+  if (names.every((name) => name.endsWith('.part'))) await writeFormatting(world, path, formatting);
+}
+
+function storedVoter({ id, directoryId, host, port }: InitialVoter, name: string) {
+  return {
+    voterId: id,
+    voterDirectoryId: directoryId,
+    endpoints: [{ name, host, port }],
+    kRaftVersionFeature: { minSupportedVersion: 0, maxSupportedVersion: 1 },
+  };
+}

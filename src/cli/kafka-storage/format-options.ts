@@ -1,0 +1,89 @@
+/** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
+import { addressOf, listedVoters } from '../../broker/roles.ts';
+import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
+import { listOfText } from '../../config/list.ts';
+import type { BrokerConfigs } from '../../config/reader.ts';
+import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
+import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import { stringOfUuid, ZERO_UUID } from '../../wire/uuid.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
+import { ToolOptions } from '../kafka-tools/tool-options.ts';
+import { scramUser } from './add-scram.ts';
+import { formatFeatures } from './format-features.ts';
+
+const SHORT: Readonly<Record<string, string>> = {
+  '-t': '--cluster-id',
+  '-c': '--config',
+  '-g': '--ignore-formatted',
+  '-r': '--release-version',
+  '-f': '--feature',
+  '-s': '--standalone',
+  '-N': '--no-initial-controllers',
+  '-I': '--initial-controllers',
+  '-S': '--add-scram',
+};
+
+export const storageOptions = (args: readonly string[]): ToolOptions =>
+  new ToolOptions(
+    args.map((arg) => SHORT[arg] ?? arg),
+    STORAGE_FLAGS.options,
+  );
+
+/** `version` is the name of the metadata.version. `warn` gets the options that have no effect. Throws an Error for the user. */
+export function formattingOf(
+  options: ToolOptions,
+  settings: BrokerConfigs,
+  warn: (sentence: string) => void,
+): Formatting & { readonly version: string } {
+  const { levels, version } = formatFeatures({
+    release: options.value('release-version'),
+    features: options.values('feature'),
+    hasListedVoters: listedVoters(settings).length > 0,
+  });
+  const random = new NodeRandom();
+  const users = options.values('add-scram').map((argument) => scramUser(argument, random));
+  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < FIRST_WITH_SCRAM)
+    throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
+  const voters = votersOf(options, settings, warn);
+  const isDefault = users.length === 0 && voters === undefined && !options.has('release-version') && !options.has('feature');
+  const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
+  const records = isDefault ? [] : [...featureRecords(levels), ...users];
+  return { version, records, voters, listenerName: listenerName.toUpperCase() };
+}
+
+function votersOf(options: ToolOptions, settings: BrokerConfigs, warn: (sentence: string) => void): Formatting['voters'] {
+  options.exclude('initial-controllers', 'standalone', 'no-initial-controllers');
+  options.exclude('standalone', 'no-initial-controllers');
+  if (!settings.list('process.roles').includes('controller')) return undefined;
+  const text = options.value('initial-controllers');
+  if (listedVoters(settings).length > 0) {
+    if (text !== undefined)
+      warn('the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum');
+    return undefined;
+  }
+  if (text !== undefined) return initialVoters(text);
+  const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
+  return options.has('no-initial-controllers') && canJoin ? [] : undefined;
+}
+
+/** Parses a list such as `1@one:9093:JEXY6aqzQY-32P5TStzaFg,2@two:9093:MvDxzVmcRsaTz33bUuRU6A`. */
+function initialVoters(text: string): readonly InitialVoter[] {
+  const entries = listOfText(text).filter((entry) => entry !== '');
+  const voters = entries.map(initialVoter).sort((a, b) => a.id - b.id);
+  if (voters.length === 0) throw new Error('The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...');
+  const repeated = voters.find(({ id }, index) => id === voters[index + 1]?.id);
+  if (repeated === undefined) return voters;
+  throw new Error(`The initial controllers name node ${repeated.id} twice; give each controller its own id`);
+}
+
+function initialVoter(entry: string): InitialVoter {
+  const [, id, server = '', directory = ''] = /^(\d+)@(.+):([\w-]{22})(?:==)?$/.exec(entry) ?? [];
+  const address = addressOf(server);
+  // The last character has four unused bits, which Apache Kafka ignores as well.
+  const directoryId = id === undefined ? ZERO_UUID : stringOfUuid(Buffer.from(directory, 'base64url'));
+  if (address !== undefined && directoryId !== ZERO_UUID) return { id: Number(id), ...address, directoryId };
+  throw new Error(
+    `'${entry}' is not an initial controller; write ID@HOST:PORT:DIRECTORY_ID, with an id from kafka-storage random-uuid`,
+  );
+}

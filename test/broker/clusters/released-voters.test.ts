@@ -1,0 +1,73 @@
+/**
+ * Clusters that the release 98233ab ran with three listed voters, without CLUSTER_ID. Only the first listed voter was a controller.
+ *
+ * In `combined`, the voters are listed as 1, 2, 3. Node 1 created the topic `late` after the others had stopped, so their copies of
+ * the metadata log lack it. In `dedicated`, they are listed as 3, 1, 2, the controllers 1 and 2 have no data, and node 4 is the broker.
+ */
+import { execFileSync } from 'node:child_process';
+import { expect } from 'chai';
+import { readMetaProperties } from '../../../src/log/meta-properties.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { NodeFiles } from '../../../src/world/node-files.ts';
+import { COMBINED, found, VotingCluster } from '../../support/voting-cluster.ts';
+
+const RELEASED = {
+  combined: { roles: COMBINED, listed: [1, 2, 3] },
+  dedicated: { roles: { 1: 'controller', 2: 'controller', 3: 'controller', 4: 'broker' }, listed: [3, 1, 2] },
+};
+
+describe('A cluster of an earlier release with three listed voters', () => {
+  let cluster: VotingCluster;
+  afterEach(() => cluster.end());
+
+  /** Returns the cluster id. */
+  async function unpack(kind: keyof typeof RELEASED, clusterId?: () => string): Promise<string> {
+    const { roles, listed } = RELEASED[kind];
+    const variables = () => ({ ...cluster.staticVoters(listed), CLUSTER_ID: clusterId?.() ?? '' });
+    cluster = await VotingCluster.of({ roles, variables });
+    execFileSync('tar', ['xzf', 'test/fixtures/voters-98233ab.tar.gz', '-C', cluster.folder, '--strip-components=1', kind]);
+    return readMetaProperties(new NodeFiles(), cluster.dataDir(listed[0] ?? 0))?.clusterId ?? '';
+  }
+
+  async function expectEverything(clusterId: string, firstListed: number): Promise<void> {
+    expect([...cluster.running.values()].map((node) => node.clusterId)).to.deep.equal(cluster.ids.map(() => clusterId));
+    await cluster.everywhere(({ topicsByName }) => topicsByName.has('late'));
+    expect(await cluster.values('late', 0)).to.deep.equal(['last word']);
+    for (const index of [0, 1, 2])
+      expect(await cluster.values('orders', index)).to.deep.equal([`order ${index}`, `order ${index + 3}`]);
+    await cluster.kill(firstListed);
+    expect(await cluster.createTopic('afterwards', 1, 1)).to.equal(ErrorCode.NONE);
+    expect(cluster.warnings.filter((line) => /fatal|stray/.test(line))).to.deep.equal([]);
+  }
+
+  const isWaiting = (id: number): boolean => cluster.warnings.some((line) => new RegExp(`^${id}: .*wait`).test(line));
+
+  for (const kind of ['combined', 'dedicated'] as const) {
+    const [first = 0, second = 0, third = 0] = RELEASED[kind].listed;
+    const brokers = kind === 'dedicated' ? [4] : [];
+
+    it(`keeps everything if all ${kind} nodes are upgraded at once`, async () => {
+      const clusterId = await unpack(kind);
+      await cluster.start(...cluster.ids);
+      await expectEverything(clusterId, first);
+    });
+
+    it(`keeps everything if the first of the ${kind} nodes is upgraded first`, async () => {
+      const clusterId = await unpack(kind);
+      await cluster.start(first, third, ...brokers);
+      await cluster.start(second);
+      await expectEverything(clusterId, first);
+    });
+
+    for (const isGiven of kind === 'dedicated' ? [false, true] : [false]) {
+      it(`elects no leader until the first of the ${kind} nodes runs${isGiven ? ', with CLUSTER_ID' : ''}`, async () => {
+        const clusterId: string = await unpack(kind, () => (isGiven ? clusterId : ''));
+        const others = cluster.start(second, third);
+        await found(() => cluster.running.size > 0 || (isWaiting(second) && isWaiting(third)));
+        expect([...cluster.running.keys()]).to.deep.equal([]);
+        await Promise.all([others, cluster.start(first, ...brokers)]);
+        await expectEverything(clusterId, first);
+      });
+    }
+  }
+});
