@@ -1,6 +1,6 @@
 /** Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start and end. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { mayStand, maySupport, releaseIfFounder } from './founder.ts';
+import { lacksLeaderChange, mayStand, maySupport, releaseIfFounder } from './founder.ts';
 import { ACCEPTED, addressIn, type Answer, backOff, laneTo, otherVoters, send } from './lanes.ts';
 import type {
   BeginQuorumEpochRequest,
@@ -8,14 +8,13 @@ import type {
   EpochEnd,
   QuorumResponse,
   ReplicaKey,
+  Voter,
   VoteRequest,
 } from './messages.ts';
-import { type Lane, lead, matches, type Quorum, voteForSelf, votersOf } from './quorum.ts';
+import { isVoter, type Lane, lead, matches, type Quorum, voteForSelf, votersOf } from './quorum.ts';
 import { become, electionBackoffMs, electionTimeoutMs, logEndOf, observe, roundTripMs } from './roles.ts';
 
 const compare = (a: EpochEnd, b: EpochEnd): number => a.epoch - b.epoch || a.endOffset - b.endOffset;
-
-const keyOf = ({ id, directoryId }: ReplicaKey): ReplicaKey => ({ id, directoryId });
 
 const isForThisNode = (q: Quorum, voter: ReplicaKey): boolean => voter.id < 0 || matches(voter, q.options.self);
 
@@ -54,7 +53,7 @@ function grantsVote(q: Quorum, request: VoteRequest): boolean {
   if (q.leaderId >= 0) return false;
   if (q.votedFor !== undefined) return matches(q.votedFor, request.candidate);
   if (compare(request.logEnd, logEndOf(q)) < 0 || !maySupport(q, request)) return false;
-  q.votedFor = keyOf(request.candidate);
+  q.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
   q.unstored = 'urgent';
   become(q, 'unattached', electionTimeoutMs(q));
   return true;
@@ -68,20 +67,19 @@ export function campaign(q: Quorum): void {
     become(q, 'candidate', electionTimeoutMs(q));
   }
   if (q.role === 'candidate' && hasMajority(q)) return lead(q, grantingIds(q));
-  const { epoch } = q;
-  const candidate = keyOf(q.options.self);
-  const isPreVote = q.role === 'prospective';
-  for (const voter of otherVoters(q)) {
-    if (q.answers.has(voter.id)) continue;
-    send(q, addressIn(q, voter.endpoints), {
-      kind: 'vote',
-      epoch,
-      candidate,
-      voter: keyOf(voter),
-      logEnd: logEndOf(q),
-      isPreVote,
-    });
-  }
+  for (const voter of otherVoters(q)) if (!q.answers.has(voter.id)) askForVote(q, voter);
+}
+
+function askForVote(q: Quorum, voter: Voter): void {
+  const { epoch, role, options } = q;
+  const isPreVote = role !== 'candidate';
+  send(q, addressIn(q, voter.endpoints), { kind: 'vote', epoch, candidate: options.self, voter, logEnd: logEndOf(q), isPreVote });
+}
+
+/** A leader refuses a pre-vote and is not disturbed by it. A controller of an earlier release does not answer at all. */
+export function probeLeader(q: Quorum): void {
+  if (!lacksLeaderChange(q) || q.electedEpoch === q.epoch || !isVoter(q)) return;
+  for (const voter of otherVoters(q)) if (voter.id === q.leaderId) askForVote(q, voter);
 }
 
 const grantingIds = (q: Quorum): number[] =>
@@ -97,7 +95,7 @@ export function countVote(q: Quorum, lane: Lane, request: VoteRequest, response:
   const isAnswer = response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
   const isGranted = isAnswer && response.isGranted === true;
   if (isGranted) releaseIfFounder(q, id);
-  else backOff(q, lane);
+  if (!isGranted || q.role === 'follower') backOff(q, lane);
   if (request.epoch !== q.epoch || q.role !== (request.isPreVote ? 'prospective' : 'candidate')) return;
   if (isGranted) q.answers.set(id, true);
   else if (isAnswer && !request.isPreVote) {

@@ -21,14 +21,16 @@ export function releaseIfFounder(q: Quorum, voterId: number): void {
   if (voterId === q.founderId && voterId !== q.options.self.id) release(q);
 }
 
-/** Called when the log agrees with the leader's. A record of an elected leader comes after all of the founder's records. */
+/** Called when a follower's log has changed. A record of an elected leader comes after all of the founder's records. */
 export function releaseIfJoined(q: Quorum): void {
   if (q.founderId < 0) return;
-  const { voters, leaderChangeVoterIds, lastEpoch } = q.log;
-  // A snapshot has no LeaderChange record, so the leader's own messages have to show that it was elected.
-  const isElected = leaderChangeVoterIds.length === 0 && (q.electedEpoch === q.epoch || q.leaderId !== q.founderId);
-  if (voters !== undefined || leaderChangeVoterIds.length > 1 || (isElected && lastEpoch === q.epoch)) release(q);
+  const { voters, leaderChangeVoterIds } = q.log;
+  if (voters !== undefined || leaderChangeVoterIds.length > 1 || (lacksLeaderChange(q) && q.electedEpoch === q.epoch)) release(q);
 }
+
+/** A snapshot has no LeaderChange record, so the leader has to show that it was elected: by any message about an election. */
+export const lacksLeaderChange = ({ founderId, log, epoch }: Quorum): boolean =>
+  founderId >= 0 && log.lastEpoch === epoch && log.leaderChangeVoterIds.length === 0;
 
 function release(q: Quorum): void {
   q.founderId = -1;

@@ -33,7 +33,7 @@ export function answerFetch(q: Quorum, requestId: number, request: FetchRequest,
   const errorCode = isValid ? leaderError(q, epoch) : ErrorCode.INVALID_REQUEST;
   const { leadership } = q;
   if (errorCode !== ErrorCode.NONE || leadership === undefined) return { errorCode };
-  const progress = noteContact(q, leadership, request.replica);
+  const progress = noteContact(q, leadership, request.replica, logEnd.endOffset);
   const correction = correctionOf(q, logEnd);
   if (correction !== undefined) return { errorCode, highWatermark: leaderHighWatermark(q), ...correction };
   if (progress !== undefined) noteFetch(progress, logEnd.endOffset, q.log.endOffset, timeMs);
@@ -64,15 +64,17 @@ function correctionOf({ log }: Quorum, { epoch, endOffset }: EpochEnd): Pick<Ans
 }
 
 /** Returns undefined for a client that is no replica. */
-function noteContact(q: Quorum, leadership: Leadership, { id, directoryId }: ReplicaKey): Progress | undefined {
+function noteContact(q: Quorum, leadership: Leadership, { id, directoryId }: ReplicaKey, asked: number): Progress | undefined {
   if (id < 0 || id === q.options.self.id) return undefined;
   const known = leadership.replicas.find((replica) => replica.id === id && replica.directoryId === directoryId);
   if (known !== undefined) {
-    known.contactMs = q.nowMs;
+    // A replica that asks for the same data again gets no responses. It must not keep a leader in office that cannot commit.
+    if (asked !== known.asked || asked === q.log.endOffset) known.contactMs = q.nowMs;
+    known.asked = asked;
     return known;
   }
   const unknown = { endOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1, leaderEndOffsetAtFetch: Infinity };
-  const added = { id, directoryId, contactMs: q.nowMs, ...unknown };
+  const added = { id, directoryId, contactMs: q.nowMs, asked, ...unknown };
   // A static voter with a new directory no longer has what the old one had.
   const voter = votersOf(q).find((one) => matches(one, added));
   const isKept = (old: Progress): boolean => q.nowMs - old.contactMs < OBSERVED_MS && !(voter && matches(voter, old));
@@ -88,9 +90,9 @@ function noteFetch(progress: Progress, fetchOffset: number, leaderEndOffset: num
   progress.endOffset = fetchOffset;
 }
 
-export function answerFetchSnapshot(q: Quorum, { epoch, replica }: FetchSnapshotRequest): Answer {
+export function answerFetchSnapshot(q: Quorum, { epoch, replica, position }: FetchSnapshotRequest): Answer {
   const errorCode = leaderError(q, epoch);
-  if (errorCode === ErrorCode.NONE && q.leadership !== undefined) noteContact(q, q.leadership, replica);
+  if (errorCode === ErrorCode.NONE && q.leadership !== undefined) noteContact(q, q.leadership, replica, -1 - position);
   return { errorCode };
 }
 

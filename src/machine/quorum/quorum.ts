@@ -9,8 +9,10 @@ import type { Endpoint, EpochEnd, FetchRequest, Leader, QuorumRequest, ReplicaKe
 /** What the leader knows about a replica that has fetched in its epoch. */
 export interface Progress extends ReplicaKey {
   endOffset: number;
-  /** Monotonic time of the last Fetch or FetchSnapshot. */
+  /** Monotonic time of the last request that showed that the replica follows. */
   contactMs: number;
+  /** The offset in its last Fetch, or -1 - the position in its last FetchSnapshot. */
+  asked: number;
   lastFetchMs: number;
   lastCaughtUpMs: number;
   leaderEndOffsetAtFetch: number;

@@ -2,7 +2,15 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Instant } from '../machine.ts';
 import type { QuorumEffect, QuorumInput } from './contract.ts';
-import { answerBeginQuorumEpoch, answerEndQuorumEpoch, answerVote, assumePreVote, campaign, countVote } from './election.ts';
+import {
+  answerBeginQuorumEpoch,
+  answerEndQuorumEpoch,
+  answerVote,
+  assumePreVote,
+  campaign,
+  countVote,
+  probeLeader,
+} from './election.ts';
 import { fetchFailed, finishWrite, keepFetching, takeFetched } from './follower.ts';
 import { addressIn, type Answer, backOff, isSameAddress, otherVoters, reply, wakeAt } from './lanes.ts';
 import {
@@ -88,7 +96,7 @@ function settle(q: Quorum, input: Extract<QuorumInput, { kind: 'response' | 'fai
   if (request.kind === 'vote' && input.lacksPreVote === true) assumePreVote(q, request);
   // A node that stops does not wait for a voter that is down.
   else if (request.kind === 'endQuorumEpoch' && q.isStopping) noteTold(q, lane);
-  else if (request.kind === 'updateRaftVoter') lane.readyAtMs = q.nowMs + announceIntervalMs(q);
+  else if (q.role === 'follower') lane.readyAtMs = q.nowMs + announceIntervalMs(q);
 }
 
 function takeResponse(q: Quorum, lane: Lane, request: QuorumRequest, response: QuorumResponse): void {
@@ -127,5 +135,6 @@ function act(q: Quorum): void {
   if (q.leadership !== undefined) keepLeading(q, q.leadership);
   if (q.role === 'resigned') handOver(q);
   if (q.role === 'follower' || q.role === 'unattached' || q.role === 'prospective') keepFetching(q);
+  if (q.role === 'follower') probeLeader(q);
   wakeAt(q, q.deadlineMs);
 }

@@ -1,0 +1,43 @@
+/** Simulates quorums. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds from `SEED` on. */
+import { expect } from 'chai';
+import { THOROUGH } from '../../support/property.ts';
+import { MISTAKES } from './mistakes.ts';
+import { simulateQuorum } from './simulation.ts';
+
+const FIRST = Number(process.env['SEED'] ?? 1);
+const USUAL_SEEDS = THOROUGH ? 20_000 : 200;
+const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
+const SEEDS_PER_TEST = 1000;
+const MAX_SEEDS_PER_MISTAKE = 5000;
+
+describe('a simulated quorum', function () {
+  this.timeout(600_000);
+
+  for (let first = FIRST; first < FIRST + SEEDS; first += SEEDS_PER_TEST) {
+    const last = Math.min(FIRST + SEEDS, first + SEEDS_PER_TEST) - 1;
+    it(`has one leader in each epoch, keeps what is committed and recovers, with seeds ${first} to ${last}`, () => {
+      for (let seed = first; seed <= last; seed++) {
+        const { committed } = simulateQuorum(seed, process.env['TRACE'] === '1' ? console.log : undefined);
+        expect(committed, `SEED=${seed}`).to.be.greaterThan(0);
+      }
+    });
+  }
+
+  it('takes the same steps for the same seed', () => {
+    const traceOf = (): string[] => {
+      const lines: string[] = [];
+      simulateQuorum(FIRST, (line) => lines.push(line));
+      return lines;
+    };
+    expect(traceOf()).to.deep.equal(traceOf());
+  });
+
+  for (const { name, breaks, machine } of MISTAKES) {
+    it(`reveals a planted mistake: ${name}`, () => {
+      const search = (): void => {
+        for (let seed = 1; seed <= MAX_SEEDS_PER_MISTAKE; seed++) simulateQuorum(seed, undefined, machine);
+      };
+      expect(search).to.throw(breaks);
+    });
+  }
+});
