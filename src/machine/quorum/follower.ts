@@ -51,6 +51,8 @@ export function fetchFailed(q: Quorum, lane: Lane): void {
   if (q.role !== 'follower' || !isSameAddress(lane.to, leaderAddress(q))) return;
   if (q.contact !== 'lost') q.deadlineMs = Math.min(q.deadlineMs, q.nowMs + jittered(q, roundTripMs(q)));
   q.contact = 'lost';
+  // A bootstrap address may lead to another node with the next connection.
+  q.leaderAddress = undefined;
 }
 
 export function takeFetched(q: Quorum, lane: Lane, request: FetchRequest | FetchSnapshotRequest, response: QuorumResponse): void {
@@ -86,7 +88,8 @@ function takeRecords(q: Quorum, { diverging, snapshot, hasRecords, highWatermark
 function truncationOffset(q: Quorum, diverging: EpochEnd): number {
   const own = q.log.endOffsetForEpoch(diverging.epoch);
   const offset = own.leaderEpoch < 0 ? diverging.endOffset : Math.min(diverging.endOffset, own.endOffset);
-  checkKept(q, offset);
+  // If no record can be removed, the snapshot itself has an epoch that the leader's log lacks.
+  checkKept(q, Math.min(offset, q.log.endOffset - 1));
   return offset;
 }
 

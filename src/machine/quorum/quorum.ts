@@ -129,9 +129,10 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
   };
 }
 
-function founderOf({ self, staticVoters }: QuorumOptions, log: QuorumLog, storedIds: readonly number[]): number {
+function founderOf({ self, isController, staticVoters }: QuorumOptions, log: QuorumLog, storedIds: readonly number[]): number {
   const loggedIds = log.leaderChangeVoterIds;
-  if (log.voters !== undefined || staticVoters.length < 2 || storedIds.length > 1 || loggedIds.length > 1) return -1;
+  if (!isController || log.voters !== undefined || staticVoters.length < 2) return -1;
+  if (storedIds.length > 1 || loggedIds.length > 1) return -1;
   const id = loggedIds[0] ?? storedIds[0] ?? staticVoters[0]?.id ?? -1;
   return id === self.id && log.endOffset === 0 ? -1 : id;
 }

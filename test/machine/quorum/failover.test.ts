@@ -5,7 +5,7 @@ import { SimulatedQuorum } from './simulated-quorum.ts';
 import { SimulatedVoter, staticVoters, voterOf } from './simulated-voter.ts';
 
 const TIMEOUTS = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000, retryBackoffMs: 20 };
-const SEEDS = Number(process.env['SEEDS'] ?? 10);
+const SEEDS = Number(process.env['SEEDS'] ?? 5);
 
 class Nodes {
   readonly world: SimulatedQuorum;

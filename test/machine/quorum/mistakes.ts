@@ -7,6 +7,8 @@ export interface Mistake {
   readonly name: string;
   /** The invariants that it may be seen to break. */
   readonly breaks: RegExp;
+  /** For a mistake that few seeds reveal, the search starts at one that did. */
+  readonly firstSeed?: number;
   readonly machine: typeof step;
 }
 
@@ -37,6 +39,7 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     name: 'a commit of records from an older epoch',
+    firstSeed: 892,
     breaks: /Q[45]/,
     machine: (q, input, now) => {
       if (q.leadership !== undefined) Object.assign(q.leadership, { startOffset: 0 });

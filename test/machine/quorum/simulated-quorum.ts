@@ -39,7 +39,8 @@ export class SimulatedQuorum {
   readonly receivers = new Map<number, (call: Call) => void>();
   readonly conditions: Conditions = {
     accidentsOneIn: 0,
-    crashesOneIn: 0, killsNewLeaders: false,
+    crashesOneIn: 0,
+    killsNewLeaders: false,
     maxLatencyMs: 2,
     maxSyncMs: 5,
     maxRecordsPerFetch: 100,

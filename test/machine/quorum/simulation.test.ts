@@ -32,10 +32,10 @@ describe('a simulated quorum', function () {
     expect(traceOf()).to.deep.equal(traceOf());
   });
 
-  for (const { name, breaks, machine } of MISTAKES) {
+  for (const { name, breaks, firstSeed = 1, machine } of MISTAKES) {
     it(`reveals a planted mistake: ${name}`, () => {
       const search = (): void => {
-        for (let seed = 1; seed <= MAX_SEEDS_PER_MISTAKE; seed++) simulateQuorum(seed, undefined, machine);
+        for (let seed = firstSeed; seed < firstSeed + MAX_SEEDS_PER_MISTAKE; seed++) simulateQuorum(seed, undefined, machine);
       };
       expect(search).to.throw(breaks);
     });

@@ -193,8 +193,8 @@ function changeVoters(leader: SimulatedVoter, node: SimulatedVoter): void {
   const voters = votersOf(quorum);
   const others = voters.filter(({ id }) => id !== node.id);
   if (others.length === voters.length) leader.append([...voters, node.settings.self]);
-  // A leader that removes itself from two voters and then crashes leaves a quorum that cannot elect, as SPEC.md says.
-  else if (others.length > (node === leader ? 1 : 0)) leader.append(others);
+  // A crash while one of two voters is removed may leave a quorum that cannot elect, as SPEC.md says.
+  else if (others.length > 1) leader.append(others);
 }
 
 /** The other nodes stay as the faults have left them, or go down. */
