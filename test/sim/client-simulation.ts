@@ -78,14 +78,15 @@ export async function simulateIsolatedBroker(seed: number, showTrace = false): P
 }
 
 async function isolate(world: ClientWorld): Promise<void> {
-  const { scheduler, brokers, controller } = world;
+  const { scheduler, brokers, controllers } = world;
   await world.until(() => brokers.every(({ state }) => state === 'up'));
   world.topicCreated((await createTopicInCluster(new RoutedClient(world, 'admin'), TOPIC, brokers.length)).partitions);
   const endMs = scheduler.nowMs + 4000;
   const writing = new Writers(world, false).run('writer', false, () => scheduler.nowMs > endMs);
   await scheduler.sleep(1000);
   // Clients ask the first bootstrap server first.
-  const [isolated, ...others] = [...brokers, controller];
+  const [isolated, ...others] = [...brokers, ...controllers];
+  demand(isolated !== undefined, () => 'the cluster has no nodes');
   for (const other of others) {
     world.cut(isolated, other, FOR_GOOD_MS);
     world.cut(other, isolated, FOR_GOOD_MS);

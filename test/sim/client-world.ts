@@ -67,7 +67,7 @@ export class ClientWorld extends ClusterWorld {
   }
 
   protected override settingsOf(id: number): Readonly<Record<string, string>> {
-    if (!this.usesSasl || id === this.controller.id) return {};
+    if (!this.usesSasl || this.controllers.some((node) => node.id === id)) return {};
     const login = 'org.apache.kafka.common.security.plain.PlainLoginModule';
     return {
       listeners: `PLAINTEXT://127.0.0.1:${portOf(id)},SASL_PLAINTEXT://127.0.0.1:${portOf(id) + SASL_PORTS}`,

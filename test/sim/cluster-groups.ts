@@ -114,7 +114,7 @@ async function scenario(world: GroupsWorld, random: SeededRandom): Promise<void>
 
 /** Starts all nodes. Then checks that every group has a coordinator, which returns all committed offsets. */
 async function checkAll(world: GroupsWorld, targets: readonly Target[]): Promise<void> {
-  for (const node of [world.controller, ...world.brokers]) if (node.state === 'down') node.start();
+  for (const node of world.nodes) if (node.state === 'down') node.start();
   await world.until(() => world.isWhole);
   const client = new RoutedClient(world, 'last');
   const endsAtMs = world.scheduler.nowMs + LOAD_TIMEOUT_MS;

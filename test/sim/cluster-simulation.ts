@@ -6,7 +6,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { administrateCluster } from './cluster-admin.ts';
 import { ClusterClient, type ClusterTarget, EARLIEST, fetchFrom, offsetAt, readFromCluster } from './cluster-clients.ts';
 import { produceToCluster } from './cluster-producer.ts';
-import { ClusterWorld, MIN_INSYNC_REPLICAS } from './cluster-world.ts';
+import { ClusterWorld, type Layout, MIN_INSYNC_REPLICAS } from './cluster-world.ts';
 import { PartitionModel, type SeenRecord } from './partition-model.ts';
 import { runCluster } from './run.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -22,9 +22,9 @@ export interface ClusterOutcome {
 
 const TOPIC = 'orders';
 
-export async function simulateCluster(seed: number, showTrace = false): Promise<ClusterOutcome> {
+export async function simulateCluster(seed: number, showTrace = false, layout?: Layout): Promise<ClusterOutcome> {
   const random = new SeededRandom(seed ^ 0x2c1b_3c6d);
-  const world = new ClusterWorld(seed, {}, showTrace, true);
+  const world = new ClusterWorld(seed, {}, showTrace, true, layout);
   const targets: ClusterTarget[] = [];
   await runCluster(world, scenario(world, random, targets));
   const acknowledged = targets.reduce((sum, { model }) => sum + model.acknowledged, 0);
@@ -77,8 +77,8 @@ export async function injectClusterFaults(world: ClusterWorld, random: SeededRan
   for (let i = 0; i < times; i++) {
     await world.scheduler.sleep(random.between(1, random.oneIn(4) ? 3000 : 300), 'fault');
     if (isOver()) return;
-    const node = random.oneIn(8) ? world.controller : random.pick(world.brokers);
-    const other = random.pick([world.controller, ...world.brokers]);
+    const node = random.pick(random.oneIn(world.controllers.length > 1 ? 2 : 8) ? world.controllers : world.brokers);
+    const other = random.pick(world.nodes);
     const back = (): void => laterBack(world, node, random.below(random.oneIn(3) ? 3000 : 300));
     switch (random.below(12)) {
       case 0:

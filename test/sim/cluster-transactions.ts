@@ -153,7 +153,7 @@ async function audit(
 
 /** Starts all nodes, and waits until every transaction has ended. Returns the states of all transactional ids. */
 async function restOfAll(world: TransactionsWorld, client: RoutedClient): Promise<string> {
-  for (const node of [world.controller, ...world.brokers]) if (node.state === 'down') node.start();
+  for (const node of world.nodes) if (node.state === 'down') node.start();
   await world.until(() => world.isWhole);
   const sinceMs = world.scheduler.wallMs();
   const all: string[] = [];

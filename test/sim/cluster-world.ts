@@ -1,5 +1,5 @@
 /**
- * A simulated cluster in one process: a controller, brokers, their network, and faults.
+ * A simulated cluster in one process: controllers, brokers, their network, and faults.
  *
  * Brokers acknowledge records before they sync them. A record that all replicas have acknowledged must survive power failures, as
  * long as fewer than min.insync.replicas brokers have lost data without returning to the ISR. `die` refuses faults beyond that
@@ -10,6 +10,8 @@ import type { Partition } from '../../src/partition/partition.ts';
 import { ClusterAuditor } from './cluster-auditor.ts';
 import { FakeNetwork } from './fake-network.ts';
 import type { Link, LinkWorld } from './link.ts';
+import { MetadataAuditor } from './metadata-auditor.ts';
+import { controllerPortOf } from './process-network.ts';
 import { type ClockError, EXACT, Scheduler } from './scheduler.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { LIKE, type NodeWorld, SimulatedNode } from './simulated-node.ts';
@@ -18,6 +20,7 @@ import { demand } from './violation.ts';
 
 export const MIN_INSYNC_REPLICAS = 2;
 const CONTROLLER_ID = 100;
+const CONTROLLERS = [CONTROLLER_ID, 101, 102] as const;
 const BROKERS = [1, 2, 3] as const;
 export const portOf = (id: number): number => 9000 + id;
 
@@ -27,6 +30,19 @@ const TIMES = {
   'replica.lag.time.max.ms': '1500',
   'request.timeout.ms': '4000',
 };
+
+const QUORUM_TIMES = {
+  'controller.quorum.election.timeout.ms': '400',
+  'controller.quorum.election.backoff.max.ms': '400',
+  'controller.quorum.fetch.timeout.ms': '800',
+  'controller.quorum.request.timeout.ms': '800',
+};
+
+/** Several controllers do not make up a cluster id if they are given one. */
+const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
+
+/** All layouts but the last have three brokers. */
+export type Layout = 'one controller' | 'three controllers' | 'combined nodes' | 'only controllers';
 
 /** Longer than a request timeout plus a broker session timeout. */
 const RECOVERY_TIMEOUT_MS = 60_000;
@@ -49,8 +65,11 @@ export class ClusterWorld implements NodeWorld {
   readonly trace: Trace;
   readonly scheduler: Scheduler;
   readonly network: FakeNetwork;
-  readonly controller: SimulatedNode;
+  readonly controllers: readonly SimulatedNode[];
   readonly brokers: readonly SimulatedNode[];
+  /** Every node once, the controllers first. */
+  readonly nodes: readonly SimulatedNode[];
+  readonly metadataAuditor = new MetadataAuditor();
   readonly links = new Set<Link>();
   readonly events = new Map<string, number>();
   readonly callers = new Map<number, number>();
@@ -65,7 +84,13 @@ export class ClusterWorld implements NodeWorld {
   private readonly behind = new Set<SimulatedNode>();
   private hasLost = false;
 
-  constructor(seed: number, settings: Readonly<Record<string, string>> = {}, showTrace = false, doClocksDiffer = false) {
+  constructor(
+    seed: number,
+    settings: Readonly<Record<string, string>> = {},
+    showTrace = false,
+    doClocksDiffer = false,
+    layout: Layout = 'one controller',
+  ) {
     this.seed = seed;
     this.random = new SeededRandom(seed);
     this.trace = new Trace(showTrace);
@@ -85,28 +110,47 @@ export class ClusterWorld implements NodeWorld {
           'node.id': `${id}`,
           'controller.listener.names': 'CONTROLLER',
           ...TIMES,
+          ...(layout !== 'one controller' && QUORUM_TIMES),
           ...settings,
           ...own,
           ...this.settingsOf(id),
         }),
-        clusterId: () => (id === CONTROLLER_ID ? undefined : this.clusterId),
+        clusterId: () => this.clusterId,
       });
-    this.controller = node(CONTROLLER_ID, {
+    const isCombined = layout === 'combined nodes';
+    const addressOf = (id: number): string => `127.0.0.1:${isCombined ? controllerPortOf(portOf(id)) : portOf(id)}`;
+    const voters = {
+      'controller.quorum.voters': (isCombined ? BROKERS : CONTROLLERS).map((id) => `${id}@${addressOf(id)}`).join(),
+    };
+    const controller = (id: number) => ({
       'process.roles': 'controller',
-      listeners: `CONTROLLER://127.0.0.1:${portOf(CONTROLLER_ID)}`,
-      // The controller stores this value on its first startup, as a config of the whole cluster (KIP-966).
+      listeners: `CONTROLLER://${addressOf(id)}`,
+      // The first controller stores this value, as a config of the whole cluster (KIP-966).
       'min.insync.replicas': `${MIN_INSYNC_REPLICAS}`,
+      ...(layout !== 'one controller' && voters),
     });
-    this.brokers = BROKERS.map((id) =>
-      node(id, {
-        'process.roles': 'broker',
-        listeners: `PLAINTEXT://127.0.0.1:${portOf(id)}`,
-        'controller.quorum.bootstrap.servers': `127.0.0.1:${portOf(CONTROLLER_ID)}`,
-        'auto.create.topics.enable': 'false',
-        // In older releases, each broker has its own value.
-        ...(LIKE !== undefined && { 'min.insync.replicas': `${MIN_INSYNC_REPLICAS}` }),
-      }),
-    );
+    const broker = (id: number) => ({
+      'process.roles': 'broker',
+      listeners: `PLAINTEXT://127.0.0.1:${portOf(id)}`,
+      'auto.create.topics.enable': 'false',
+      // In older releases, each broker has its own value.
+      ...(LIKE !== undefined && { 'min.insync.replicas': `${MIN_INSYNC_REPLICAS}` }),
+    });
+    if (layout !== 'one controller') this.clusterId = CLUSTER_ID;
+    if (isCombined) {
+      const both = (id: number) => ({
+        'process.roles': 'broker,controller',
+        listeners: `${broker(id).listeners},${controller(id).listeners}`,
+      });
+      this.brokers = BROKERS.map((id) => node(id, { ...controller(id), ...broker(id), ...both(id) }));
+      this.controllers = this.brokers;
+    } else {
+      const ids = layout === 'one controller' ? [CONTROLLER_ID] : CONTROLLERS;
+      const servers = { 'controller.quorum.bootstrap.servers': ids.map(addressOf).join() };
+      this.controllers = ids.map((id) => node(id, controller(id)));
+      this.brokers = layout === 'only controllers' ? [] : BROKERS.map((id) => node(id, { ...broker(id), ...servers }));
+    }
+    this.nodes = [...new Set([...this.controllers, ...this.brokers])];
   }
 
   /** Settings that a simulation adds for one node. */
@@ -137,13 +181,14 @@ export class ClusterWorld implements NodeWorld {
   }
 
   start(): void {
-    this.controller.start();
+    for (const controller of this.controllers) controller.start();
     void this.supervise(this.startBrokers());
   }
 
   private async startBrokers(): Promise<void> {
-    await this.until(() => this.controller.state === 'up');
-    this.clusterId = this.controller.broker?.services.clusterId;
+    const [controller] = this.controllers;
+    await this.until(() => this.clusterId !== undefined || controller?.state === 'up');
+    this.clusterId ??= controller?.broker?.services.clusterId;
     for (const broker of this.brokers) broker.start();
   }
 
@@ -157,8 +202,11 @@ export class ClusterWorld implements NodeWorld {
     return { scheduler, network, trace, links, port, fail: (error) => this.fail(error) };
   }
 
+  /** The newest image of any node. Undefined while no controller runs. */
   get image(): MetadataImage | undefined {
-    return this.controller.broker?.services.image;
+    if (this.controllers.every(({ broker }) => broker === undefined)) return undefined;
+    const images = this.nodes.flatMap(({ broker }) => broker?.services.image ?? []);
+    return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest));
   }
 
   reaches(from: number, port: number): boolean {
@@ -213,7 +261,7 @@ export class ClusterWorld implements NodeWorld {
 
   /** Starts all stopped nodes, and waits until all replicas are in the ISR. */
   async recover(): Promise<void> {
-    for (const node of [this.controller, ...this.brokers]) if (node.state === 'down') node.start();
+    for (const node of this.nodes) if (node.state === 'down') node.start();
     const sinceMs = this.scheduler.nowMs;
     await this.until(() => {
       demand(this.scheduler.nowMs < sinceMs + RECOVERY_TIMEOUT_MS, () => `some replicas do not get in sync: ${this.shown()}`);
@@ -257,7 +305,7 @@ export class ClusterWorld implements NodeWorld {
   /** Kills the node, or cuts its power. Returns false and does nothing if this fault could lose replicated records. */
   die(node: SimulatedNode, kind: 'kill' | 'power cut'): boolean {
     if (node.state === 'down') return false;
-    if (node !== this.controller) {
+    if (this.brokers.includes(node)) {
       for (const other of [...this.behind]) if (this.isInSync(other)) this.behind.delete(other);
       if (this.behind.size === 0) this.hasLost = false;
       const isTooMany = new Set([...this.behind, node]).size >= MIN_INSYNC_REPLICAS;
@@ -271,6 +319,7 @@ export class ClusterWorld implements NodeWorld {
   }
 
   check(): void {
+    for (const { broker } of this.nodes) if (broker !== undefined) this.metadataAuditor.check(broker.services.controller);
     for (const { id, broker } of this.brokers) {
       if (broker !== undefined) this.auditor.check(id, this.audited(broker.services.partitions.all()));
     }

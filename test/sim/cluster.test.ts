@@ -21,6 +21,19 @@ describe('a simulated cluster', function () {
     });
   }
 
+  for (const layout of ['three controllers', 'combined nodes'] as const) {
+    for (let first = FIRST; first <= LAST; first += SEEDS_PER_TEST) {
+      // These seeds take longer, so a quick run has fewer of them.
+      const last = Math.min(LAST, first + (SEEDS > SEEDS_PER_TEST ? SEEDS_PER_TEST : 3) - 1);
+      it(`loses no such record with ${layout}, with seeds ${first} to ${last}`, async () => {
+        for (let seed = first; seed <= last; seed++) {
+          const { acknowledged } = await simulateCluster(seed, process.env['TRACE'] === '1', layout);
+          expect(acknowledged, `SEED=${seed}`).to.be.greaterThan(0);
+        }
+      });
+    }
+  }
+
   it('gives the same result for the same seed', async () => {
     const once = await simulateCluster(FIRST);
     const again = await simulateCluster(FIRST);

@@ -6,6 +6,7 @@ import '../../src/api/older/release.ts';
 import '../../src/broker/clusters/controller-listener.ts';
 import '../../src/broker/clusters/member.ts';
 import '../../src/broker/clusters/older-cluster.ts';
+import '../../src/broker/clusters/quorum-node.ts';
 import '../../src/broker/options.ts';
 import '../../src/broker/security/security.ts';
 import '../../src/lab/decoding.ts';

@@ -13,6 +13,14 @@ export interface Ways {
   whenDelivering(port: number): Promise<void> | undefined;
 }
 
+/** A combined node has a second port, for its controller. Faults that name its first port apply to both. */
+const CONTROLLER_PORTS = { from: 9201, to: 9299, distance: 200 };
+
+export const controllerPortOf = (port: number): number => port + CONTROLLER_PORTS.distance;
+
+const firstPortOf = (port: number): number =>
+  port >= CONTROLLER_PORTS.from && port <= CONTROLLER_PORTS.to ? port - CONTROLLER_PORTS.distance : port;
+
 export class ProcessNetwork implements Network {
   private readonly shared: FakeNetwork;
   private readonly ways: Ways;
@@ -49,8 +57,9 @@ export class ProcessNetwork implements Network {
   }
 
   async connectTo(host: string, port: number): Promise<Connection> {
-    if (!this.ways.reaches(port)) throw Object.assign(new Error(`no route to port ${port}`), { code: 'EHOSTUNREACH' });
-    await this.ways.whenDelivering(port);
+    if (!this.ways.reaches(firstPortOf(port)))
+      throw Object.assign(new Error(`no route to port ${port}`), { code: 'EHOSTUNREACH' });
+    await this.ways.whenDelivering(firstPortOf(port));
     const side = await this.shared.connectTo(host, port);
     this.callers.set(side.localPort, this.port);
     this.keep(side);
@@ -68,7 +77,7 @@ export class ProcessNetwork implements Network {
    * port.
    */
   private peerOf({ remotePort }: FakeSide): number {
-    return this.callers.get(remotePort) ?? remotePort;
+    return this.callers.get(remotePort) ?? firstPortOf(remotePort);
   }
 
   get openConnections(): number {
@@ -77,7 +86,7 @@ export class ProcessNetwork implements Network {
 
   /** Closes all connections to a port. Bytes in transit are lost. */
   cut(port: number): void {
-    for (const side of this.sides) if (side.remotePort === port) side.destroy();
+    for (const side of this.sides) if (firstPortOf(side.remotePort) === port) side.destroy();
   }
 
   /** Delays what the open connections send to a port, so that new ones overtake them. The returned function ends the delay. */

@@ -139,6 +139,10 @@ export class SimulatedNode {
     return true;
   }
 
+  get isFrozen(): boolean {
+    return this.clock.isFrozen;
+  }
+
   cut(port: number): void {
     this.process.cut(port);
   }

@@ -45,6 +45,7 @@ type Requests = {
 };
 
 export class RemoteController implements Controller, Metadata {
+  readonly metadata: MetadataLog;
   readonly #o: RemoteControllerOptions;
   /** AlterPartition uses separate connections, so that slow topic creations do not delay it. */
   readonly #isrChannel: ControllerChannel;
@@ -54,6 +55,7 @@ export class RemoteController implements Controller, Metadata {
 
   constructor(o: RemoteControllerOptions) {
     this.#o = o;
+    this.metadata = o.metadata;
     this.#isrChannel = o.channel.withSeparateConnections();
     this.#requests = {
       createTopics: (request) => this.#createTopics(request),
@@ -111,28 +113,28 @@ export class RemoteController implements Controller, Metadata {
       return data?.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
     };
     const answer = await this.#request(
-      (peer) => peer.request('fetch', highWatermarkRequest(this.#o.metadata.quorum)),
+      (peer) => peer.request('fetch', highWatermarkRequest(this.metadata.quorum)),
       (one) => (committedIn(one) < 0 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE),
     );
     const { timeoutMs } = this.#o;
-    if (!(await this.#o.metadata.applied(committedIn(answer), timeoutMs)))
+    if (!(await this.metadata.applied(committedIn(answer), timeoutMs)))
       throw new ControllerUnavailable(`this broker has not received the latest metadata for ${timeoutMs} ms`);
   }
 
   get image(): MetadataImage {
-    return this.#o.metadata.image;
+    return this.metadata.image;
   }
 
   get log(): Log {
-    return this.#o.metadata.log;
+    return this.metadata.log;
   }
 
   get appliedOffset(): number {
-    return this.#o.metadata.appliedOffset;
+    return this.metadata.appliedOffset;
   }
 
   get nodeId(): number {
-    return this.#o.metadata.nodeId;
+    return this.metadata.nodeId;
   }
 
   get brokerEpoch(): number {
@@ -140,53 +142,53 @@ export class RemoteController implements Controller, Metadata {
   }
 
   get isClosed(): boolean {
-    return this.#o.metadata.isClosed;
+    return this.metadata.isClosed;
   }
 
   get kraftVersion(): number {
-    return this.#o.metadata.kraftVersion;
+    return this.metadata.kraftVersion;
   }
 
   get leaderId(): number {
-    return this.#o.metadata.leaderId;
+    return this.metadata.leaderId;
   }
 
   get leaderEpoch(): number {
-    return this.#o.metadata.leaderEpoch;
+    return this.metadata.leaderEpoch;
   }
 
   get isActive(): boolean {
-    return this.#o.metadata.isActive;
+    return this.metadata.isActive;
   }
 
   quorumProgress(): QuorumProgress | undefined {
-    return this.#o.metadata.quorumProgress();
+    return this.metadata.quorumProgress();
   }
 
   voters(): readonly VotersRecordVoterDraft[] {
-    return this.#o.metadata.voters();
+    return this.metadata.voters();
   }
 
   describeConfigs(resource: ConfigResource, names?: ReadonlySet<string>): DescribedConfigs {
-    return this.#o.metadata.describeConfigs(resource, names);
+    return this.metadata.describeConfigs(resource, names);
   }
 
   beforeChange(prepare: MetadataPreparation): void {
-    this.#o.metadata.beforeChange(prepare);
+    this.metadata.beforeChange(prepare);
   }
 
   onChange(listener: MetadataListener): void {
-    this.#o.metadata.onChange(listener);
+    this.metadata.onChange(listener);
   }
 
   hold<T>(run: () => Promise<T>): Promise<T> {
-    return this.#o.metadata.hold(run);
+    return this.metadata.hold(run);
   }
 
   stop(): Promise<void> {
     this.#isrChannel.stop();
     this.#o.channel.stop();
-    return this.#o.metadata.stop();
+    return this.metadata.stop();
   }
 
   #monotonic(): number {
@@ -226,7 +228,7 @@ export class RemoteController implements Controller, Metadata {
     const isMissing = (name: string): boolean => !this.image.topicsByName.has(name);
     while (names.some(isMissing) && !this.isClosed) {
       const leftMs = deadline - this.#monotonic();
-      if (leftMs <= 0 || !(await this.#o.metadata.applied(this.appliedOffset + 1, leftMs))) return;
+      if (leftMs <= 0 || !(await this.metadata.applied(this.appliedOffset + 1, leftMs))) return;
     }
   }
 

@@ -118,8 +118,7 @@ export class ReplicatedLog implements QuorumLog {
           `the quorum's leader has sent a batch at offset ${batch.baseOffset} for a log that ends at ${log.logEndOffset}`,
         );
       // One batch at a time, since the leader's segments may be larger than those of this log.
-      const bytes = records.subarray(batch.position, batch.position + batch.sizeInBytes);
-      const appended = log.append(bytes, { leaderEpoch: epoch, origin: 'replication' });
+      const appended = log.append(batch.bytes, { leaderEpoch: epoch, origin: 'replication' });
       if (!appended.ok) throw log.failure ?? new Error(`the metadata log refuses its leader's records: error ${appended.error}`);
       this.#note(batch);
     }

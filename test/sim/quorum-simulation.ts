@@ -1,0 +1,190 @@
+/**
+ * Simulates three controllers with real logs and snapshots, while they crash and lose their connections.
+ *
+ * Each operation raises a counter in the image on which the controller decides. So the committed log has to count 1, 2, 3: a
+ * controller that keeps a lost record skips a number, and one that lacks a committed record repeats one.
+ */
+import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
+import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
+import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
+import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
+import type { MetadataImage } from '../../src/machine/metadata/image.ts';
+import { ConfigResourceType } from '../../src/wire/config-resource.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import type { MetadataRecordDraft } from '../../src/wire/metadata-record.ts';
+import { ClusterWorld } from './cluster-world.ts';
+import { demandEqualImages } from './metadata-auditor.ts';
+import { runCluster } from './run.ts';
+import { SeededRandom } from './seeded-random.ts';
+import type { SimulatedNode } from './simulated-node.ts';
+import { demand } from './violation.ts';
+
+const RECOVERY_TIMEOUT_MS = 20_000;
+
+export const configRecord = (name: string, value: string): MetadataRecordDraft => ({
+  kind: 'ConfigRecord',
+  value: { resourceType: ConfigResourceType.GROUP, resourceName: 'simulation', name, value },
+});
+
+export const configOf = (image: MetadataImage, name: string): string | undefined =>
+  image.configsOf(ConfigResourceType.GROUP, 'simulation').get(name);
+
+export function metadataOf({ broker }: SimulatedNode): MetadataLog | undefined {
+  const controller = broker?.services.controller;
+  return controller instanceof RemoteController ? controller.metadata : undefined;
+}
+
+/** Three dedicated controllers without brokers. */
+export class QuorumWorld extends ClusterWorld {
+  /** The writer that has been told each number. */
+  readonly acknowledged = new Map<number, string>();
+  private writes = 0;
+
+  constructor(seed: number, settings: Readonly<Record<string, string>> = {}, showTrace = false) {
+    super(seed, settings, showTrace, true, 'only controllers');
+  }
+
+  /** May be a leader that has not noticed its successor. */
+  get activeNodes(): readonly SimulatedNode[] {
+    return this.controllers.filter((node) => !node.isFrozen && node.state === 'up' && metadataOf(node)?.isActive === true);
+  }
+
+  /** Resolves with false if the node is not the controller until the commit. Never resolves if the node dies. */
+  async increment(metadata: MetadataLog, more: readonly MetadataRecordDraft[] = []): Promise<boolean> {
+    const writer = `${++this.writes}`;
+    try {
+      const count = await metadata.decide(({ image }) => {
+        const next = Number(configOf(image, 'count')?.split(' ')[0] ?? 0) + 1;
+        return { records: [...more, configRecord('count', `${next} ${writer}`)], reply: next };
+      });
+      demand(!this.acknowledged.has(count), () => `two operations have got the number ${count}`);
+      this.acknowledged.set(count, writer);
+      return true;
+    } catch (error) {
+      if (!(error instanceof ControllerUnavailable) || error.error !== ErrorCode.NOT_CONTROLLER) throw error;
+      this.count('not committed');
+      return false;
+    }
+  }
+
+  /** Starts all nodes, and resolves with the leader once all of them have applied one of its records. */
+  async agree(): Promise<SimulatedNode> {
+    const sinceMs = this.scheduler.nowMs;
+    const isInTime = (): void =>
+      demand(this.scheduler.nowMs < sinceMs + RECOVERY_TIMEOUT_MS, () => 'the controllers do not agree');
+    for (;;) {
+      isInTime();
+      for (const node of this.controllers) node.start();
+      await this.scheduler.sleep(20, 'looks');
+      const [leader, ...others] = this.activeNodes;
+      const metadata = leader && metadataOf(leader);
+      if (leader === undefined || metadata === undefined || others.length > 0) continue;
+      const all = this.controllers.map((node) => (node.state === 'up' ? metadataOf(node) : undefined));
+      const isEqual = all.every(
+        (one) => one?.image.epoch === metadata.leaderEpoch && one.appliedOffset === metadata.log.logEndOffset,
+      );
+      if (!isEqual) continue;
+      for (const one of all) demandEqualImages('the images of two nodes', metadata.image, one?.image ?? metadata.image);
+      return leader;
+    }
+  }
+
+  /** Checks the whole logs, and that they contain every acknowledged operation. */
+  async checkCounts(): Promise<void> {
+    const leader = metadataOf(await this.agree());
+    for (const metadata of this.controllers.map(metadataOf))
+      if (metadata !== undefined) await this.metadataAuditor.checkWhole(metadata);
+    const batches = [...this.metadataAuditor.batches.values()].sort((a, b) => a.baseOffset - b.baseOffset);
+    let previous = { count: 0, nextOffset: 0 };
+    for (const batch of batches) {
+      // The auditor misses records that were committed and deleted while no node was ready.
+      let expected = batch.baseOffset === previous.nextOffset ? previous.count + 1 : Number.NaN;
+      for (const { record } of batch.isControl ? [] : metadataEntries(batch)) {
+        if (record.kind !== 'ConfigRecord' || record.value.name !== 'count') continue;
+        const [count, writer] = (record.value.value ?? '').split(' ');
+        demand(Number.isNaN(expected) || Number(count) === expected, () => `${count} follows ${expected - 1} in the log`);
+        const told = this.acknowledged.get(Number(count)) ?? writer;
+        demand(told === writer, () => `operation ${told} has got the number ${count}, but the log has operation ${writer}`);
+        expected = Number(count) + 1;
+      }
+      previous = { count: expected - 1, nextOffset: batch.lastOffset + 1 };
+    }
+    const last = Number((leader && configOf(leader.image, 'count'))?.split(' ')[0] ?? 0);
+    const highest = Math.max(0, ...this.acknowledged.keys());
+    demand(last >= highest, () => `the number ${highest} was acknowledged, but the image has ${last}`);
+  }
+}
+
+export interface QuorumOutcome {
+  readonly hash: string;
+  readonly acknowledged: number;
+  readonly epochs: number;
+  readonly events: ReadonlyMap<string, number>;
+}
+
+export async function simulateQuorum(seed: number, showTrace = false): Promise<QuorumOutcome> {
+  const random = new SeededRandom(seed ^ 0x7e3d_11a5);
+  const settings = {
+    'metadata.log.max.record.bytes.between.snapshots': `${random.pick([300, 2000, 1_000_000])}`,
+    'internal.metadata.log.segment.bytes': `${random.pick([2000, 1_000_000])}`,
+    'controller.quorum.fetch.max.bytes': `${random.pick([1, 300, 1_000_000])}`,
+    'controller.quorum.fetch.snapshot.max.bytes': `${random.pick([200, 1_000_000])}`,
+  };
+  const world = new QuorumWorld(seed, settings, showTrace);
+  await runCluster(world, scenario(world, random));
+  const { trace, acknowledged, events, metadataAuditor } = world;
+  return { hash: trace.hash, acknowledged: acknowledged.size, epochs: metadataAuditor.leaders.size, events };
+}
+
+async function scenario(world: QuorumWorld, random: SeededRandom): Promise<void> {
+  if (!random.oneIn(4)) await world.agree();
+  let isOver = false;
+  const writing = world.supervise(write(world, random.fork(), () => isOver));
+  let calmAtMs = 0;
+  for (let faults = random.between(2, 10); faults > 0; faults--) {
+    await world.scheduler.sleep(random.between(1, random.oneIn(2) ? 1500 : 200), 'fault');
+    const forMs = random.between(1, random.oneIn(2) ? 3000 : 300);
+    strike(world, random, forMs);
+    calmAtMs = Math.max(calmAtMs, world.scheduler.nowMs + forMs);
+  }
+  await world.scheduler.sleep(calmAtMs - world.scheduler.nowMs);
+  isOver = true;
+  await writing;
+  for (let isDone = false; !isDone; ) {
+    const metadata = metadataOf(await world.agree());
+    isDone = metadata !== undefined && (await world.increment(metadata));
+  }
+  await world.checkCounts();
+  await Promise.all(world.controllers.map((node) => node.stop()));
+}
+
+async function write(world: QuorumWorld, random: SeededRandom, isOver: () => boolean): Promise<void> {
+  while (!isOver()) {
+    await world.scheduler.sleep(random.below(random.oneIn(2) ? 200 : 10), 'writes');
+    for (const metadata of world.activeNodes.map(metadataOf)) {
+      const more = Array.from({ length: random.below(random.oneIn(4) ? 12 : 1) }, (_, i) =>
+        configRecord(`${i}`, `${random.below(99)}`),
+      );
+      if (metadata !== undefined) void world.supervise(world.increment(metadata, more).then(() => undefined));
+    }
+  }
+}
+
+/** Most faults hit the leader. */
+function strike(world: QuorumWorld, random: SeededRandom, forMs: number): void {
+  const node = (random.oneIn(3) ? undefined : world.activeNodes[0]) ?? random.pick(world.controllers);
+  const others = world.controllers.filter((one) => one !== node);
+  const back = (one: SimulatedNode): void => void world.scheduler.at(forMs, 'back', () => one.start());
+  const faults: readonly (() => unknown)[] = [
+    () => world.die(node, 'kill') && back(node),
+    () => world.die(node, 'power cut') && back(node),
+    () => world.controllers.map((one) => world.die(one, 'power cut') && back(one)),
+    () => world.supervise(node.stop().then((isStopped) => void (isStopped && back(node)))),
+    () => world.freeze(node, forMs),
+    () => world.silence(node, random.pick(others), forMs),
+    () => others.map((other) => world.silence(node, other, forMs)),
+    () => others.map((other) => world.silence(other, node, forMs)),
+    () => others.map((other) => [world.cut(other, node, forMs), world.cut(node, other, forMs)]),
+  ];
+  random.pick(faults)();
+}

@@ -1,0 +1,174 @@
+/** Simulates three controllers. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds. */
+import { expect } from 'chai';
+import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
+import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
+import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { THOROUGH } from '../support/property.ts';
+import { configOf, configRecord, metadataOf, QuorumWorld, simulateQuorum } from './quorum-simulation.ts';
+import { runCluster } from './run.ts';
+import type { SimulatedNode } from './simulated-node.ts';
+
+const SEEDS = Number(process.env['SEEDS'] ?? (THOROUGH ? 1000 : 10));
+const FIRST = Number(process.env['SEED'] ?? 1);
+const LAST = process.env['SEED'] === undefined ? SEEDS : FIRST;
+const SEEDS_PER_TEST = 10;
+const SHOWS_TRACE = process.env['TRACE'] === '1';
+
+function logOf(node: SimulatedNode): MetadataLog {
+  const metadata = metadataOf(node);
+  if (metadata === undefined) throw new Error(`node ${node.id} does not run`);
+  return metadata;
+}
+
+async function inWorld(settings: Record<string, string>, scenario: (world: QuorumWorld) => Promise<void>): Promise<void> {
+  const world = new QuorumWorld(FIRST, settings, SHOWS_TRACE);
+  await runCluster(world, scenario(world));
+}
+
+const othersOf = (world: QuorumWorld, node: SimulatedNode): SimulatedNode[] => world.controllers.filter((one) => one !== node);
+
+function isolate(world: QuorumWorld, node: SimulatedNode, forMs: number): void {
+  for (const other of othersOf(world, node)) {
+    world.cut(node, other, forMs);
+    world.cut(other, node, forMs);
+  }
+}
+
+const kindsIn = ({ metadataAuditor }: QuorumWorld): string[] =>
+  [...metadataAuditor.batches.values()].flatMap((batch) =>
+    batch.isControl ? [] : metadataEntries(batch).map(({ record }) => record.kind),
+  );
+
+describe('three simulated controllers', function () {
+  this.timeout(600_000);
+
+  for (let first = FIRST; first <= LAST; first += SEEDS_PER_TEST) {
+    const last = Math.min(LAST, first + SEEDS_PER_TEST - 1);
+    it(`lose no committed change, and keep equal logs, with seeds ${first} to ${last}`, async () => {
+      for (let seed = first; seed <= last; seed++) {
+        const { acknowledged } = await simulateQuorum(seed, SHOWS_TRACE);
+        expect(acknowledged, `SEED=${seed}`).to.be.greaterThan(0);
+      }
+    });
+  }
+
+  it('give the same result for the same seed', async () => {
+    const once = await simulateQuorum(FIRST);
+    expect((await simulateQuorum(FIRST)).hash).to.equal(once.hash);
+  });
+
+  it('write the bootstrap records once, register themselves, and write NoOp records while they are idle', () =>
+    inWorld({}, async (world) => {
+      await (await world.agree()).stop();
+      await world.until(() => world.activeNodes.length > 0);
+      await world.scheduler.sleep(1500);
+      const { image } = logOf(await world.agree());
+      await world.checkCounts();
+      expect(world.metadataAuditor.leaders.size).to.be.at.least(2);
+      expect(kindsIn(world).filter((kind) => kind === 'FeatureLevelRecord')).to.have.length(image.features.size);
+      expect([...image.controllers.keys()]).to.have.members(world.controllers.map(({ id }) => id));
+      expect(kindsIn(world)).to.include('NoOpRecord');
+    }));
+
+  it('drop the decisions of a leader that is cut off, and end its tasks', () =>
+    inWorld({}, async (world) => {
+      const node = await world.agree();
+      const former = logOf(node);
+      const events: string[] = [];
+      former.whileActive(() => {
+        events.push('starts');
+        return () => void events.push('ends');
+      });
+      isolate(world, node, 4000);
+      expect(await world.increment(former, [configRecord('lost', 'yes')])).to.equal(false);
+      expect([former.isActive, events]).to.deep.equal([false, ['starts', 'ends']]);
+      await world.agree();
+      // The former leader leads again, without a restart.
+      while (!former.isActive) {
+        await (await world.agree()).stop();
+        await world.agree();
+      }
+      expect(await former.decide(({ image }) => ({ records: [], reply: configOf(image, 'lost') }))).to.equal(undefined);
+      expect(events).to.deep.equal(['starts', 'ends', 'starts']);
+      await world.checkCounts();
+    }));
+
+  it('abort the transaction of a leader that has died in the middle of it', () =>
+    inWorld({ 'controller.quorum.fetch.max.bytes': '1' }, async (world) => {
+      const node = await world.agree();
+      const begin = { kind: 'BeginTransactionRecord', value: {}, version: 0 } as const;
+      await logOf(node).decide(() => ({ records: [begin, configRecord('half', 'yes')], reply: null }));
+      world.die(node, 'kill');
+      await world.until(() => world.activeNodes.length > 0);
+      const leader = logOf(await world.agree());
+      expect(await world.increment(leader)).to.equal(true);
+      await world.checkCounts();
+      expect(kindsIn(world).filter((kind) => kind.endsWith('TransactionRecord'))).to.deep.equal([
+        'BeginTransactionRecord',
+        'AbortTransactionRecord',
+      ]);
+      expect(configOf(leader.image, 'half')).to.equal(undefined);
+    }));
+
+  it('reply while the image of the leader is held', () =>
+    inWorld({}, async (world) => {
+      const leader = logOf(await world.agree());
+      await leader.hold(async () => {
+        expect(await world.increment(leader)).to.equal(true);
+        expect(configOf(leader.image, 'count')).to.equal(undefined);
+      });
+      await world.checkCounts();
+    }));
+
+  it("send a snapshot in parts to a voter whose records the leader's log no longer reaches, which can then lead", () => {
+    const settings = {
+      'metadata.log.max.record.bytes.between.snapshots': '200',
+      'metadata.max.retention.bytes': '1',
+      'metadata.max.idle.interval.ms': '0',
+      'controller.quorum.fetch.snapshot.max.bytes': '100',
+    };
+    return inWorld(settings, async (world) => {
+      const node = await world.agree();
+      const behind = logOf(node);
+      // Old snapshots and records are deleted once a minute.
+      isolate(world, node, 63_000);
+      expect(await world.increment(behind)).to.equal(false);
+      const { logEndOffset } = behind.log;
+      await world.until(() => world.activeNodes.length > 0);
+      const leader = logOf(world.activeNodes[0] ?? node);
+      for (let i = 0; i < 10; i++) await world.increment(leader);
+      await world.until(() => leader.log.logStartOffset > logEndOffset);
+      await world.agree();
+      expect(behind.log.logStartOffset).to.be.greaterThan(logEndOffset);
+      expect(snapshotsIn(behind.quorum.log.files, behind.log.directory).at(-1)?.endOffset).to.be.greaterThan(logEndOffset);
+      world.die(node, 'power cut');
+      for (let next = await world.agree(); next !== node; next = await world.agree()) await next.stop();
+      expect(await world.increment(logOf(node))).to.equal(true);
+      expect(configOf(logOf(node).image, 'count')).to.match(/^11 /);
+      await world.checkCounts();
+    });
+  });
+
+  it('raise kraft.version once all of them have reported their directories, and then elect by the voters in the log', () =>
+    inWorld({}, async (world) => {
+      const featureUpdates = [{ feature: 'kraft.version', maxVersionLevel: 1, allowDowngrade: false, upgradeType: 1 }];
+      const upgrade = async (node: SimulatedNode) =>
+        logOf(node).submit('updateFeatures', { timeoutMs: 0, featureUpdates, validateOnly: false });
+      await world.agree();
+      await world.scheduler.sleep(1000);
+      const first = await world.agree();
+      await first.stop();
+      await world.until(() => world.activeNodes.length > 0);
+      expect((await upgrade(world.activeNodes[0] ?? first)).message).to.include('not all voters have told the leader');
+      await world.agree();
+      await world.scheduler.sleep(1000);
+      expect((await upgrade(await world.agree())).message).to.equal(null);
+      world.die(await world.agree(), 'power cut');
+      await world.checkCounts();
+      for (const node of world.controllers) {
+        const metadata = logOf(node);
+        expect(metadata.kraftVersion).to.equal(1);
+        expect(new Set(metadata.voters().map(({ voterDirectoryId }) => voterDirectoryId)).size).to.equal(3);
+      }
+    }));
+});
