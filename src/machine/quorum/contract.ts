@@ -126,8 +126,8 @@ export type QuorumEffect =
   /** As leader, append a Voters record before the next step. Only endpoints and versions differ from the last one. */
   | { readonly kind: 'appendVoters'; readonly voters: readonly Voter[] }
   /**
-   * Pass exactly one `response` or `failure` with this id, in a later step. The leader may hold a Fetch, so Fetch and FetchSnapshot
-   * need another connection than the other requests.
+   * Pass exactly one `response` or `failure` with this id, in a later step. The leader may hold a Fetch, so Fetch and
+   * FetchSnapshot need another connection than the other requests.
    */
   | { readonly kind: 'send'; readonly requestId: number; readonly to: Address; readonly request: QuorumRequest }
   | { readonly kind: 'reply'; readonly requestId: number; readonly response: QuorumResponse }

@@ -1,6 +1,6 @@
 /**
- * The rule for data of earlier releases, in which the first listed voter, the founder, committed records alone. Until a node knows
- * that no such records can be lost, it helps to elect only a leader that has them. SPEC.md explains the rule and its limits.
+ * The rule for data of earlier releases, in which the first listed voter, the founder, committed records alone. Until a node
+ * knows that no such records can be lost, it helps to elect only a leader that has them. SPEC.md has the rule and its limits.
  */
 import type { VoteRequest } from './messages.ts';
 import type { Quorum } from './quorum.ts';

@@ -133,8 +133,10 @@ function founderOf({ self, isController, staticVoters }: QuorumOptions, log: Quo
   const loggedIds = log.leaderChangeVoterIds;
   if (!isController || log.voters !== undefined || staticVoters.length < 2) return -1;
   if (storedIds.length > 1 || loggedIds.length > 1) return -1;
-  const id = loggedIds[0] ?? storedIds[0] ?? staticVoters[0]?.id ?? -1;
-  return id === self.id && log.endOffset === 0 ? -1 : id;
+  const recordedId = loggedIds[0] ?? storedIds[0];
+  const id = recordedId ?? staticVoters[0]?.id ?? -1;
+  // A node that has led alone has recorded it. A voter that has only lost `quorum-state` must still follow other leaders.
+  return id === self.id && (recordedId === undefined || log.endOffset === 0) ? -1 : id;
 }
 
 export const votersOf = ({ log, options }: Quorum): readonly Voter[] => log.voters?.voters ?? options.staticVoters;

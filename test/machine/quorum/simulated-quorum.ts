@@ -1,4 +1,4 @@
-/** Time, the network and the checks of a simulated quorum. Its nodes run the quorum machine without sockets, files or promises. */
+/** Time, the network and the checks of a simulated quorum. Its nodes run the quorum machine without sockets or files. */
 import { Heap } from '../../../src/machine/heap.ts';
 import type { QuorumTimeouts } from '../../../src/machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../../src/machine/quorum/messages.ts';

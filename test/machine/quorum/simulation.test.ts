@@ -1,4 +1,4 @@
-/** Simulates quorums. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds from `SEED` on. */
+/** Simulates quorums. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds. */
 import { expect } from 'chai';
 import { THOROUGH } from '../../support/property.ts';
 import { MISTAKES } from './mistakes.ts';

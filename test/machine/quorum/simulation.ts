@@ -15,8 +15,8 @@ const RECOVERY_MS = 20 * TIMEOUTS.fetchTimeoutMs;
 const BROKER_ID = 9;
 
 /**
- * `static`: listed voters, which may raise kraft.version. `logged`: voters in the log, one of which may lose its disk. `changing`:
- * the leader adds and removes voters, as Apache Kafka's does. `upgrade`: the nodes start with an earlier release.
+ * `static`: listed voters, which may raise kraft.version. `logged`: voters in the log, one of which may lose its disk.
+ * `changing`: the leader adds and removes voters, as Apache Kafka's does. `upgrade`: the nodes start with an earlier release.
  */
 const KINDS = ['static', 'logged', 'changing', 'upgrade'] as const;
 

@@ -178,6 +178,11 @@ describe('a voter that is asked for its vote', () => {
 });
 
 describe('a prospective voter', () => {
+  it('follows another leader if it is listed first, and no file tells who its voters were', () => {
+    const node = new Node({}, { ...STORED, voterIds: [] }).follow(2, 4);
+    expect([node.q.role, node.all('fail')]).to.deep.equal(['follower', []]);
+  });
+
   it('counts a voter without pre-votes only after the fetch timeout', () => {
     const node = new Node();
     node.step({ kind: 'failure', requestId: node.sentId('vote', 2), lacksPreVote: true });
