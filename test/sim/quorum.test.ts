@@ -3,6 +3,8 @@ import { expect } from 'chai';
 import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
+import { QuorumNetwork } from '../../src/host/quorum/quorum-network.ts';
+import { endOfTurn } from '../../src/world/slices.ts';
 import { THOROUGH } from '../support/property.ts';
 import { configOf, configRecord, metadataOf, QuorumWorld, simulateQuorum } from './quorum-simulation.ts';
 import { runCluster } from './run.ts';
@@ -91,6 +93,37 @@ describe('three simulated controllers', function () {
       expect(await former.decide(({ image }) => ({ records: [], reply: configOf(image, 'lost') }))).to.equal(undefined);
       expect(events).to.deep.equal(['starts', 'ends', 'starts']);
       await world.checkCounts();
+    }));
+
+  it('stay equal if the leader resigns between two slices of an operation', () =>
+    inWorld({}, async (world) => {
+      const many = Array.from({ length: 9 }, (_, index) => configRecord(`${index}`, 'x'));
+      for (let turns = 0; turns < 8; turns++) {
+        const leader = logOf(await world.agree());
+        const outcomes = Promise.all([world.increment(leader, many), world.increment(leader)]);
+        for (let turn = 0; turn < turns; turn++) await endOfTurn(leader.quorum.options.clock);
+        QuorumNetwork.of(leader.quorum).pass({ kind: 'resign', isStopping: false });
+        expect(await outcomes).to.deep.equal([false, false]);
+        expect(await world.increment(logOf(await world.agree()))).to.equal(true);
+      }
+      await world.checkCounts();
+    }));
+
+  it('prepare a new topic without the uncommitted changes that follow it', () =>
+    inWorld({}, async (world) => {
+      const node = await world.agree();
+      const leader = logOf(node);
+      const seen: unknown[] = [];
+      leader.beforeChange(async (changes, image) => {
+        if (!changes.some(({ kind }) => kind === 'topicCreated')) return;
+        isolate(world, node, 4000);
+        void world.supervise(world.increment(leader).then(() => undefined));
+        await world.scheduler.sleep(10);
+        seen.push(image.topicsByName.has('orders'), configOf(image, 'count'));
+      });
+      const value = { name: 'orders', topicId: 'BBBBBBBBBBBBBBBBBBBBBQ' };
+      await leader.decide(() => ({ records: [{ kind: 'TopicRecord', value }], reply: null }));
+      expect(seen).to.deep.equal([true, undefined]);
     }));
 
   it('abort the transaction of a leader that has died in the middle of it', () =>

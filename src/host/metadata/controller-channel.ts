@@ -1,4 +1,6 @@
-/** Sends a node's requests to the leader of the controller quorum, or to each bootstrap controller in turn while it is unknown. */
+/**
+ * Sends a node's requests to the leader of the controller quorum, or to each bootstrap controller in turn while it is unknown.
+ */
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { sleep } from '../../basics/sleep.ts';

@@ -175,8 +175,8 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /**
-   * Resolves once the records are committed and applied. Rejects with NOT_CONTROLLER if this node is not the active controller, or
-   * stops being it before the commit: the next leader may or may not commit the records. The only voter rejects with
+   * Resolves once the records are committed and applied. Rejects with NOT_CONTROLLER if this node is not the active controller,
+   * or stops being it before the commit: the next leader may or may not commit the records. The only voter rejects with
    * StorageFailure, or if it is stopped.
    */
   submit<K extends ControllerOperation>(
@@ -221,7 +221,9 @@ export class MetadataLog implements Controller, Metadata {
     return this.#publisher.hold(run);
   }
 
-  /** Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`. */
+  /**
+   * Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`.
+   */
   applied(offset: number, timeoutMs?: number): Promise<boolean> {
     const { quorum } = this;
     return quorum.conditions.until(() => quorum.isStopped || this.#publisher.appliedOffset >= offset, timeoutMs);
@@ -262,7 +264,9 @@ export class MetadataLog implements Controller, Metadata {
     return new ControllerUnavailable(`node ${this.nodeId} is not the active controller`, ErrorCode.NOT_CONTROLLER);
   }
 
-  /** `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup uses the higher of the two. */
+  /**
+   * `quorum-state` and the log are synced in parallel: the log contains the epoch, too, and startup uses the higher of the two.
+   */
   async #leadAlone(): Promise<void> {
     const { quorum } = this;
     try {

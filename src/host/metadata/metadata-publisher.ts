@@ -227,7 +227,7 @@ export class MetadataPublisher {
     const { state, quorum } = this.#o;
     this.#isPublishing = true;
     const upcoming = group.flatMap((pending) => pending.upcoming ?? []);
-    if (upcoming.length > 0) for (const prepare of this.preparations) await prepare(upcoming, state.ahead);
+    if (upcoming.length > 0 && this.preparations.length > 0) await this.#prepare(group, upcoming);
     while (this.#holds > 0 && !quorum.isStopped) await this.#until(() => this.#holds === 0);
     if (quorum.isStopped) return;
     this.#pending.splice(0, group.length);
@@ -244,15 +244,26 @@ export class MetadataPublisher {
     this.#considerSnapshot();
   }
 
+  async #prepare(group: readonly Pending[], upcoming: readonly MetadataChange[]): Promise<void> {
+    const { state, quorum, clock } = this.#o;
+    let preview = { changes: upcoming, image: state.ahead };
+    // New logs must not get the partitions or configs of later records, which another leader may replace.
+    if (quorum.isLeader && !quorum.isOnlyVoter && upcoming.some(addsPartitions))
+      preview = await inSlices(state.preview(group.flatMap(({ part }) => part ?? [])), new Slices(clock));
+    for (const prepare of this.preparations) await prepare(preview.changes, preview.image);
+  }
+
   #commit(part: LogPart, changes: MetadataChanges): void {
     this.#o.state.commit(part, changes);
     this.#snapshots.noteAppended(part.sizeInBytes);
   }
 }
 
+const addsPartitions = ({ kind }: MetadataChange): boolean => kind === 'topicCreated' || kind === 'partitionsAdded';
+
 /**
- * Listeners have to see a topic before its deletion, and a new topic of the same name can be prepared only afterwards. The batches
- * of other leaders may be far apart in time, so each is a change of its own.
+ * Listeners have to see a topic before its deletion, and a new topic of the same name can be prepared only afterwards. The
+ * batches of other leaders may be far apart in time, so each is a change of its own.
  */
 function isSeparate({ upcoming = [], settle }: Pending): boolean {
   return settle === undefined ? upcoming.length > 0 : upcoming.some(({ kind }) => kind === 'topicDeleted');

@@ -93,7 +93,9 @@ export class MetadataSnapshots {
     return isOld || this.#bytesSince >= maxBytesBetween;
   }
 
-  /** Nothing may be committed before the promise resolves. Undefined if no new snapshot is needed. Rejects with StorageFailure. */
+  /**
+   * Nothing may be committed before the promise resolves. Undefined if no new snapshot is needed. Rejects with StorageFailure.
+   */
   async take(): Promise<SnapshotId | undefined> {
     const { files, clock, log, state } = this.#o;
     const { committed, committedTimestampMs, kraftVersion, voters } = state;
@@ -133,7 +135,8 @@ export class MetadataSnapshots {
   #deleteWhile(ids: readonly SnapshotId[], mayDelete: (id: SnapshotId) => boolean): void {
     for (const [index, id] of ids.entries()) {
       const next = ids[index + 1];
-      if (next === undefined || !mayDelete(id)) return;
+      // A snapshot that a follower has just fetched replaces the log a moment later.
+      if (next === undefined || next.endOffset > this.#o.log.highWatermark || !mayDelete(id)) return;
       this.#deleteBefore(next, ids.slice(0, index + 1));
     }
   }

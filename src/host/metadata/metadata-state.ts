@@ -1,8 +1,8 @@
 /**
  * State replayed from the metadata log: two images, and the committed control records.
  *
- * `committed` includes only committed records, and handlers read it. `ahead` includes these and later ones: the controller decides
- * on it. Both images share the contents of the records.
+ * `committed` includes only committed records, and handlers read it. `ahead` includes these and later ones: the controller
+ * decides on it. Both images share the contents of the records.
  */
 import { atOnce, forEach, type Stepwise } from '../../basics/stepwise.ts';
 import { differenceRecords } from '../../machine/metadata/image-difference.ts';
@@ -90,6 +90,17 @@ export class MetadataState {
     this.committed.offset = lastOffset;
     this.committed.epoch = epoch;
     this.committedTimestampMs = timestampMs;
+  }
+
+  /** What these parts will make of `committed`, in an image of its own. */
+  *preview(parts: readonly LogPart[]): Stepwise<{ changes: readonly MetadataChange[]; image: MetadataImage }> {
+    let replay = this.#committedReplay.copy();
+    const changes = new MetadataChanges();
+    for (const { records, isSnapshot } of parts) {
+      if (isSnapshot === true) replay = new MetadataReplay(replay.image);
+      yield* replay.replayAll(records, changes);
+    }
+    return { changes: changes.list, image: replay.image };
   }
 
   /** Makes `ahead` equal to `committed`. */

@@ -1,8 +1,8 @@
 /**
  * The metadata log as the quorum sees it: its records, its newest snapshot, and the voters that they name.
  *
- * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record, committed or not. Source: Apache
- * Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
+ * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record, committed or not. Source:
+ * Apache Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
  */
 import type { LogRead, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';

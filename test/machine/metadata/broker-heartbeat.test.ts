@@ -72,6 +72,15 @@ describe('A broker on another node', () => {
     expect(cluster.image.brokers.get(2)?.fenced).to.equal(false);
   });
 
+  it("can take the id of the controller's own broker after its session, if the quorum has other voters", () => {
+    const cluster = three();
+    cluster.otherVoterIds = [2, 3];
+    beat(cluster, 1);
+    expect(join(cluster, 1).error).to.equal(ErrorCode.DUPLICATE_BROKER_REGISTRATION);
+    cluster.elapsedMs = SESSION_MS + 1;
+    expect(join(cluster, 1).error).to.equal(ErrorCode.NONE);
+  });
+
   it('cannot register with the id of a live broker, but can once the session of that broker has expired', () => {
     const cluster = three();
     cluster.elapsedMs = SESSION_MS;

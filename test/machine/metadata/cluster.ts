@@ -29,6 +29,7 @@ export class Cluster {
   elapsedMs = 0;
   readonly sessions = new BrokerSessions(9000);
   kraftVersion = 1;
+  otherVoterIds: readonly number[] = [];
   /** Whether the quota allows the next operation to create or delete this many partitions. */
   mayChangePartitions: (partitions: number) => boolean = () => true;
   /** The source of random numbers. */
@@ -88,6 +89,7 @@ export class Cluster {
       image: this.image,
       brokerConfigs: this.properties,
       nodeId: 1,
+      otherVoterIds: this.otherVoterIds,
       kraftVersion: this.kraftVersion,
       nowMs: 0,
       monotonicMs: this.elapsedMs,

@@ -36,6 +36,18 @@ const at = (metadataVersion: number): Cluster => {
 };
 
 describe('updating features', () => {
+  it('needs the registration and the support of every other voter', () => {
+    const cluster = new Cluster();
+    cluster.otherVoterIds = [2];
+    const upgrade = (): string | null => update(cluster, [[TRANSACTION, 2]])[1];
+    expect(upgrade()).to.include('controller 2 has not registered');
+    const features = [{ name: TRANSACTION, minSupportedVersion: 0, maxSupportedVersion: 1 }];
+    cluster.perform('registerController', { controllerId: 2, endpoints: [], features });
+    expect(upgrade()).to.include('Controller 2 only supports versions 0-1');
+    cluster.perform('registerController', { controllerId: 2, endpoints: [] });
+    expect(upgrade()).to.equal(null);
+  });
+
   it('upgrades and downgrades a level, and removes a feature at level 0', () => {
     const cluster = new Cluster();
     expect(update(cluster, [[TRANSACTION, 2]])).to.deep.equal(NONE);

@@ -125,6 +125,19 @@ const clusterConfig = either((value) => config(4, '', 'min.insync.replicas', Str
 const contents = (partitions: fc.Arbitrary<number>): fc.Arbitrary<MetadataRecordDraft[]> =>
   fc.tuple(topic('a', partitions), topic('b', partitions), broker, clusterConfig, quota, acl, user).map((parts) => parts.flat());
 
+describe('the copy of a metadata image', () => {
+  it('is equal to the image, and changes without it', () => {
+    const isIndependent = fc.property(contents(fc.constant(1)), contents(fc.integer({ min: 1, max: 3 })), (from, to) => {
+      const image = imageOf(from);
+      const copy = image.copy();
+      expect([contentsOf(copy), copy.partitionCount]).to.deep.equal([contentsOf(image), image.partitionCount]);
+      apply(copy, differenceRecords(copy, imageOf(to)));
+      expect(contentsOf(image)).to.deep.equal(contentsOf(imageOf(from)));
+    });
+    checked(isIndependent, 50);
+  });
+});
+
 describe('the difference of two metadata images', () => {
   it('turns the first image into the second', () => {
     const makes = fc.property(contents(fc.constant(1)), contents(fc.integer({ min: 1, max: 3 })), (from, to) => {
