@@ -23,7 +23,8 @@ export function readQuorumState(files: Files, directory: string): ElectionState 
   const { leaderId, leaderEpoch, votedId, votedDirectoryId, currentVoters }: Fields = structureOf(text) ?? {};
   if (typeof leaderEpoch !== 'number' || typeof leaderId !== 'number') {
     throw new Error(
-      `${path} is not a quorum state: ${JSON.stringify(text.slice(0, SHOWN_LENGTH))}. Remove the file: the metadata log has the epoch too`,
+      `${path} is not a quorum state: ${JSON.stringify(text.slice(0, SHOWN_LENGTH))}. Remove the file: the metadata log has the epoch too. ` +
+        'If there are other voters, wait until they have a leader',
     );
   }
   const directoryId = typeof votedDirectoryId === 'string' ? votedDirectoryId : ZERO_UUID;

@@ -151,8 +151,10 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   /** Replaces all records by a snapshot whose file is durable. */
-  replaceBy(snapshot: Snapshot): Promise<void> {
-    return this.#truncate(async () => {
+  async replaceBy(snapshot: Snapshot): Promise<void> {
+    // Segments are deleted one by one. A crash must not leave one that starts after the snapshot.
+    if (this.endOffset > snapshot.id.endOffset) await this.truncateTo(snapshot.id.endOffset);
+    await this.#truncate(async () => {
       await this.log.truncateFullyAndStartAt(snapshot.id.endOffset);
       this.#beginWith(snapshot);
     });

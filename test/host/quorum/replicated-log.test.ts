@@ -25,7 +25,7 @@ const noOp = (offset: number, epoch: number): Buffer =>
 const votersAt = (offset: number, ids: readonly number[]): Buffer =>
   controlBatch(dynamicQuorum(ids.map((id) => voterOf(id, DIRECTORY_ID, [ENDPOINT]))), place(offset, 1));
 
-async function open(files: FakeFiles): Promise<ReplicatedLog> {
+async function open(files: FakeFiles, segmentBytes = 1e6): Promise<ReplicatedLog> {
   const identity = { clusterId: 'AAAAAAAAAAAAAAAAAAAABQ', nodeId: 1, directoryId: DIRECTORY_ID };
   const directory = await LogDirectory.open({
     files,
@@ -35,8 +35,11 @@ async function open(files: FakeFiles): Promise<ReplicatedLog> {
     identity,
   });
   const listedVoters = [1, 2, 3].map((id) => ({ id, host: 'localhost', port: 9090 + id }));
+  const segments = { segmentBytes, segmentMs: 1e9 };
   const brokerConfigs = new BrokerProperties();
-  return (await loadMetadata({ files, directory, nodeId: 1, brokerConfigs, controllerEndpoint: ENDPOINT, listedVoters })).log;
+  return (
+    await loadMetadata({ files, directory, nodeId: 1, brokerConfigs, controllerEndpoint: ENDPOINT, listedVoters, segments })
+  ).log;
 }
 
 async function snapshotBytes(): Promise<Buffer> {
@@ -96,7 +99,8 @@ describe('the replicated log', () => {
           if (isDownloading) disks.push(files.imagineCrash(random));
         },
       });
-      const log = await open(files);
+      // Each batch gets a segment of its own.
+      const log = await open(files, noOp(0, 0).length);
       log.appendAsFollower(Buffer.concat(Array.from({ length: count }, (_, offset) => noOp(offset, 2))), 2);
       await log.sync();
       isDownloading = true;
