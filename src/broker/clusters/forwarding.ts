@@ -10,7 +10,7 @@ import { refusalOf } from '../../api/refusals/table.ts';
 import { caughtUp } from '../../api/shared/caught-up.ts';
 import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { ControllerUnavailable, type ForwardedBy } from '../../host/metadata/controller.ts';
+import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -41,7 +41,9 @@ export function forwardTo(services: Services, settings: BrokerConfigs, stores?: 
   return async (head, connection) => {
     const { requester } = connection;
     const by =
-      requester.isNode === true ? 'this node' : { principal: principalBytes(requester), address: addressBytes(requester.host) };
+      requester.isNode === true
+        ? ownRequest(head)
+        : { principal: principalBytes(requester), address: addressBytes(requester.host) };
     try {
       const answer = await forwarded(head, connection, { services, settings, stores }, (requestData) => forward(requestData, by));
       if (services.olderRelease?.hasZooKeeper === true) await caughtUp(services);
@@ -50,6 +52,15 @@ export function forwardTo(services: Services, settings: BrokerConfigs, stores?: 
       if (!(error instanceof ControllerUnavailable)) throw error;
       return refused(head, error.error);
     }
+  };
+}
+
+function ownRequest(head: RequestHead): OwnRequest {
+  return {
+    isNotController: async (response) => {
+      const { responseOf } = await import('../../lab/decoding.ts');
+      return hasError(await responseOf(head, [Buffer.alloc(4), response]), ErrorCode.NOT_CONTROLLER);
+    },
   };
 }
 

@@ -36,6 +36,11 @@ export interface ForwardedBy {
   readonly address: Buffer;
 }
 
+/** A request of this node itself. It is sent without an Envelope, so only its response shows whether the controller is active. */
+export interface OwnRequest {
+  isNotController(response: Buffer): Promise<boolean>;
+}
+
 export interface Controller {
   /** Resolves once the decision is applied here. Rejects with ControllerUnavailable, or if the controller's disk fails. */
   submit<K extends ControllerOperation>(
@@ -47,7 +52,7 @@ export interface Controller {
    * Set only if the controller is another node: forwards a whole request. Requests of this node itself use its own principal.
    * Rejects with ControllerUnavailable.
    */
-  forward?(requestData: Buffer, by: ForwardedBy | 'this node'): Promise<Buffer>;
+  forward?(requestData: Buffer, by: ForwardedBy | OwnRequest): Promise<Buffer>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;

@@ -25,6 +25,7 @@ import {
   type Metadata,
   type MetadataListener,
   type MetadataPreparation,
+  type OwnRequest,
 } from './controller.ts';
 import type { ControllerChannel } from './controller-channel.ts';
 import type { MetadataLog } from './metadata-log.ts';
@@ -88,8 +89,12 @@ export class RemoteController implements Controller, Metadata {
   }
 
   /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
-  async forward(requestData: Buffer, by: ForwardedBy | 'this node'): Promise<Buffer> {
-    if (by === 'this node') return this.#request((peer) => peer.pass(requestData));
+  async forward(requestData: Buffer, by: ForwardedBy | OwnRequest): Promise<Buffer> {
+    if ('isNotController' in by) {
+      const errorOf = async (response: Buffer) =>
+        (await by.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
+      return this.#request((peer) => peer.pass(requestData), errorOf);
+    }
     const draft = { requestData, requestPrincipal: by.principal, clientHostAddress: by.address };
     const answer = await this.#request((peer) => peer.request('envelope', draft));
     if (answer.errorCode !== ErrorCode.NONE || answer.responseData === null) {
@@ -197,12 +202,15 @@ export class RemoteController implements Controller, Metadata {
   }
 
   /** Sends the request until the leader of the quorum has responded. */
-  async #request<T extends object>(send: (peer: Peer) => Promise<T>, errorOf: (answer: T) => number = codeOf): Promise<T> {
+  async #request<T extends object>(
+    send: (peer: Peer) => Promise<T>,
+    errorOf: (answer: T) => number | Promise<number> = codeOf,
+  ): Promise<T> {
     const { channel, timeoutMs } = this.#o;
     const deadline = this.#monotonic() + timeoutMs;
     for (;;) {
       const answer = await channel.requestFromLeader(send);
-      if (answer !== undefined && errorOf(answer) !== ErrorCode.NOT_CONTROLLER) return answer;
+      if (answer !== undefined && (await errorOf(answer)) !== ErrorCode.NOT_CONTROLLER) return answer;
       // A stopped channel returns immediately, so further attempts would block the event loop.
       if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
       if (this.#monotonic() >= deadline) throw new ControllerUnavailable(`no controller has responded for ${timeoutMs} ms`);
@@ -270,5 +278,4 @@ export class RemoteController implements Controller, Metadata {
   }
 }
 
-/** A forwarded response is not decoded. If this controller is not the leader, the response itself contains NOT_CONTROLLER. */
 const codeOf = (answer: object): number => ('errorCode' in answer ? Number(answer.errorCode) : ErrorCode.NONE);
