@@ -205,13 +205,31 @@ function runMajority(scene: Scene): void {
   world.run(30);
   world.mend(majority.map(({ id }) => id));
   for (const node of controllers) {
-    if (majority.includes(node)) {
-      upgrade(scene, node);
-      if (node.quorum?.isStopping === true) node.crash('kill');
-      start(scene, node);
-    } else if (world.random.oneIn(2)) node.crash(world.random.oneIn(2) ? 'kill' : 'power');
+    if (majority.includes(node)) startUpgraded(scene, node);
+    else if (world.random.oneIn(2)) node.crash(world.random.oneIn(2) ? 'kill' : 'power');
   }
-  demand(commitsNewRecord(scene), () => `Q8: the majority ${majority.map(({ id }) => id).join()} commits nothing`);
+  if (commitsNewRecord(scene)) return;
+  demand(waitsForMoreVoters(scene, majority), () => `Q8: the majority ${majority.map(({ id }) => id).join()} commits nothing`);
+  startAll(scene);
+  demand(commitsNewRecord(scene), () => 'Q8: all voters together commit nothing');
+}
+
+/** A limit in SPEC.md: of five voters, one votes only for the founder, and another one's log is ahead of the founder's. */
+function waitsForMoreVoters({ voterIds }: Scene, majority: readonly SimulatedVoter[]): boolean {
+  const founder = majority.find(({ id }) => majority.some(({ quorum }) => quorum?.founderId === id))?.log;
+  if (founder === undefined || voterIds.length < 5) return false;
+  return majority.some(({ log }) => (log.lastEpoch - founder.lastEpoch || log.endOffset - founder.endOffset) > 0);
+}
+
+function startAll(scene: Scene): void {
+  scene.world.mend(scene.nodes.map(({ id }) => id));
+  for (const node of scene.nodes) startUpgraded(scene, node);
+}
+
+function startUpgraded(scene: Scene, node: SimulatedVoter): void {
+  upgrade(scene, node);
+  if (node.quorum?.isStopping === true) node.crash('kill');
+  start(scene, node);
 }
 
 function majorityOf({ world, kind, controllers, wiped }: Scene): readonly SimulatedVoter[] {
@@ -242,12 +260,7 @@ function commitsNewRecord({ world, controllers }: Scene): boolean {
 function runAll(scene: Scene): void {
   const { world, nodes, controllers } = scene;
   const { length } = world.auditor.committed;
-  world.mend(nodes.map(({ id }) => id));
-  for (const node of nodes) {
-    upgrade(scene, node);
-    if (node.quorum?.isStopping === true) node.crash('kill');
-    start(scene, node);
-  }
+  startAll(scene);
   const hasCaughtUp = ({ quorum }: SimulatedVoter): boolean => quorum !== undefined && quorum.highWatermark >= length;
   const isUpToDate = ({ log, settings }: SimulatedVoter): boolean => !isOutdated(log.voters?.voters ?? [], settings.self);
   const isReleased = ({ quorum }: SimulatedVoter): boolean => quorum?.founderId === -1;
