@@ -1,4 +1,4 @@
-/** The handlers of a controller listener. They serve voters, brokers, forwarded requests, and tools that use `--bootstrap-controller`. */
+/** The handlers of a controller listener: for voters, brokers, forwarded requests, and tools with `--bootstrap-controller`. */
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { allocateProducerIds } from './allocate-producer-ids.ts';

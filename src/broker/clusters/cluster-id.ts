@@ -5,13 +5,12 @@
  * clusters. It does so once a majority has answered that it has none. This majority has to include the first listed voter, since
  * earlier releases stored the cluster's data only there.
  */
-import { hostAndPort } from '../../basics/host-and-port.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { StorageOptions } from './cluster-node.ts';
-import { isMajority, type OtherVoter, remindWhile, withOtherVoters } from './other-voters.ts';
+import { isMajority, type OtherVoter, remindWhile, shownVoters, withOtherVoters } from './other-voters.ts';
 import { unlessGone } from './peers.ts';
 
 /** The error message with which a controller without a cluster id answers DescribeCluster. */
@@ -46,8 +45,8 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
     }
   };
   const reminder = (): string => {
-    const silent = voters.filter(({ id }) => !withoutId.has(id)).map((voter) => `${voter.id}@${hostAndPort(voter)}`);
-    return `this node has no data, and waits for the cluster id from ${silent.join(', ')}: start these controllers, or set the same CLUSTER_ID on all nodes`;
+    const silent = voters.filter(({ id }) => !withoutId.has(id));
+    return `this node has no data, and waits for the cluster id from ${shownVoters(silent)}: start these controllers, or set the same CLUSTER_ID on all nodes`;
   };
   return withOtherVoters(options, voters, async (others) => {
     try {

@@ -5,10 +5,7 @@ import type { Elsewhere } from '../../host/coordinators.ts';
 import type { Replication } from '../../partition/replication.ts';
 import type { World } from '../../world/world.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import type { Listener, ListenerConfigs } from '../connections/listener-config.ts';
-import type { Authorizers } from '../security/authorization.ts';
 import type { Formatting } from '../storage/formatting.ts';
-import type { ControllerListener } from './controller-listener.ts';
 import type { Loggers } from '../loggers.ts';
 import type { Settings } from '../settings/settings.ts';
 
@@ -24,17 +21,6 @@ export interface StorageOptions {
   readonly olderRelease?: OlderRelease | undefined;
   /** Called when the broker cannot continue, because its metadata or all of its data has become unavailable. */
   onFatal(reason: Error): void;
-}
-
-/** The listeners of a node, which are bound before its storage is opened. */
-export interface Listening {
-  readonly addresses: ListenerConfigs;
-  /** The client listeners, with their actual ports. */
-  readonly bound: readonly Listener[];
-  readonly controller: ControllerListener | undefined;
-  readonly authorizers: Authorizers | undefined;
-  /** Closes the connections of clients until the node is ready. */
-  turnAwayClients(): void;
 }
 
 /** This node in its cluster: the only voter of its quorum, one of several controllers, or a broker with remote controllers. */

@@ -15,7 +15,8 @@ import { controllerAddresses } from '../roles.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
 import { controllerConnectionOptions } from './peers.ts';
-import type { Listening, StorageOptions } from './cluster-node.ts';
+import type { StorageOptions } from './cluster-node.ts';
+import type { Listening } from './listening.ts';
 
 interface Joining {
   readonly controller: RemoteController;

@@ -1,6 +1,7 @@
 /** Finds out which voters of the quorum run, while this node starts or stops. */
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { Peer } from '../../client/connections/peer.ts';
+import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { pause } from '../../world/pause.ts';
 import type { StorageOptions } from './cluster-node.ts';
@@ -17,6 +18,15 @@ const REMINDER_MS = 30_000;
 const CHECK_MS = 100;
 
 export const isMajority = (count: number, voters: readonly unknown[]): boolean => 2 * count > voters.length;
+
+export const shownVoters = (voters: readonly ListedVoter[]): string =>
+  voters.map((voter) => `${voter.id}@${hostAndPort(voter)}`).join(', ');
+
+export function votersOf(metadata: MetadataLog): readonly ListedVoter[] {
+  return metadata
+    .voters()
+    .flatMap(({ voterId, endpoints }) => endpoints.slice(0, 1).map(({ host, port }) => ({ id: voterId, host, port })));
+}
 
 /** The connections close when `use` has finished. */
 export async function withOtherVoters<T>(
@@ -82,22 +92,25 @@ export async function remindWhile<T>(
   return work;
 }
 
-/** Waits for `elected` without a time limit, and logs which voters are missing. */
-export function waitForLeader(options: StorageOptions, voters: readonly ListedVoter[], elected: Promise<void>): Promise<void> {
+/** Waits without a time limit until this node has the committed metadata, and logs which voters are missing. */
+export function waitForLeader(options: StorageOptions, metadata: MetadataLog): Promise<void> {
+  const voters = votersOf(metadata);
   const reminder = async (others: readonly OtherVoter[]): Promise<string> => {
     if (voters.length === 0) {
       const servers = options.settings.list('controller.quorum.bootstrap.servers').join();
       return `this controller is no voter, and waits for the leader of the quorum at ${servers}: start its voters, or format the controllers of a new cluster with --initial-controllers`;
     }
     const silent = await silentAmong(others);
-    const names = silent.map((voter) => `${voter.id}@${hostAndPort(voter)}`).join(', ');
+    const names = shownVoters(silent);
     if (!isMajority(voters.length - silent.length, voters))
       return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
-    if (silent.length > 0)
-      return `waiting for the controllers to elect a leader: no answer from ${names}; a new or upgraded cluster needs the first controller in controller.quorum.voters`;
-    return 'waiting for the controllers to elect a leader: all of them answer; check that they have the same cluster id, voters and release, and may use CLUSTER_ACTION';
+    const founder = silent.filter(({ id }) => id === metadata.quorum.state.founderId);
+    if (founder.length > 0)
+      return `waiting for the controller ${shownVoters(founder)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
+    const answers = silent.length === 0 ? 'all of them answer' : `no answer from ${names}`;
+    return `waiting for the controllers to elect a leader: ${answers}; check that they are upgraded, have the same cluster id and voters, and have the permission CLUSTER_ACTION`;
   };
-  return withOtherVoters(options, voters, (others) => remindWhile(options, elected, () => reminder(others)));
+  return withOtherVoters(options, voters, (others) => remindWhile(options, metadata.caughtUp(), () => reminder(others)));
 }
 
 /** Waits for `work`, which needs an active controller, but only while a majority of the voters runs. */

@@ -15,14 +15,15 @@ import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-rec
 import { usesSasl } from '../../wire/security-protocol.ts';
 import { isWildcard, type ListenerConfigs } from '../connections/listener-config.ts';
 import { nodeServices } from '../node-services.ts';
-import { isBroker, isMember } from '../roles.ts';
+import { isBroker, isMember, listedVoters } from '../roles.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 import { agreedClusterId } from './cluster-id.ts';
-import type { ClusterNode, Listening, StorageOptions } from './cluster-node.ts';
+import type { ClusterNode, StorageOptions } from './cluster-node.ts';
+import type { Listening } from './listening.ts';
 import type { ControllerListener } from './controller-listener.ts';
 import { runControllerTasks } from './controller-tasks.ts';
 import { lifecycleOf, localHostOfMember, localHostOfVoter } from './member.ts';
-import { waitForLeader, whileMajorityRuns } from './other-voters.ts';
+import { votersOf, waitForLeader, whileMajorityRuns } from './other-voters.ts';
 import { controllerConnectionOptions, peersOf } from './peers.ts';
 import { undoAll, type Undo } from '../undo.ts';
 
@@ -45,6 +46,7 @@ export async function openQuorumNode(
     const controller = new RemoteController({ metadata, channel, clock: world.clock, brokerEpoch, timeoutMs });
     undo.push(() => controller.stop());
     if (memberHost === undefined) {
+      warnIfNotListed(options);
       const listener = listenerOf(options, listening);
       undo.push(() => listener.stop());
       const endpoint = endpointOf(listener, listening.addresses, metadata);
@@ -77,20 +79,22 @@ export function clusterIdOfVoter(options: StorageOptions, listening: Listening, 
   return listenerOf(options, listening).withoutClusterId(() => agreedClusterId(options, voters));
 }
 
+/** Apache Kafka refuses such a node. Earlier releases started it. */
+function warnIfNotListed({ settings, loggers }: StorageOptions): void {
+  const nodeId = settings.int('node.id');
+  const listed = listedVoters(settings);
+  if (listed.length === 0 || listed.some(({ id }) => id === nodeId)) return;
+  loggers
+    .of('kafka.server.BrokerServer')
+    .warn(`controller.quorum.voters does not name node.id=${nodeId}, so this controller has no vote; correct one of the two`);
+}
+
 function listenerOf({ settings }: StorageOptions, { controller }: Listening): ControllerListener {
   if (controller !== undefined) return controller;
   const [name = 'CONTROLLER'] = settings.list('controller.listener.names');
   throw new SettingsError(
     `this node is one of several controllers, but has no listener ${name}; add one to listeners, such as ${name}://:9093`,
   );
-}
-
-function votersOf(metadata: MetadataLog): readonly ListedVoter[] {
-  return metadata
-    .voters()
-    .flatMap(({ voterId, endpoints: [endpoint] }) =>
-      endpoint === undefined ? [] : [{ id: voterId, host: endpoint.host, port: endpoint.port }],
-    );
 }
 
 /** If neither the listener nor `advertised.listeners` has a host, the voters contain the address of this node. */
@@ -115,7 +119,7 @@ async function serveVoters(
   const isSecured = authorizers !== undefined || (listener !== undefined && usesSasl(listener.bound.securityProtocol));
   const image = isSecured ? storedImage(options, directories, metadata) : metadata.image;
   serve({ ...services, image, authorizer: authorizers?.of(image) });
-  await waitForLeader(options, votersOf(metadata), metadata.caughtUp());
+  await waitForLeader(options, metadata);
   if (metadata.failure !== undefined) throw metadata.failure;
   serve({ ...services, authorizer: authorizers?.following(metadata, directories) });
 }

@@ -25,7 +25,8 @@ import { missingDirectories } from './known-directories.ts';
 import { isWildcard } from '../connections/listener-config.ts';
 import type { Logger } from '../logger.ts';
 import { isBroker, isMember, listedVoters, namesSeveralControllers } from '../roles.ts';
-import type { ClusterNode, Listening, StorageOptions } from '../clusters/cluster-node.ts';
+import type { ClusterNode, StorageOptions } from '../clusters/cluster-node.ts';
+import type { Listening } from '../clusters/listening.ts';
 import type { Undo } from '../undo.ts';
 
 export interface Storage extends ClusterNode {

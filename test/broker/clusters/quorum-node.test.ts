@@ -82,6 +82,14 @@ describe('A quorum of three voters', () => {
     await expectFailover();
   });
 
+  it('starts a combined node that is not listed, and warns that it has no vote', async () => {
+    await started({ roles: { ...COMBINED, 4: 'broker,controller' }, variables: () => cluster.staticVoters([1, 2, 3]) });
+    expect(cluster.warnings.filter((line) => line.includes('no vote'))).to.deep.equal([
+      '4: controller.quorum.voters does not name node.id=4, so this controller has no vote; correct one of the two',
+    ]);
+    expect(await cluster.createTopic('orders', 1, 4)).to.equal(ErrorCode.NONE);
+  });
+
   it('creates the topics of KAFKA_CREATE_TOPICS with their replicas', async () => {
     await started({ roles: COMBINED, variables: () => ({ ...cluster.staticVoters(), KAFKA_CREATE_TOPICS: 'orders:3:3' }) });
     await inSync('orders');

@@ -1,8 +1,9 @@
 /**
- * Clusters that the release 98233ab ran with three listed voters, without CLUSTER_ID. Only the first listed voter was a controller.
+ * Clusters that the release 98233ab ran with three listed voters, without CLUSTER_ID. Only the first voter was a controller.
  *
- * In `combined`, the voters are listed as 1, 2, 3. Node 1 created the topic `late` after the others had stopped, so their copies of
- * the metadata log lack it. In `dedicated`, they are listed as 3, 1, 2, the controllers 1 and 2 have no data, and node 4 is the broker.
+ * In `combined`, the voters are listed as 1, 2, 3. Node 1 created the topic `late` after the others had stopped, so their copies
+ * of the metadata log lack it. In `dedicated`, they are listed as 3, 1, 2, the controllers 1 and 2 have no data, and node 4 is
+ * the broker.
  */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
@@ -40,7 +41,8 @@ describe('A cluster of an earlier release with three listed voters', () => {
     expect(cluster.warnings.filter((line) => /fatal|stray/.test(line))).to.deep.equal([]);
   }
 
-  const isWaiting = (id: number): boolean => cluster.warnings.some((line) => new RegExp(`^${id}: .*wait`).test(line));
+  const isWaiting = (id: number, first: number): boolean =>
+    cluster.warnings.some((line) => new RegExp(`^${id}: .*wait.* ${first}@`).test(line));
 
   for (const kind of ['combined', 'dedicated'] as const) {
     const [first = 0, second = 0, third = 0] = RELEASED[kind].listed;
@@ -63,7 +65,7 @@ describe('A cluster of an earlier release with three listed voters', () => {
       it(`elects no leader until the first of the ${kind} nodes runs${isGiven ? ', with CLUSTER_ID' : ''}`, async () => {
         const clusterId: string = await unpack(kind, () => (isGiven ? clusterId : ''));
         const others = cluster.start(second, third);
-        await found(() => cluster.running.size > 0 || (isWaiting(second) && isWaiting(third)));
+        await found(() => cluster.running.size > 0 || (isWaiting(second, first) && isWaiting(third, first)));
         expect([...cluster.running.keys()]).to.deep.equal([]);
         await Promise.all([others, cluster.start(first, ...brokers)]);
         await expectEverything(clusterId, first);

@@ -30,7 +30,7 @@ async function parsedFlags(command: string): Promise<string[]> {
 
 /** The completion offers no short flags. */
 const shortStorageFlags = (): string[] =>
-  readFileSync('src/cli/kafka-storage/kafka-storage.ts', 'utf8').match(/(?<=^ {2}')-\w(?=': '--)/gm) ?? [];
+  readFileSync('src/cli/kafka-storage/format-options.ts', 'utf8').match(/(?<=^ {2}')-\w(?=': '--)/gm) ?? [];
 
 export async function commandSurface(): Promise<string[]> {
   const { stdout } = await blumfeld('completion', 'bash');
