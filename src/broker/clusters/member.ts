@@ -2,7 +2,7 @@
 import { unmappedAddress } from '../../basics/java-address.ts';
 import { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../host/metadata/controller-channel.ts';
-import type { RemoteController } from '../../host/metadata/remote-controller.ts';
+import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { knowsCordons } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
@@ -19,7 +19,7 @@ import type { StorageOptions } from './cluster-node.ts';
 import type { Listening } from './listening.ts';
 
 interface Joining {
-  readonly controller: RemoteController;
+  readonly metadata: MetadataLog;
   readonly channel: ControllerChannel;
   readonly directories: DataDirectories;
   /** The address at which the controllers reach this node. */
@@ -29,7 +29,7 @@ interface Joining {
 export function lifecycleOf(
   { settings, world: { clock, random }, loggers }: StorageOptions,
   { addresses: configs, bound }: Listening,
-  { controller, channel, directories, localHost }: Joining,
+  { metadata, channel, directories, localHost }: Joining,
 ): BrokerLifecycle {
   const log = loggers.of('kafka.server.BrokerServer');
   return new BrokerLifecycle({
@@ -37,14 +37,14 @@ export function lifecycleOf(
     random,
     channel: channel.withSeparateConnections(),
     clusterId: directories.clusterId,
-    brokerId: controller.nodeId,
+    brokerId: metadata.nodeId,
     endpoints: reachable(registeredEndpoints(bound, configs.advertised), bound, configs, localHost),
     rack: settings.optional('broker.rack'),
     logDirIds: () => online(directories),
     offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
-    cordonedLogDirIds: () => (knowsCordons(controller.image) ? cordoned(directories) : null),
+    cordonedLogDirIds: () => (knowsCordons(metadata.image) ? cordoned(directories) : null),
     previousBrokerEpoch: directories.previousBrokerEpoch,
-    metadataOffset: () => controller.appliedOffset - 1,
+    metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
     log: (message) => log.warn(message),

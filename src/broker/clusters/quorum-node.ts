@@ -1,6 +1,6 @@
 /** Assembles a node that is not the only voter of its quorum: one of several controllers, a broker, or both. */
 import { SettingsError } from '../../config/settings-error.ts';
-import type { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
+import type { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import { bootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
@@ -40,25 +40,22 @@ export async function openQuorumNode(
     listening.turnAwayClients();
     const memberHost = isMember(settings) ? await localHostOfMember(options) : undefined;
     const channel = joinQuorum(metadata, await controllerConnectionOptions(options));
-    let lifecycle: BrokerLifecycle | undefined;
-    const brokerEpoch = (): number => lifecycle?.brokerEpoch ?? -1;
-    const timeoutMs = settings.int('request.timeout.ms');
-    const controller = new RemoteController({ metadata, channel, clock: world.clock, brokerEpoch, timeoutMs });
-    undo.push(() => controller.stop());
-    if (memberHost === undefined) {
-      warnIfNotListed(options);
-      const listener = listenerOf(options, listening);
-      undo.push(() => listener.stop());
-      const endpoint = endpointOf(listener, listening.addresses, metadata);
-      await serveVoters(options, listening, directories, metadata, (services) => listener.serve(services, metadata, endpoint));
-      undo.push(registerWithLeader(metadata, channel.withSeparateConnections(), [endpoint]));
-      runControllerTasks(options, metadata);
-    }
+    if (!isMember(settings)) undo.push(await joinAsController(options, listening, directories, metadata, channel));
+    const joining = async () => ({ metadata, channel, directories, localHost: memberHost ?? (await localHostOfVoter(channel)) });
+    const broker = isBroker(settings) ? lifecycleOf(options, listening, await joining()) : undefined;
+    const controller = new RemoteController({
+      metadata,
+      channel,
+      clock: world.clock,
+      brokerEpoch: () => broker?.brokerEpoch ?? -1,
+      timeoutMs: settings.int('request.timeout.ms'),
+    });
+    undo.push(async () => {
+      await listening.controller?.stop();
+      await controller.stop();
+    });
     const node = { metadata, controller, hold: controller.hold.bind(controller), close: () => undoAll(undo) };
-    if (!isBroker(settings)) return { ...node, serve: () => Promise.resolve() };
-    const localHost = memberHost ?? (await localHostOfVoter(channel));
-    const broker = lifecycleOf(options, listening, { controller, channel, directories, localHost });
-    lifecycle = broker;
+    if (broker === undefined) return { ...node, serve: () => Promise.resolve() };
     undo.push(() => broker.kill());
     await broker.join();
     const { close, ...peers } = await peersOf(options, controller, (request) => controller.alterPartition(request));
@@ -104,24 +101,28 @@ function endpointOf({ bound }: ControllerListener, { advertised }: ListenerConfi
   return { ...bound, host: known?.host ?? 'localhost', port: known?.port || bound.port };
 }
 
-/**
- * Resolves when this node has the metadata that the quorum has committed. The voters have to talk before they know what is
- * committed, so the users and ACLs of the whole local log apply until then.
- */
-async function serveVoters(
+/** Resolves when this node has the metadata that the quorum has committed, with the function that ends its registration. */
+async function joinAsController(
   options: StorageOptions,
-  { authorizers, controller: listener }: Listening,
+  listening: Listening,
   directories: DataDirectories,
   metadata: MetadataLog,
-  serve: (services: Parameters<ControllerListener['serve']>[0]) => void,
-): Promise<void> {
+  channel: ControllerChannel,
+): Promise<Undo> {
+  const { authorizers, addresses } = listening;
+  warnIfNotListed(options);
+  const listener = listenerOf(options, listening);
+  const endpoint = endpointOf(listener, addresses, metadata);
   const services = nodeServices(options, { clusterId: directories.clusterId, controller: metadata });
-  const isSecured = authorizers !== undefined || (listener !== undefined && usesSasl(listener.bound.securityProtocol));
+  // The voters have to talk before they know what is committed, so the users and ACLs of the whole local log apply until then.
+  const isSecured = authorizers !== undefined || usesSasl(listener.bound.securityProtocol);
   const image = isSecured ? storedImage(options, directories, metadata) : metadata.image;
-  serve({ ...services, image, authorizer: authorizers?.of(image) });
+  listener.serve({ ...services, image, authorizer: authorizers?.of(image) }, metadata, endpoint);
   await waitForLeader(options, metadata);
   if (metadata.failure !== undefined) throw metadata.failure;
-  serve({ ...services, authorizer: authorizers?.following(metadata, directories) });
+  listener.serve({ ...services, authorizer: authorizers?.following(metadata, directories) }, metadata, endpoint);
+  runControllerTasks(options, metadata);
+  return registerWithLeader(metadata, channel.withSeparateConnections(), [endpoint]);
 }
 
 /** The metadata in the local log, committed or not; in a new cluster, the records with which the directory was formatted. */
