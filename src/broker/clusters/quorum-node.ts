@@ -76,14 +76,19 @@ export function clusterIdOfVoter(options: StorageOptions, listening: Listening, 
   return listenerOf(options, listening).withoutClusterId(() => agreedClusterId(options, voters));
 }
 
-/** Apache Kafka refuses such a node. Earlier releases started it. */
-function warnIfNotListed({ settings, loggers }: StorageOptions): void {
-  const nodeId = settings.int('node.id');
-  const listed = listedVoters(settings);
-  if (listed.length === 0 || listed.some(({ id }) => id === nodeId)) return;
-  loggers
-    .of('kafka.server.BrokerServer')
-    .warn(`controller.quorum.voters does not name node.id=${nodeId}, so this controller has no vote; correct one of the two`);
+/** Warns if `controller.quorum.voters` promises a controller more votes than its quorum has. */
+export function checkListedVoters({ settings, loggers }: StorageOptions, metadata: MetadataLog): void {
+  const log = loggers.of('kafka.server.BrokerServer');
+  const ids = metadata.voters().map(({ voterId }) => voterId);
+  if (listedVoters(settings).some(({ id }) => !ids.includes(id))) {
+    log.warn(
+      `the metadata log names the voters (${ids.join(', ')}), so the other nodes in controller.quorum.voters have no vote and cannot take over; to change the voters, stop the cluster and use blumfeld export-quorum`,
+    );
+  } else if (!ids.includes(metadata.nodeId)) {
+    log.warn(
+      `controller.quorum.voters does not name node.id=${metadata.nodeId}, so this controller has no vote; correct one of the two`,
+    );
+  }
 }
 
 function listenerOf({ settings }: StorageOptions, { controller }: Listening): ControllerListener {
@@ -110,7 +115,6 @@ async function joinAsController(
   channel: ControllerChannel,
 ): Promise<Undo> {
   const { authorizers, addresses } = listening;
-  warnIfNotListed(options);
   const listener = listenerOf(options, listening);
   const endpoint = endpointOf(listener, addresses, metadata);
   const services = nodeServices(options, { clusterId: directories.clusterId, controller: metadata });

@@ -66,6 +66,8 @@ export async function openStorage(options: StorageOptions, listening: Listening,
     await controller.stop();
     shutdown.clean = true;
   });
+  if (!isMember(settings) && listedVoters(settings).length > 1)
+    (await import('../clusters/quorum-node.ts')).checkListedVoters(options, node.metadata);
 
   const { image, nodeId } = controller;
   const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));

@@ -7,6 +7,8 @@
  */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
+import { freePort } from '../../../compat/free-port.ts';
+import { Broker } from '../../../src/broker/broker.ts';
 import { readMetaProperties } from '../../../src/log/meta-properties.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { NodeFiles } from '../../../src/world/node-files.ts';
@@ -40,6 +42,20 @@ describe('A cluster of an earlier release with three listed voters', () => {
     expect(await cluster.createTopic('afterwards', 1, 1)).to.equal(ErrorCode.NONE);
     expect(cluster.warnings.filter((line) => /fatal|stray/.test(line))).to.deep.equal([]);
   }
+
+  it('keeps its only voter if the log names it, even with an outdated address, and says so', async () => {
+    cluster = await VotingCluster.of({ roles: { ...COMBINED, 4: 'broker' } });
+    const settings = { listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${await freePort()}` };
+    await (await Broker.start({ dataDir: cluster.dataDir(1), settings, topics: { orders: 1 } })).stop();
+    await cluster.start(...cluster.ids);
+    await cluster.stop(2);
+    await cluster.stop(4);
+    await cluster.start(2, 4);
+    expect(await cluster.createTopic('afterwards', 1, 4)).to.equal(ErrorCode.NONE);
+    await cluster.everywhere(({ topicsByName }) => topicsByName.has('orders') && topicsByName.has('afterwards'));
+    const warned = cluster.warnings.filter((line) => line.includes('the metadata log names the voters (1), so the other nodes'));
+    expect(warned.map((line) => line[0])).to.have.members(['1', '2', '2', '3']);
+  });
 
   const isWaiting = (id: number, first: number): boolean =>
     cluster.warnings.some((line) => new RegExp(`^${id}: .*wait.* ${first}@`).test(line));
