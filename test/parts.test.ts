@@ -13,7 +13,7 @@ import { TokenServer } from './support/token-server.ts';
 
 const PARTS = 'build/bin/parts';
 /** One class from each part that is loaded separately. */
-const APART = ['StandardAuthorizer', 'RegistryState', 'KeySet', 'ControllerListener', 'ControllerChannel'];
+const APART = ['StandardAuthorizer', 'RegistryState', 'KeySet', 'ControllerListener', 'ControllerChannel', 'QuorumNetwork'];
 
 describe('the parts of the package', function () {
   this.timeout(60_000);
