@@ -45,6 +45,13 @@ const QUICK: Variables = {
   KAFKA_REPLICA_FETCH_BACKOFF_MS: '50',
 };
 
+/** A listener without a host behaves as in a container, but accepts only connections from this machine. */
+class LoopbackNetwork extends NodeNetwork {
+  override listen(...[, ...rest]: Parameters<NodeNetwork['listen']>): ReturnType<NodeNetwork['listen']> {
+    return super.listen(HOST, ...rest);
+  }
+}
+
 /** Calls `find` until it returns a value. Only the test's own timeout limits the wait. */
 export async function found<T>(find: () => T | undefined | false | Promise<T | undefined | false>): Promise<T> {
   for (;;) {
@@ -121,7 +128,10 @@ export class VotingCluster {
     const clock = new NodeClock();
     const files = new NodeUnsyncedFiles();
     const threads = inlineThreads(clock, (parent) => serveThread(parent, files));
-    const world = new KillableWorld({ clock, files, threads, network: new NodeNetwork(), random: new NodeRandom() }, new Wires());
+    const world = new KillableWorld(
+      { clock, files, threads, network: new LoopbackNetwork(), random: new NodeRandom() },
+      new Wires(),
+    );
     this.#worlds.set(id, world);
     const keep = (line: string): void => void (world.isKilled || this.warnings.push(`${id}: ${line}`));
     const log = { error: keep, warn: keep, info: () => undefined, debug: () => undefined };

@@ -18,15 +18,17 @@ describe('A dynamic quorum', () => {
     KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: ids.map((id) => cluster.controllerAddress(id)).join(),
   });
   const initial = (): string => DIRECTORIES.map((uuid, i) => `${i + 1}@${cluster.controllerAddress(i + 1)}:${uuid}`).join();
+  const withoutHosts = (id: number): string =>
+    `PLAINTEXT://:${cluster.port('broker', id)},CONTROLLER://:${cluster.port('controller', id)}`;
   const described = async (id: number) =>
     (await cluster.ask('broker', id, 'describeQuorum', METADATA_LOG, 2)).topics[0]?.partitions[0];
 
-  for (const [image, variables] of [
+  for (const [vendor, variables] of [
     ['Apache Kafka', () => ({ STORAGE_FORMAT_ARGS: `--initial-controllers ${initial()}`, CLUSTER_ID: 'one' })],
-    ['Bitnami', () => ({ KAFKA_INITIAL_CONTROLLERS: initial() })],
+    ['Bitnami', (id: number) => ({ KAFKA_INITIAL_CONTROLLERS: initial(), KAFKA_LISTENERS: withoutHosts(id) })],
   ] as const) {
-    it(`starts with the variables of the image of ${image}, and survives its leader`, async () => {
-      cluster = await VotingCluster.of({ roles: COMBINED, variables: () => ({ ...servers(1, 2, 3), ...variables() }) });
+    it(`starts with the variables of the image of ${vendor}, and survives its leader`, async () => {
+      cluster = await VotingCluster.of({ roles: COMBINED, variables: (id) => ({ ...servers(1, 2, 3), ...variables(id) }) });
       await cluster.start(1, 2, 3);
       const voters = (await described(1))?.currentVoters.map(({ replicaDirectoryId }) => replicaDirectoryId);
       expect(voters).to.have.members(DIRECTORIES);
@@ -35,7 +37,10 @@ describe('A dynamic quorum', () => {
       expect(await cluster.createTopic('orders', 1, 1)).to.equal(ErrorCode.NONE);
       await cluster.start(former);
       expect(cluster.running.get(former)?.services.controller.kraftVersion).to.equal(1);
-      await cluster.everywhere(({ topicsByName }) => topicsByName.has('orders'));
+      await cluster.everywhere(({ topicsByName, controllers }) => topicsByName.has('orders') && controllers.size === 3);
+      const { controller, image } = cluster.running.get(former)?.services ?? expect.fail('the node does not run');
+      const hosts = [...controller.voters(), ...image.controllers.values()].map(({ endpoints }) => endpoints[0]?.host);
+      expect([...new Set(hosts)]).to.deep.equal(['127.0.0.1']);
     });
   }
 

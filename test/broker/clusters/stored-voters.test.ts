@@ -4,6 +4,9 @@
  * In `combined`, the voters are listed as 1, 2, 3. Node 1 created the topic `late` after the others had stopped, so their copies
  * of the metadata log lack it. In `dedicated`, they are listed as 3, 1, 2, the controllers 1 and 2 have no data, and node 4 is
  * the broker.
+ *
+ * `apache` has the same topics, from three combined nodes of Apache Kafka 4.4.0. Node 3 stopped before `late` was created, and
+ * the others were killed.
  */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
@@ -15,11 +18,12 @@ import { NodeFiles } from '../../../src/world/node-files.ts';
 import { COMBINED, found, VotingCluster } from '../../support/voting-cluster.ts';
 
 const RELEASED = {
+  apache: { roles: COMBINED, listed: [1, 2, 3] },
   combined: { roles: COMBINED, listed: [1, 2, 3] },
   dedicated: { roles: { 1: 'controller', 2: 'controller', 3: 'controller', 4: 'broker' }, listed: [3, 1, 2] },
 };
 
-describe('A cluster of an earlier release with three listed voters', () => {
+describe('The stored data of three listed voters', () => {
   let cluster: VotingCluster;
   afterEach(() => cluster.end());
 
@@ -28,7 +32,8 @@ describe('A cluster of an earlier release with three listed voters', () => {
     const { roles, listed } = RELEASED[kind];
     const variables = () => ({ ...cluster.staticVoters(listed), CLUSTER_ID: clusterId?.() ?? '' });
     cluster = await VotingCluster.of({ roles, variables });
-    execFileSync('tar', ['xzf', 'test/fixtures/voters-98233ab.tar.gz', '-C', cluster.folder, '--strip-components=1', kind]);
+    const archive = `test/fixtures/voters-${kind === 'apache' ? 'apache-kafka' : '98233ab'}.tar.gz`;
+    execFileSync('tar', ['xzf', archive, '-C', cluster.folder, '--strip-components=1', kind]);
     return readMetaProperties(new NodeFiles(), cluster.dataDir(listed[0] ?? 0))?.clusterId ?? '';
   }
 
@@ -42,6 +47,14 @@ describe('A cluster of an earlier release with three listed voters', () => {
     expect(await cluster.createTopic('afterwards', 1, 1)).to.equal(ErrorCode.NONE);
     expect(cluster.warnings.filter((line) => /fatal|stray/.test(line))).to.deep.equal([]);
   }
+
+  it('opens as Apache Kafka has left it, also without the first node', async () => {
+    const clusterId = await unpack('apache');
+    await cluster.start(2, 3);
+    await cluster.everywhere(({ topicsByName }) => topicsByName.has('late'));
+    await cluster.start(1);
+    await expectEverything(clusterId, 1);
+  });
 
   it('keeps its only voter if the log names it, even with an outdated address, and says so', async () => {
     cluster = await VotingCluster.of({ roles: { ...COMBINED, 4: 'broker' } });
