@@ -6,10 +6,7 @@ import { SUPPORTED_FEATURES } from '../../src/machine/metadata/features.ts';
 import type { ApiVersionsResponse } from '../../src/wire/generated/api-versions.ts';
 import type { Known, RequestStep } from './step.ts';
 
-/**
- * Compares ApiVersions of the controllers. Excludes the APIs between several voters (Vote, BeginQuorumEpoch, EndQuorumEpoch,
- * ControllerRegistration), and features that Blumfeld does not support.
- */
+/** Compares ApiVersions of the controllers. Excludes the features that Blumfeld does not support. */
 export const controllerApis: RequestStep = {
   title: 'ApiVersions of the controller',
   to: 100,
@@ -21,15 +18,9 @@ export const controllerApis: RequestStep = {
     const isSupported = ({ name }: { readonly name: string }): boolean => SUPPORTED_FEATURES.get(name)?.max !== 0;
     const names = (features: readonly { readonly name: string }[]): object[] =>
       features.filter(isSupported).sort((a, b) => (a.name < b.name ? -1 : 1));
-    return {
-      apiKeys: apiKeys.filter(({ apiKey }) => !AMONG_VOTERS.has(apiKey)),
-      supportedFeatures: names(supportedFeatures),
-      finalizedFeatures: names(finalizedFeatures),
-    };
+    return { apiKeys, supportedFeatures: names(supportedFeatures), finalizedFeatures: names(finalizedFeatures) };
   },
 };
-
-const AMONG_VOTERS: ReadonlySet<number> = new Set([52, 53, 54, 70]);
 
 /**
  * Reassigns a partition to a stopped broker, which the tool does not allow. The reassignment continues when the broker returns.

@@ -1,4 +1,6 @@
-/** Simulates three controllers. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds. */
+/**
+ * Simulates three controllers. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `QUORUM_SEEDS=n` runs n seeds.
+ */
 import { expect } from 'chai';
 import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
@@ -10,7 +12,7 @@ import { configOf, configRecord, metadataOf, QuorumWorld, simulateQuorum } from 
 import { runCluster } from './run.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? (THOROUGH ? 1000 : 10));
+const SEEDS = Number(process.env['QUORUM_SEEDS'] ?? (THOROUGH ? 1000 : 10));
 const FIRST = Number(process.env['SEED'] ?? 1);
 const LAST = process.env['SEED'] === undefined ? SEEDS : FIRST;
 const SEEDS_PER_TEST = 10;
