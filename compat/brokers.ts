@@ -84,6 +84,12 @@ export class Broker {
     return pid;
   }
 
+  /** True if the process has ended although it was neither stopped nor killed. */
+  get hasCrashed(): boolean {
+    const process = this.#running?.process;
+    return process !== undefined && (process.exitCode !== null || process.signalCode !== null);
+  }
+
   /** Starts the process. Waits until a broker responds to Metadata, or a controller to ApiVersions. */
   async start(): Promise<this> {
     const { host = '127.0.0.1', port, dataDirs, patienceMs = PATIENCE_MS, isController, hasTls } = this.#place;
@@ -322,6 +328,14 @@ export async function format(jars: string, { properties }: Directory, how: reado
   const args = ['format', ...how, '-t', CLUSTER_ID, '-c', properties];
   const { code, stdout, stderr } = await java(jars, 'kafka.tools.StorageTool', args);
   if (code !== 0) throw new Error(`Apache Kafka's storage could not be formatted: ${stderr}${stdout.toString()}`);
+}
+
+/** Like `format`, but uses the tool of the software that the node runs. */
+export async function formatAs(name: BrokerName, jars: string, directory: Directory, how: readonly string[]): Promise<void> {
+  if (name === 'Apache Kafka') return format(jars, directory, how);
+  const args = ['kafka-storage', 'format', ...how, '-t', CLUSTER_ID, '-c', directory.properties];
+  const { code, stdout, stderr } = await runCommand(args).ended;
+  if (code !== 0) throw new Error(`Blumfeld's storage could not be formatted: ${stderr}${stdout}`);
 }
 
 /** Returns whether a registered broker listens at this address. */

@@ -19,7 +19,8 @@ export async function until<T>(
   const isAccepted = (answer: T | undefined): answer is T => answer !== undefined && isDone(answer);
   const answer = await lastAnswer(ask, isAccepted, patienceMs);
   if (isAccepted(answer)) return answer;
-  throw new Error(`${what}: not within ${patienceMs / 1000} s; the last answer was ${JSON.stringify(answer)}`);
+  const shown = JSON.stringify(answer, (_key, value: unknown) => (typeof value === 'bigint' ? Number(value) : value));
+  throw new Error(`${what}: not within ${patienceMs / 1000} s; the last answer was ${shown}`);
 }
 
 /** Like `until`, but also resolves after a timeout, with the last result. */

@@ -3,6 +3,7 @@
  * nodes are then restored.
  */
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
+import { electedLeader, quorumStatus } from '../quorum/voters.ts';
 import type { Fate, Way } from './network.ts';
 import type { Nodes } from './nodes.ts';
 import { pause } from '../until.ts';
@@ -14,8 +15,6 @@ export interface Battlefield {
    * any two brokers.
    */
   readonly pair: (chance: Chance) => Promise<{ readonly leader: number; readonly follower: number }>;
-  /** Returns the id of the active controller. If it is unknown, returns any controller. */
-  readonly leadingController: (chance: Chance) => Promise<number>;
 }
 
 /** Waits for the duration of a fault. This is usually long enough for an election. */
@@ -42,6 +41,29 @@ async function paused(nodes: Nodes, id: number, chance: Chance): Promise<void> {
 }
 
 const others = ({ brokerIds }: Nodes, id: number): readonly number[] => brokerIds.filter((other) => other !== id);
+
+const otherControllers = ({ controllerIds }: Nodes, id: number): readonly number[] =>
+  controllerIds.filter((other) => other !== id);
+
+/** Within this time, the leader of an idle quorum appends several records. */
+const FALLING_BEHIND_MS = 2000;
+
+/**
+ * Kills a controller after all others except one have fallen behind, so that only this one can be elected. It runs the other
+ * software if possible. Otherwise the voters whose timeouts end first could win all elections.
+ */
+async function killedWithOneSuccessor(nodes: Nodes, id: number, chance: Chance): Promise<void> {
+  const followers = otherControllers(nodes, id);
+  const ofOtherKind = followers.filter((other) => nodes.kindOf(other) !== nodes.kindOf(id));
+  const successor = chance.one(ofOtherKind.length > 0 ? ofOtherKind : followers);
+  const behind = followers.filter((other) => other !== successor);
+  for (const other of behind) nodes.signal(other, 'SIGSTOP');
+  await pause(FALLING_BEHIND_MS);
+  await nodes.kill(id);
+  for (const other of behind) nodes.signal(other, 'SIGCONT');
+  await pause(nodes.sessionMs);
+  await nodes.start(id);
+}
 
 /** Faults of single processes. They never overlap. */
 const TO_NODES: Readonly<Record<string, Fault>> = {
@@ -111,7 +133,7 @@ const BETWEEN_NODES: Readonly<Record<string, Fault>> = {
   },
   async 'part controller from all'({ nodes, controller }, chance) {
     const id = await controller();
-    await parted(nodes, id, [...nodes.controllerIds.filter((other) => other !== id), ...nodes.brokerIds], chance);
+    await parted(nodes, id, [...otherControllers(nodes, id), ...nodes.brokerIds], chance);
   },
   async flap({ nodes, pair }, chance) {
     const { leader } = await pair(chance);
@@ -122,6 +144,38 @@ const BETWEEN_NODES: Readonly<Record<string, Fault>> = {
       await nodes.network.heal();
       await pause(chance.below(600));
     }
+  },
+};
+
+/** Like TO_NODES, for clusters with several controllers. */
+const TO_VOTERS: Readonly<Record<string, Fault>> = {
+  async 'kill controller with one successor'({ nodes, controller }, chance) {
+    await killedWithOneSuccessor(nodes, await controller(), chance);
+  },
+  async 'kill two controllers'({ nodes, controller }, chance) {
+    const id = await controller();
+    await killed(nodes, [id, chance.one(otherControllers(nodes, id))], chance);
+  },
+  async 'kill all controllers'({ nodes }, chance) {
+    await killed(nodes, nodes.controllerIds, chance);
+  },
+  async 'restart controller'({ nodes, controller }, chance) {
+    const id = await controller();
+    await nodes.stop(id);
+    await pause(chance.below(500));
+    await nodes.start(id);
+  },
+};
+
+/** Like BETWEEN_NODES, for clusters with several controllers. */
+const BETWEEN_VOTERS: Readonly<Record<string, Fault>> = {
+  async 'part controller from other controllers'({ nodes, controller }, chance) {
+    const id = await controller();
+    await parted(nodes, id, otherControllers(nodes, id), chance);
+  },
+  async 'part controller from one controller'({ nodes, controller }, chance) {
+    const id = await controller();
+    await parted(nodes, id, [chance.one(otherControllers(nodes, id))], chance);
   },
 };
 
@@ -161,12 +215,16 @@ export class ClusterFaults {
   private readonly decks: readonly Deck[];
   /**
    * The controller that currently has a fault. If there are several controllers, all overlapping faults affect the same one, so
-   * that a majority always remains.
+   * that a majority usually remains.
    */
   private controller: { readonly id: Promise<number>; faults: number } | undefined;
 
-  constructor(isWanted: (name: string) => boolean = () => true) {
-    this.decks = [TO_NODES, BETWEEN_NODES].map((faults) => new Deck(faults, isWanted));
+  constructor(isWanted: (name: string) => boolean, hasSeveralControllers = false) {
+    const withVoters = [
+      { ...TO_NODES, ...TO_VOTERS },
+      { ...BETWEEN_NODES, ...BETWEEN_VOTERS },
+    ];
+    this.decks = (hasSeveralControllers ? withVoters : [TO_NODES, BETWEEN_NODES]).map((faults) => new Deck(faults, isWanted));
   }
 
   /**
@@ -181,6 +239,12 @@ export class ClusterFaults {
   ): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>();
     if (restMs === Infinity) return counts;
+    const { nodes } = field;
+    // Both kinds of voters then lead under load in each round, however short it is.
+    if (new Set(nodes.controllerIds.map((id) => nodes.kindOf(id))).size > 1) {
+      await killedWithOneSuccessor(nodes, await electedLeader(nodes.controllers), chance());
+      counts.set('kill controller with one successor', 1);
+    }
     await Promise.all(this.decks.map((deck) => this.play(deck, field, chance(), isOver, restMs, counts)));
     return counts;
   }
@@ -216,5 +280,8 @@ export class ClusterFaults {
 }
 
 /** Selects a controller, usually the active one. */
-const controllerOf = ({ nodes, leadingController }: Battlefield, chance: Chance): Promise<number> =>
-  chance.often(0.7) ? leadingController(chance) : Promise.resolve(chance.one(nodes.controllerIds));
+async function controllerOf({ nodes }: Battlefield, chance: Chance): Promise<number> {
+  const random = chance.one(nodes.controllerIds);
+  if (nodes.controllerIds.length === 1 || chance.often(0.25)) return random;
+  return (await quorumStatus(nodes.controllers))?.leaderId ?? random;
+}

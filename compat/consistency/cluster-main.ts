@@ -1,14 +1,15 @@
 /**
  * Many clients run transactions in a cluster. Meanwhile, nodes are killed and suspended, lose their network connections, and run
  * out of disk space. After each round, the program checks the history as for a single broker. Then it stops all nodes, and
- * compares the files of all replicas.
+ * compares the files of all replicas, and the metadata logs of all nodes.
  *
  *   node build/compat/consistency/cluster-main.js [--seconds N] [--seed N] [--rest-ms N] [--round-seconds N] [--session-ms N]
- *   [--faults WORDS] [--clients FILE] [--brokers N] [--controllers N] [--apache-kafka JARS --nodes IDS]
+ *   [--faults WORDS] [--clients FILE] [--brokers N] [--controllers N] [--listed-voters] [--apache-kafka JARS --nodes IDS]
  *
  * `--faults` selects the faults whose names contain these words. `--clients` is the output of compat/failover/programs. Broker
  * ids are 1, 2 and so on (3 brokers by default), controller ids 100, 101 and so on (1 by default). `--nodes` lists the nodes that
- * run Apache Kafka: 100,2 means a controller and a broker. The last line of the output is `N passed, M failed`.
+ * run Apache Kafka: 100,2 means a controller and a broker. `--listed-voters` makes the quorum static. The last line of the output
+ * is `N passed, M failed`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,6 +43,7 @@ const { values } = parseArgs({
     nodes: { type: 'string', default: '100,2' },
     brokers: { type: 'string', default: '3' },
     controllers: { type: 'string', default: '1' },
+    'listed-voters': { type: 'boolean', default: false },
   },
 });
 const seed = Number(values.seed ?? Date.now() % 1_000_000);
@@ -50,6 +52,9 @@ const listed = values.clients === undefined ? [] : readFileSync(values.clients, 
 const programs = new Map(listed.map((line) => line.split(' ')).map(([name = '', ...command]) => [name, command]));
 
 const [found, differences, damage]: [Anomaly[], string[], string[]] = [[], [], []];
+const metadataDifferences: string[] = [];
+/** The leader of the quorum in each epoch. */
+const leaders = new Map<number, number>();
 const faults = new Map([...programs.keys()].map((name): [string, string[]] => [name, []]));
 
 /**
@@ -62,7 +67,23 @@ function turn(round: number): Programs {
 }
 
 /** Injects the faults in all rounds. */
-const harm = new ClusterFaults((fault) => fault.includes(values.faults));
+const harm = new ClusterFaults((fault) => fault.includes(values.faults), Number(values.controllers) > 1);
+
+const hasFailed = ({ crashes }: Nodes): boolean =>
+  [found, differences, damage, metadataDifferences, crashes, ...faults.values()].some((list) => list.length > 0);
+
+/** A quorum passes only if each kind of voter has led, and if the faults have replaced a leader. */
+function checkLeaders(checks: Checks, nodes: Nodes): void {
+  for (const kind of new Set(nodes.controllerIds.map((id) => nodes.kindOf(id)))) {
+    const epochs = [...leaders.values()].filter((id) => nodes.kindOf(id) === kind).length;
+    checks.check(
+      `${kind} has led the quorum in ${epochs} of ${leaders.size} epochs`,
+      epochs > 0 ? undefined : 'it has never led',
+    );
+  }
+  const count = new Set(leaders.values()).size;
+  checks.check(`${count} different voters have led`, count > 1 ? undefined : 'the run is too short to replace a leader');
+}
 
 async function run(nodes: Nodes): Promise<void> {
   const end = Date.now() + Number(values.seconds) * 1000;
@@ -73,6 +94,9 @@ async function run(nodes: Nodes): Promise<void> {
     const restMs = Number(values['rest-ms']);
     const one = await clusterRound({ nodes, round, seed: seed + round, seconds, restMs, programs: turn(round), faults: harm });
     console.log(`round ${round}: ${summary(one, (Date.now() - startedAt) / 1000)}, ${one.equal} batches and keys alike`);
+    console.log(`  metadata: ${one.metadata.equal} batches alike, of ${one.metadata.leaders.size} leaders`);
+    for (const [epoch, id] of one.metadata.leaders) leaders.set(epoch, id);
+    metadataDifferences.push(...one.metadata.differences);
     for (const { name, records, lines, faults: some } of one.libraries) {
       console.log(`  ${name}: ${records} records, ${some.length} faults`);
       faults.get(name)?.push(...some);
@@ -84,7 +108,7 @@ async function run(nodes: Nodes): Promise<void> {
     found.push(...anomalies);
     differences.push(...one.differences);
     damage.push(...one.damage);
-    if (anomalies.length + one.differences.length + one.damage.length + one.libraries.flatMap((of) => of.faults).length > 0) {
+    if (hasFailed(nodes)) {
       console.log(`an anomaly; its history is kept in ${keep(`cluster-${seed}-${round}`, one.history)}`);
       return;
     }
@@ -106,13 +130,14 @@ const nodes = await Nodes.start(folder, {
   sessionMs: Number(values['session-ms']),
   brokers: Number(values.brokers),
   controllers: Number(values.controllers),
+  hasListedVoters: values['listed-voters'],
   apacheKafka: jars === undefined ? undefined : { jars, ids: values.nodes.split(',').map(Number) },
 });
 const checks = new Checks();
 let isWhole = false;
 try {
   await run(nodes);
-  isWhole = found.length + differences.length + damage.length + [...faults.values()].flat().length === 0;
+  isWhole = !hasFailed(nodes);
 } catch (error) {
   checks.broke('a round came to its end', error);
 } finally {
@@ -122,6 +147,9 @@ try {
 }
 checkAnomalies(checks, found);
 checks.check('all replicas have the same batches', differences.join('\n') || undefined);
+checks.check('all nodes have the same metadata log, byte for byte', metadataDifferences.join('\n') || undefined);
+checks.check('no controller has ended by itself', nodes.crashes.join('\n') || undefined);
+if (nodes.controllerIds.length > 1) checkLeaders(checks, nodes);
 checks.check('blumfeld verify finds nothing wrong', damage.join('\n') || undefined);
 for (const [name, some] of faults)
   checks.check(`${name} lost nothing, and read all of it in order`, some.join('\n') || undefined);

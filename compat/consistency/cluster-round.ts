@@ -4,14 +4,15 @@
  */
 import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
 import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segment-names.ts';
-import { CLUSTER_METADATA_TOPIC } from '../../src/wire/topic-name.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import type { MetadataResponse } from '../../src/wire/generated/metadata.ts';
 import type { Address } from '../../test/support/plain-client.ts';
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
+import { replicatedOffset } from '../quorum/voters.ts';
 import type { Battlefield, ClusterFaults } from './cluster-faults.ts';
-import { Connection, GaveUp, Refused } from './connection.ts';
+import { Connection, GaveUp } from './connection.ts';
 import { type Judged, Libraries, type Programs } from './libraries.ts';
+import { compareMetadataLogs, type MetadataLogs } from './metadata-logs.ts';
 import type { Nodes } from './nodes.ts';
 import { type Assignment, compareReplicas } from './replicas.ts';
 import { createTopics, type Field, partitionsOf, type Round, runRound } from './round.ts';
@@ -40,6 +41,7 @@ export interface ClusterRound extends Round {
   readonly differences: readonly string[];
   /** The problems that `blumfeld verify` has found. */
   readonly damage: readonly string[];
+  readonly metadata: MetadataLogs;
 }
 
 export const libraryTopic = (name: string, round: number): string => `${name}-${round}`;
@@ -87,16 +89,18 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
       now: Date.now,
       harm: ({ chance, isOver, events }) => {
         const pair = (own: Chance): ReturnType<Battlefield['pair']> => pairIn(nodes, connect, events, own);
-        const leadingController = (own: Chance): Promise<number> => leadingControllerIn(nodes, connect, own);
-        return faults.harm({ nodes, pair, leadingController }, chance, isOver, restMs);
+        return faults.harm({ nodes, pair }, chance, isOver, restMs);
       },
     });
     const libraries = await others.judged(admin);
     const { assigned, behind } = await replicasAfter(admin);
     admin.cut();
+    const ids = [...nodes.controllerIds, ...nodes.brokerIds];
+    const committed = await replicatedOffset(nodes.controllers, ids);
     await nodes.stopAll();
+    const metadata = compareMetadataLogs(new NodeFiles(), new Map(ids.map((id) => [id, nodes.dataDirs(id)[0] ?? ''])), committed);
     const { equal, differences, damage } = await compareFiles(nodes, assigned);
-    return { ...round, libraries, equal, differences: [...behind, ...differences], damage };
+    return { ...round, libraries, equal, differences: [...behind, ...differences], damage, metadata };
   } finally {
     await others.end();
   }
@@ -156,24 +160,6 @@ async function pairIn(
     connection.cut();
   }
   return { leader: first, follower: second };
-}
-
-/** Implements `leadingController` of Battlefield. */
-async function leadingControllerIn({ controllerIds }: Nodes, connect: Connect, chance: Chance): Promise<number> {
-  const any = chance.one(controllerIds);
-  if (controllerIds.length === 1) return any;
-  const connection = connect('faults', 1000);
-  try {
-    const request = { topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
-    const { topics } = await connection.settle('describeQuorum', request, 2, ({ errorCode }) => errorCode, 3000);
-    const leader = topics[0]?.partitions[0]?.leaderId ?? -1;
-    return leader < 0 ? any : leader;
-  } catch (error) {
-    if (!(error instanceof GaveUp || error instanceof Refused)) throw error;
-    return any;
-  } finally {
-    connection.cut();
-  }
 }
 
 interface Replicas {

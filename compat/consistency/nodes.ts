@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import type { Address } from '../../test/support/plain-client.ts';
-import { apacheKafka, Broker, type Directory, format, newNode, THREE_BROKERS } from '../brokers.ts';
+import { apacheKafka, Broker, type BrokerName, type Directory, formatAs, newNode, THREE_BROKERS } from '../brokers.ts';
 import { directoryIdOf } from '../quorum/nodes.ts';
 import { startCommand } from './command.ts';
 import { Network } from './network.ts';
@@ -47,10 +47,10 @@ export interface NodesOptions {
   readonly fault?: string;
   /** The number of brokers. Their ids begin with 1. Default: 3. */
   readonly brokers?: number;
-  /**
-   * The number of controllers. Their ids begin with 100. More than one controller is possible only with Apache Kafka. Default: 1.
-   */
+  /** The number of controllers. Their ids begin with 100. Default: 1. */
   readonly controllers?: number;
+  /** If true, `controller.quorum.voters` lists the controllers. Otherwise the metadata log names them. */
+  readonly hasListedVoters?: boolean;
   /** The ids of the nodes that run Apache Kafka. All others run Blumfeld. */
   readonly apacheKafka?: { readonly ids: readonly number[]; readonly jars: string } | undefined;
 }
@@ -82,6 +82,8 @@ export class Nodes {
   readonly network: Network;
   readonly brokerIds: readonly number[];
   readonly controllerIds: readonly number[];
+  /** The controllers that have ended by themselves. No fault gives them a reason for that. */
+  readonly crashes: string[] = [];
   private readonly apacheKafkaIds: readonly number[];
   private readonly folder: string;
   private readonly nodes: ReadonlyMap<number, Node>;
@@ -104,10 +106,9 @@ export class Nodes {
   static async start(folder: string, o: NodesOptions): Promise<Nodes> {
     const controllerIds = idsFrom(FIRST_CONTROLLER_ID, o.controllers ?? 1);
     const ids = [...controllerIds, ...idsFrom(1, o.brokers ?? 3)];
-    if (controllerIds.length > 1 && !controllerIds.every((id) => o.apacheKafka?.ids.includes(id)))
-      throw new Error(`controllers ${controllerIds.join()} must run Apache Kafka, because Blumfeld supports only one controller`);
     const network = await Network.open(ids);
-    const controllers = controllerIds.map((id) => `${network.addressOf(id)}:${CONTROLLER_PORT}`);
+    const serverOf = (id: number): string => `${network.addressOf(id)}:${CONTROLLER_PORT}`;
+    const controllers = controllerIds.map((id) => (o.hasListedVoters === true ? `${id}@${serverOf(id)}` : serverOf(id)));
     const directories = new Map(
       ids.map((id) => {
         const isController = id >= FIRST_CONTROLLER_ID;
@@ -124,14 +125,13 @@ export class Nodes {
         return [id, newNode(folder, node, [...SETTINGS, ...timesFor(o.sessionMs), ...elections])];
       }),
     );
-    const { apacheKafka: others } = o;
-    const voters = controllerIds.map((id, i) => `${id}@${controllers[i]}:${directoryIdOf(id)}`).join();
-    // Formats all directories with Apache Kafka's tool, so that they have the same cluster id.
-    for (const directory of others === undefined ? [] : directories.values()) {
-      const how = directory.isController === true ? ['--initial-controllers', voters] : ['--no-initial-controllers'];
-      await format(others?.jars ?? '', directory, how);
-    }
     const nodes = new Nodes(folder, network, directories, o);
+    const voters = controllerIds.map((id) => `${id}@${serverOf(id)}:${directoryIdOf(id)}`).join();
+    const needsInitialVoters = controllerIds.length > 1 && o.hasListedVoters !== true;
+    for (const [id, directory] of o.apacheKafka !== undefined || needsInitialVoters ? directories : []) {
+      const how = directory.isController === true ? ['--initial-controllers', voters] : ['--no-initial-controllers'];
+      await formatAs(nodes.kindOf(id), o.apacheKafka?.jars ?? '', directory, o.hasListedVoters === true ? [] : how);
+    }
     try {
       await nodes.startAll();
     } catch (error) {
@@ -156,12 +156,20 @@ export class Nodes {
     return this.apacheKafkaIds.includes(id);
   }
 
+  kindOf(id: number): BrokerName {
+    return this.isApacheKafka(id) ? 'Apache Kafka' : 'Blumfeld';
+  }
+
   addressOf(id: number): Address {
     return { host: this.network.addressOf(id), port: this.of(id).directory.port };
   }
 
   get brokers(): readonly Address[] {
     return this.brokerIds.map((id) => this.addressOf(id));
+  }
+
+  get controllers(): readonly Address[] {
+    return this.controllerIds.map((id) => this.addressOf(id));
   }
 
   dataDirs(id: number): readonly string[] {
@@ -194,6 +202,7 @@ export class Nodes {
 
   async kill(id: number): Promise<void> {
     this.of(id).isRunning = false;
+    if (this.controllerIds.includes(id) && this.of(id).process.hasCrashed) this.crashes.push(`node ${id} (${this.kindOf(id)})`);
     this.note(`kills node ${id}`);
     await this.of(id).process.kill();
   }

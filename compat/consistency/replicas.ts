@@ -89,14 +89,14 @@ function difference(a: Read, b: Read): string | undefined {
   return undefined;
 }
 
-const segmentsOf = (files: Files, folder: string): { readonly path: string; readonly baseOffset: number }[] =>
+export const segmentsOf = (files: Files, folder: string): { readonly path: string; readonly baseOffset: number }[] =>
   files
     .list(folder)
     .filter(({ name }) => name.endsWith(LOG_SUFFIX))
     .map(({ name }) => ({ path: `${folder}/${name}`, baseOffset: offsetOfName(name) ?? 0 }))
     .toSorted((x, y) => x.baseOffset - y.baseOffset);
 
-function* batchesIn(files: Files, folder: string, start: number, end: number): Generator<RecordBatch> {
+export function* batchesIn(files: Files, folder: string, start: number, end: number): Generator<RecordBatch> {
   for (const { path } of segmentsOf(files, folder)) {
     const file = files.open(path, 'read');
     try {

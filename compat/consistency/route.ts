@@ -18,6 +18,11 @@ export interface Route {
   readonly omitsAborted?: boolean;
 }
 
+type Advertised = Address & { readonly nodeId: number };
+
+/** Returns the address at which the test reaches a broker. It may differ from the advertised one, as with a published port. */
+export type Reach = (broker: Advertised) => Address;
+
 export const straight = (address: Address): Route => ({ to: () => Promise.resolve(address), forget: () => undefined });
 
 type Place =
@@ -59,9 +64,11 @@ export class ClusterRoute implements Route {
   readonly omitsAborted: boolean;
   private readonly bootstrap: readonly Address[];
   private readonly known = new Map<string, Promise<Address>>();
+  private readonly reach: Reach;
   private next = 0;
 
-  constructor(bootstrap: readonly Address[], omitsAborted = false) {
+  constructor(bootstrap: readonly Address[], omitsAborted = false, reach: Reach = (broker) => broker) {
+    this.reach = reach;
     this.bootstrap = bootstrap;
     this.omitsAborted = omitsAborted;
   }
@@ -95,7 +102,7 @@ export class ClusterRoute implements Route {
   private async ask(place: NonNullable<Place>): Promise<Address> {
     const client = new PlainClient(this.any(), PATIENCE_MS);
     try {
-      return await (place.kind === 'partition' ? leaderOf(client, place) : coordinatorOf(client, place));
+      return this.reach(await (place.kind === 'partition' ? leaderOf(client, place) : coordinatorOf(client, place)));
     } catch (error) {
       this.next++;
       throw error;
@@ -105,7 +112,7 @@ export class ClusterRoute implements Route {
   }
 }
 
-async function leaderOf(client: PlainClient, { topic, index }: { topic: string; index: number }): Promise<Address> {
+async function leaderOf(client: PlainClient, { topic, index }: { topic: string; index: number }): Promise<Advertised> {
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
   const { brokers, topics } = await client.call('metadata', request, atMost('metadata', 12), 'route');
   const leader = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === index)?.leaderId;
@@ -114,7 +121,7 @@ async function leaderOf(client: PlainClient, { topic, index }: { topic: string; 
   return broker;
 }
 
-async function coordinatorOf(client: PlainClient, { keyType, key }: { keyType: number; key: string }): Promise<Address> {
+async function coordinatorOf(client: PlainClient, { keyType, key }: { keyType: number; key: string }): Promise<Advertised> {
   const found = await client.call('findCoordinator', { keyType, key }, 3, 'route');
   if (found.errorCode !== 0) throw new NoAnswer(`${key} has no coordinator`);
   return found;
