@@ -2,20 +2,28 @@
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../src/wire/topic-name.ts';
+import type { Address } from '../../test/support/plain-client.ts';
 import { Connection } from '../consistency/connection.ts';
+import { fetchCommitted } from '../consistency/reader.ts';
 import type { Assignment } from '../consistency/replicas.ts';
 import type { Partition } from '../consistency/transactional-producer.ts';
-import { ClusterRoute } from '../consistency/route.ts';
-import type { Nodes } from './nodes.ts';
+import { ClusterRoute, type Reach } from '../consistency/route.ts';
 import { until } from '../until.ts';
 
 const PATIENCE_MS = 60_000;
 
+export interface Brokers {
+  readonly brokerIds: readonly number[];
+  addressOf(id: number): Address;
+  readonly reach?: Reach;
+}
+
 export class Admin {
   readonly #connection: Connection;
 
-  constructor(nodes: Nodes, patienceMs = 5000) {
-    this.#connection = new Connection(new ClusterRoute(nodes.brokerIds.map((id) => nodes.addressOf(id))), 'admin', patienceMs);
+  constructor(nodes: Brokers, patienceMs = 5000) {
+    const addresses = nodes.brokerIds.map((id) => nodes.addressOf(id));
+    this.#connection = new Connection(new ClusterRoute(addresses, false, nodes.reach), 'admin', patienceMs);
   }
 
   close(): void {
@@ -103,6 +111,25 @@ export class Admin {
       ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode ?? -1,
       PATIENCE_MS,
     );
+  }
+
+  /** Returns the values of all committed records. */
+  async read(partition: Partition): Promise<readonly string[]> {
+    const values: string[] = [];
+    for (let offset = 0; ; ) {
+      const { texts, next } = await fetchCommitted(this.#connection, partition, offset, {
+        maxBytes: 1 << 20,
+        untilMs: PATIENCE_MS,
+      });
+      if (next === offset) return values;
+      values.push(...texts);
+      offset = next;
+    }
+  }
+
+  /** Returns the names of all topics. */
+  async topics(): Promise<ReadonlySet<string>> {
+    return new Set((await this.#partitions()).map(({ topic }) => topic));
   }
 
   async raise(feature: string, maxVersionLevel: number): Promise<void> {

@@ -7,7 +7,7 @@ import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
 import { LOG_SUFFIX, paddedOffset } from '../../src/log/segment-names.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
-import { startToolServer } from '../apache-kafka/tool-server.ts';
+import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
 import { directoryIdOf, Nodes } from './nodes.ts';
@@ -83,16 +83,19 @@ async function withoutControllers(checks: Checks, nodes: Nodes, admin: Admin): P
   await admin.allInSync();
 }
 
+/** Runs kafka-metadata-quorum with a connection to the first broker. Returns its exit code and output. */
+export async function quorumTool(tools: ToolServer, nodes: Nodes, args: readonly string[]): Promise<string> {
+  const all = ['--bootstrap-server', `127.0.0.1:${nodes.directoryOf(1).port}`, ...args];
+  const { code, stdout, stderr } = await tools.run('org.apache.kafka.tools.MetadataQuorumCommand', all);
+  return `exit code ${code}: ${stdout}${stderr}`;
+}
+
 /** Removes a controller from the voters, and adds it again. The tool connects to a Blumfeld broker for both operations. */
 async function changeVoters(checks: Checks, nodes: Nodes, leaderId: number, toolJars: string): Promise<void> {
   const tools = startToolServer(toolJars);
   const id = nodes.controllerIds.find((one) => one !== leaderId) ?? 0;
   const { properties } = nodes.directoryOf(id);
-  const run = async (args: readonly string[]): Promise<string> => {
-    const all = ['--bootstrap-server', `127.0.0.1:${nodes.directoryOf(1).port}`, ...args];
-    const { code, stdout, stderr } = await tools.run('org.apache.kafka.tools.MetadataQuorumCommand', all);
-    return `exit code ${code}: ${stdout}${stderr}`;
-  };
+  const run = (args: readonly string[]): Promise<string> => quorumTool(tools, nodes, args);
   /** Returns undefined while the broker does not know the active controller. */
   const isVoter = async (): Promise<boolean | undefined> =>
     /CurrentVoters:.*/.exec(await run(['describe', '--status']))?.[0].includes(directoryId);

@@ -7,14 +7,10 @@ import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { type Broker, type ClusterNode, type Directory, newNode, startBlumfeld } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
-import { Connection } from '../consistency/connection.ts';
-import { fetchCommitted } from '../consistency/reader.ts';
-import { ClusterRoute } from '../consistency/route.ts';
 import { freePort } from '../free-port.ts';
 import { Admin } from './admin.ts';
 import { Nodes, SETTINGS } from './nodes.ts';
 
-const PATIENCE_MS = 60_000;
 const ORDERS = { topic: 'orders', index: 0 };
 
 export async function exported(checks: Checks, jars: string, folder: string): Promise<void> {
@@ -127,20 +123,16 @@ async function toControllers(nodes: Nodes, from: string, folder: string): Promis
 /** Writes the records: every stage adds one to the same topic, and also creates a new topic. */
 class Records {
   readonly #checks: Checks;
-  readonly #connection: Connection;
   readonly #admin: Admin;
   readonly #values: string[] = [];
 
   constructor(checks: Checks, nodes: Nodes) {
     this.#checks = checks;
     this.#admin = new Admin(nodes);
-    const addresses = nodes.brokerIds.map((id) => nodes.addressOf(id));
-    this.#connection = new Connection(new ClusterRoute(addresses), 'records', 5000);
   }
 
   close(): void {
     this.#admin.close();
-    this.#connection.cut();
   }
 
   create(replicas: readonly number[]): Promise<void> {
@@ -149,29 +141,17 @@ class Records {
 
   /** Reads all existing records, and writes new ones. */
   async go(stage: string): Promise<void> {
-    const before = await this.#read();
+    const before = await this.#admin.read(ORDERS);
     await this.#admin.create(`at-stage-${this.#values.length}`, [[1]]);
     const value = `written by ${stage}`;
     await this.#admin.write(ORDERS, value);
     const expected = this.#values.join('\n');
     this.#values.push(value);
-    const after = await this.#read();
+    const after = await this.#admin.read(ORDERS);
     const isSo = before.join('\n') === expected && after.join('\n') === this.#values.join('\n');
     this.#checks.check(
       `${stage}: all records are there, and one more`,
       isSo ? undefined : `found ${before.join()}; then ${after.join()}`,
     );
-  }
-
-  async #read(): Promise<readonly string[]> {
-    const texts: string[] = [];
-    for (;;) {
-      const { texts: more } = await fetchCommitted(this.#connection, ORDERS, texts.length, {
-        maxBytes: 1 << 20,
-        untilMs: PATIENCE_MS,
-      });
-      texts.push(...more);
-      if (more.length === 0) return texts;
-    }
   }
 }

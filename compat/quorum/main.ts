@@ -1,16 +1,18 @@
 /**
- * Runs Blumfeld brokers in clusters with controllers of Apache Kafka.
+ * Runs Blumfeld's brokers and controllers in clusters with nodes of Apache Kafka.
  * `node build/compat/quorum/main.js BROKER-JARS TOOLS-JARS [SCENARIO...]`
  * Runs all scenarios, or only those with the given names.
  */
 import { join } from 'node:path';
 import { Checks } from '../checks.ts';
 import { behind } from './behind.ts';
+import { beside } from './beside.ts';
 import { combined } from './combined.ts';
 import { threeControllers } from './controllers.ts';
 import { exported } from './exported.ts';
 import { features } from './features.ts';
 import { leaderless } from './leaderless.ts';
+import { changedVoters, dynamicVoters, staticVoters, swappedNodes } from './mixed-voters.ts';
 import { replicated } from './replicated.ts';
 import { rolling } from './rolling.ts';
 import { secured } from './secured.ts';
@@ -56,6 +58,12 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
   leaderless: (checks, folder) => leaderless(checks, broker, folder),
   behind: (checks, folder) => behind(checks, broker, folder),
   tools: (checks, folder) => tools(checks, broker, toolJars, folder),
+  'static-voters': (checks, folder) => staticVoters(checks, broker, folder),
+  'dynamic-voters': (checks, folder) => dynamicVoters(checks, broker, folder),
+  'changed-voters': (checks, folder) => changedVoters(checks, broker, toolJars, folder),
+  'static-swap': (checks, folder) => swappedNodes(checks, broker, folder, true),
+  'dynamic-swap': (checks, folder) => swappedNodes(checks, broker, folder, false),
+  beside: (checks, folder) => beside(checks, broker, folder),
 };
 
 const checks = new Checks();

@@ -1,12 +1,21 @@
 /**
- * Runs controllers of Apache Kafka, and brokers of Apache Kafka and Blumfeld, as separate processes. When a broker restarts, it
- * can change from one to the other.
+ * Runs controllers and brokers of Apache Kafka and Blumfeld as separate processes. When a node restarts, it can change from one
+ * to the other.
  */
 import { createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';
 import type { Address } from '../../test/support/plain-client.ts';
-import { Broker, type BrokerName, type Directory, format, newNode, startApacheKafka, THREE_BROKERS } from '../brokers.ts';
+import {
+  Broker,
+  type BrokerName,
+  type Directory,
+  formatAs,
+  type KafkaOptions,
+  newNode,
+  startApacheKafka,
+  THREE_BROKERS,
+} from '../brokers.ts';
 import { freePort } from '../free-port.ts';
 
 /** A small heap, which is sufficient for a node with a few partitions. */
@@ -30,7 +39,12 @@ const ELECTIONS = ['controller.quorum.election.timeout.ms=1000', 'controller.quo
 const LOG = 'blumfeld.log';
 
 export interface Shape {
-  readonly controllers: number;
+  /** The software of each controller, or a number of Apache Kafka's controllers. The first controller has the id 101. */
+  readonly controllers: number | readonly BrokerName[];
+  /** How many of the controllers are voters at first, in a dynamic quorum. Default: all. */
+  readonly initialVoters?: number;
+  /** Default: a small heap, and options for a quick startup. */
+  readonly java?: KafkaOptions;
   /** If true, the controllers are also brokers. */
   readonly isCombined?: boolean;
   /** Whether each broker runs Apache Kafka or Blumfeld. The first broker has the id 1. */
@@ -81,11 +95,17 @@ const withUsers = (port: number, securedPort: number): readonly string[] => [
 /** Returns the directory id of a controller, which is part of its address in the list of voters. */
 export const directoryIdOf = (id: number): string => Buffer.alloc(16, id).toString('base64url');
 
+const controllerKinds = ({ controllers }: Shape): readonly BrokerName[] =>
+  typeof controllers === 'number' ? Array.from({ length: controllers }, () => 'Apache Kafka') : controllers;
+
 export class Nodes {
   readonly controllerIds: readonly number[];
+  /** Includes the controllers if they are also brokers. */
   readonly brokerIds: readonly number[];
   readonly #jars: string;
+  readonly #java: KafkaOptions;
   readonly #directories: ReadonlyMap<number, Directory>;
+  readonly #controllerPorts: ReadonlyMap<number, number>;
   readonly #kinds = new Map<number, BrokerName>();
   readonly #running = new Map<number, Broker>();
   /** The port of each broker on which USERS authenticate. */
@@ -94,23 +114,26 @@ export class Nodes {
   private constructor(
     jars: string,
     directories: ReadonlyMap<number, Directory>,
-    brokers: readonly BrokerName[],
+    shape: Shape,
+    controllerPorts: ReadonlyMap<number, number>,
     securedPorts: ReadonlyMap<number, number>,
   ) {
+    this.#controllerPorts = controllerPorts;
     this.securedPorts = securedPorts;
     this.#jars = jars;
+    this.#java = shape.java ?? SMALL;
     this.#directories = directories;
     this.controllerIds = [...directories.keys()].filter((id) => id >= FIRST_CONTROLLER);
-    this.brokerIds = brokers.map((_kind, i) => i + 1);
-    for (const [i, kind] of brokers.entries()) this.#kinds.set(i + 1, kind);
-    for (const id of this.controllerIds) this.#kinds.set(id, 'Apache Kafka');
+    this.brokerIds = [...shape.brokers.map((_kind, i) => i + 1), ...(shape.isCombined === true ? this.controllerIds : [])];
+    for (const [i, kind] of shape.brokers.entries()) this.#kinds.set(i + 1, kind);
+    for (const [i, kind] of controllerKinds(shape).entries()) this.#kinds.set(FIRST_CONTROLLER + i, kind);
   }
 
   /** Formats the nodes, but does not start them. */
   static async prepare(jars: string, folder: string, shape: Shape): Promise<Nodes> {
     const { brokers, settings = [], hasUsers = false, hasListedVoters = false, formatting = [] } = shape;
     const ports = new Map<number, number>();
-    for (let i = 0; i < shape.controllers; i++) ports.set(FIRST_CONTROLLER + i, await freePort());
+    for (const i of controllerKinds(shape).keys()) ports.set(FIRST_CONTROLLER + i, await freePort());
     const controllers = [...ports].map(([id, port]) => `${hasListedVoters ? `${id}@` : ''}127.0.0.1:${port}`).join();
     const directories = new Map<number, Directory>();
     const common = [...(hasUsers ? ACCESS : []), ...settings];
@@ -129,15 +152,17 @@ export class Nodes {
       const own = hasUsers ? withUsers(port, securedPort) : [];
       directories.set(i + 1, newNode(folder, { id: i + 1, port, controllers }, [...SETTINGS, ...own, ...common]));
     }
-    const voters = [...ports].map(([id, port]) => `${id}@127.0.0.1:${port}:${directoryIdOf(id)}`).join();
-    if (formatting !== 'none') {
-      for (const [id, directory] of directories) {
-        if (hasListedVoters) await format(jars, directory, formatting);
-        else if (ports.has(id)) await format(jars, directory, ['--initial-controllers', voters, ...formatting]);
-        else if (brokers[id - 1] === 'Apache Kafka') await format(jars, directory, ['--no-initial-controllers', ...formatting]);
-      }
+    const nodes = new Nodes(jars, directories, shape, ports, securedPorts);
+    if (formatting === 'none') return nodes;
+    const initial = new Map([...ports].slice(0, shape.initialVoters));
+    const voters = [...initial].map(([id, port]) => `${id}@127.0.0.1:${port}:${directoryIdOf(id)}`).join();
+    for (const [id, directory] of directories) {
+      // A Blumfeld broker gets the cluster id from the controllers.
+      if (nodes.kindOf(id) === 'Blumfeld' && !ports.has(id) && !hasListedVoters) continue;
+      const how = initial.has(id) ? ['--initial-controllers', voters] : ['--no-initial-controllers'];
+      await formatAs(nodes.kindOf(id), jars, directory, [...(hasListedVoters ? [] : how), ...formatting]);
     }
-    return new Nodes(jars, directories, brokers, securedPorts);
+    return nodes;
   }
 
   static async start(jars: string, folder: string, shape: Shape): Promise<Nodes> {
@@ -161,6 +186,17 @@ export class Nodes {
     return { host: '127.0.0.1', port: this.directoryOf(id).port };
   }
 
+  /** Returns the addresses of the controller listeners, except those of the given nodes. */
+  controllers(...except: readonly number[]): readonly Address[] {
+    return [...this.#controllerPorts].filter(([id]) => !except.includes(id)).map(([, port]) => ({ host: '127.0.0.1', port }));
+  }
+
+  pidOf(id: number): number {
+    const node = this.#running.get(id);
+    if (node === undefined) throw new Error(`node ${id} is not running`);
+    return node.pid;
+  }
+
   kindOf(id: number): BrokerName {
     return this.#kinds.get(id) ?? 'Apache Kafka';
   }
@@ -170,17 +206,17 @@ export class Nodes {
     return this.brokerIds.map((id) => `127.0.0.1:${this.directoryOf(id).port}`).join();
   }
 
-  async startAll(): Promise<void> {
-    await Promise.all([...this.#directories.keys()].map((id) => this.start(id)));
+  async startAll(kind?: BrokerName): Promise<void> {
+    await Promise.all([...this.#directories.keys()].map((id) => this.start(id, kind)));
   }
 
-  /** Starts a broker. From now on, it runs the software `kind`. */
+  /** Starts a node. From now on, it runs the software `kind`. */
   async start(id: number, kind: BrokerName = this.kindOf(id)): Promise<void> {
     const directory = this.directoryOf(id);
     this.#kinds.set(id, kind);
     this.#running.set(
       id,
-      await (kind === 'Apache Kafka' ? startApacheKafka(directory, this.#jars, SMALL) : blumfeld(id, directory).start()),
+      await (kind === 'Apache Kafka' ? startApacheKafka(directory, this.#jars, this.#java) : blumfeld(id, directory).start()),
     );
   }
 
@@ -200,9 +236,14 @@ export class Nodes {
     this.#running.get(id)?.signal(signal);
   }
 
-  /** Stops all brokers before the controllers, because brokers can transfer their leadership only while a controller runs. */
+  /**
+   * Stops all brokers before the controllers, because brokers can transfer their leadership only while a controller runs.
+   * Blumfeld's controllers stop last, because a combined node of Apache Kafka would wait minutes for a majority.
+   */
   async stopAll(): Promise<void> {
-    for (const ids of [this.brokerIds, this.controllerIds]) await Promise.all(ids.map((id) => this.stop(id)));
+    const brokerIds = this.brokerIds.filter((id) => !this.controllerIds.includes(id));
+    const ofApacheKafka = this.controllerIds.filter((id) => this.kindOf(id) === 'Apache Kafka');
+    for (const ids of [brokerIds, ofApacheKafka, this.controllerIds]) await Promise.all(ids.map((id) => this.stop(id)));
   }
 
   /** Kills all nodes, without a clean shutdown. */
@@ -210,7 +251,7 @@ export class Nodes {
     await Promise.all([...this.#running.keys()].map((id) => this.kill(id)));
   }
 
-  /** Returns the log of a Blumfeld broker since its first startup. */
+  /** Returns the log of a Blumfeld node since its first startup. */
   saidBy(id: number): string {
     const path = join(this.directoryOf(id).folder, LOG);
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
