@@ -41,3 +41,15 @@ export async function inContainer(
     await docker('rm', '--force', name);
   }
 }
+
+export type Compose = (...args: string[]) => Promise<string>;
+
+/** `file` is relative to this folder. Afterwards removes the containers and their volumes. */
+export async function withCompose(image: string, file: string, test: (compose: Compose) => Promise<void>): Promise<void> {
+  const compose: Compose = (...args) => run('podman-compose', ['--file', `compat/containers/${file}`, ...args], { IMAGE: image });
+  try {
+    await test(compose);
+  } finally {
+    await compose('down', '--volumes');
+  }
+}

@@ -10,8 +10,9 @@ import { readdirSync } from 'node:fs';
 import { Checks } from '../checks.ts';
 import { freePort } from '../free-port.ts';
 import { byServiceName, controlChecks } from './control.ts';
-import { docker, inContainer, run, untilTrue } from './docker.ts';
+import { docker, inContainer, run, untilTrue, withCompose } from './docker.ts';
 import { otherImages } from './others.ts';
+import { threeNodes } from './three-nodes.ts';
 
 const [, , image = '', programs = ''] = process.argv;
 const only = process.env['ONLY'];
@@ -80,27 +81,24 @@ await check('a client in another container, and data that outlives its own', asy
   }
 });
 
-for (const [name, test] of [...controlChecks(image), ...otherImages(image)]) await check(name, test);
+for (const [name, test] of [...controlChecks(image), ...otherImages(image), ...threeNodes(image)]) await check(name, test);
 
 const COMPOSE = 'compat/containers/compose';
 const SERVERS: Readonly<Record<string, readonly string[]>> = {
   'apache-single.yaml': ['localhost:9092'],
   'apache-combined.yaml': ['localhost:29092', 'localhost:39092', 'localhost:49092'],
+  'apache-dynamic.yaml': ['localhost:29092', 'localhost:39092', 'localhost:49092'],
   'apache-isolated.yaml': ['localhost:29092', 'localhost:39092', 'localhost:49092'],
   'confluent.yaml': ['localhost:19092', 'localhost:29092', 'localhost:39092'],
 };
 for (const file of readdirSync(COMPOSE).sort()) {
-  await check(`Compose, ${file}`, async () => {
-    const compose = (...args: string[]): Promise<string> =>
-      run('podman-compose', ['--file', `${COMPOSE}/${file}`, ...args], { IMAGE: image });
-    await compose('up', '--detach');
-    try {
+  await check(`Compose, ${file}`, () =>
+    withCompose(image, `compose/${file}`, async (compose) => {
+      await compose('up', '--detach');
       for (const servers of SERVERS[file] ?? []) await exchange(servers);
       if (file === 'laboratory.yaml') await byServiceName();
-    } finally {
-      await compose('down');
-    }
-  });
+    }),
+  );
 }
 
 for (const line of programs.split('\n').filter((one) => one !== '')) {

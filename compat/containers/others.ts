@@ -1,18 +1,6 @@
 /** Tests Compose files that were written for other Kafka images: their volumes, logins, health checks and tools. */
 import { match, strictEqual } from 'node:assert/strict';
-import { docker, run, untilTrue } from './docker.ts';
-
-type Compose = (...args: string[]) => Promise<string>;
-
-async function withCompose(image: string, file: string, test: (compose: Compose) => Promise<void>): Promise<void> {
-  const compose: Compose = (...args) =>
-    run('podman-compose', ['--file', `compat/containers/others/${file}`, ...args], { IMAGE: image });
-  try {
-    await test(compose);
-  } finally {
-    await compose('down', '--volumes');
-  }
-}
+import { type Compose, docker, run, untilTrue, withCompose } from './docker.ts';
 
 const topics = (container: string, port: number, ...args: string[]): Promise<string> =>
   docker('exec', container, 'kafka-topics', '--bootstrap-server', `localhost:${port}`, ...args);
@@ -48,6 +36,6 @@ async function startsOnceHealthy(compose: Compose): Promise<void> {
 }
 
 export const otherImages = (image: string): readonly (readonly [name: string, test: () => Promise<void>])[] => [
-  ["Compose, data on Bitnami's volume", () => withCompose(image, 'bitnami.yaml', keepsData)],
-  ['Compose, a service that waits for a healthy broker', () => withCompose(image, 'health.yaml', startsOnceHealthy)],
+  ["Compose, data on Bitnami's volume", () => withCompose(image, 'others/bitnami.yaml', keepsData)],
+  ['Compose, a service that waits for a healthy broker', () => withCompose(image, 'others/health.yaml', startsOnceHealthy)],
 ];
