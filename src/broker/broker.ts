@@ -90,6 +90,7 @@ export class Broker {
   readonly #options: BrokerSources;
   /** The metadata when the broker became ready, to which `reset` returns. */
   readonly #administered: readonly MetadataRecordDraft[];
+  readonly #administeredOffset: number;
   readonly #removeData: () => Promise<void>;
   readonly #servers: Servers;
   #stopped: Promise<void> | undefined;
@@ -124,6 +125,7 @@ export class Broker {
     this.#machine = machine;
     this.#options = options;
     this.#administered = administeredRecords(running.services.image);
+    this.#administeredOffset = running.services.controller.appliedOffset;
     this.#removeData = removeData;
     this.dataDirs = running.services.logDirectories.map(({ path }) => path);
     this.bootstrapServers = running.listeners.map(({ host, port }) => `${shownHost(host)}:${port}`).join(',');
@@ -359,6 +361,7 @@ export class Broker {
       version: async () => (await import('./version.ts')).version(),
       machineClock: new NodeClock(),
       administered: this.#administered,
+      administeredOffset: this.#administeredOffset,
       fork: () => this.#forkWith({}, { ...this.#options.control, port: 0, token: this.controlToken }),
       restart: (options) => this.restart(options),
       createTopics: (others) =>

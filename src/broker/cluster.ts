@@ -1,6 +1,6 @@
 /**
- * A cluster in this process: a controller, and brokers that replicate. It lets tests check how an application handles a failed
- * broker.
+ * A cluster in this process: controllers, and brokers that replicate. It lets tests check how an application handles a failed
+ * node.
  *
  *     await using cluster = await Cluster.start({ brokers: 3, topics: { orders: { partitions: 6, replicas: 3 } } });
  *     await cluster.brokers[1].kill();
@@ -36,7 +36,9 @@ export interface PartitionState {
 export class Cluster {
   /** Ids are 1, 2, 3 and so on. */
   readonly brokers: readonly ClusterBroker[];
-  /** While the controller is down, no leader is elected and no topic is created. */
+  /** Ids are 100, 101, 102 and so on. Unless a majority of them runs, no leader is elected and no topic is created. */
+  readonly controllers: readonly ClusterBroker[];
+  /** The first of `controllers`, whether it is the active one or not. */
   readonly controller: ClusterBroker;
   readonly #running: RunningCluster;
   #stopped: Promise<void> | undefined;
@@ -44,7 +46,8 @@ export class Cluster {
   private constructor(running: RunningCluster) {
     this.#running = running;
     this.brokers = running.parts.brokers;
-    this.controller = running.parts.controller;
+    this.controllers = running.parts.controllers;
+    this.controller = running.parts.controllers[0] as ClusterBroker;
   }
 
   /** Resolves when the cluster serves requests. Rejects with SettingsError, or with the error of the disk or the network. */
@@ -60,7 +63,7 @@ export class Cluster {
   }
 
   get clusterId(): string {
-    return this.#services.clusterId;
+    return this.#running.services.clusterId;
   }
 
   /** With `tls: 'auto'`: the certificate that clients have to trust, as PEM text. All brokers share it. */
@@ -142,17 +145,15 @@ export class Cluster {
 
   /** Leader, replicas and in-sync replicas of the partition. */
   partition(topic: string, partition: number): PartitionState {
-    const found = this.#services.image.partition(topic, partition);
+    const found = this.#running.services.image.partition(topic, partition);
     if (found === undefined) throw new Error(`there is no partition ${topic}-${partition}`);
     const { leader, replicas, isr } = found;
     return { leader: leader === NO_LEADER ? undefined : leader, replicas: [...replicas], isr: [...isr] };
   }
 
-  /** Any node knows the state of the cluster. The controller comes first, since its metadata is the most recent. */
-  get #services(): ClusterBroker['services'] {
-    const node = [this.controller, ...this.brokers].find(({ isRunning }) => isRunning);
-    if (node === undefined) throw new Error('no node of the cluster runs; call restart() of one');
-    return node.services;
+  /** The leader of the controllers. Waits for an election that is in progress. Rejects if no majority of them runs. */
+  async activeController(): Promise<ClusterBroker> {
+    return this.#running.nodeWith((await this.#running.activeController()).nodeId);
   }
 
   /** Puts the replica first in the assignment and elects it. Resolves when the metadata of all running brokers has the change. */

@@ -1,7 +1,7 @@
 /** A node in another process: sends the steps of resets and snapshots to its control interface. */
 import { basename } from 'node:path';
 import type { PartitionEnd } from '../lab/clearing/clearing.ts';
-import type { Former, Places, SnapshotNode } from '../lab/snapshots/node-snapshots.ts';
+import type { Former, Places, SnapshotNode, StartState } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { operationRouter } from './routing.ts';
@@ -9,11 +9,11 @@ import { operationRouter } from './routing.ts';
 const routeOf = operationRouter(NODE_OPERATIONS);
 
 /** Its functions reject with a Failure. */
-export function nodeElsewhere(actor: Actor): SnapshotNode {
+export function nodeElsewhere(actor: Actor, signal?: AbortSignal): SnapshotNode {
   const ask = async <T = undefined>(step: string, body: object = {}): Promise<T> => {
     const { route: operation, parameters } = routeOf('POST', `/api/node/${step}`.split('/'));
-    const signal = new AbortController().signal;
-    return (await actor.act(operation, { parameters, body, signal, accept: undefined })) as T;
+    const input = { parameters, body, signal: signal ?? new AbortController().signal, accept: undefined };
+    return (await actor.act(operation, input)) as T;
   };
   /** The node finds the folder by the name of the snapshot. */
   const nameOf = ([folder = '']: readonly string[]) => ({ snapshot: basename(folder) });
@@ -27,13 +27,15 @@ export function nodeElsewhere(actor: Actor): SnapshotNode {
     finish: (folders) => ask('finish', nameOf(folders)),
     receive: (folders) => ask<Places>('receive', nameOf(folders)),
     replaceTopics: (folders, places) => ask('replace-topics', { ...nameOf(folders), places }),
-    empty: () => ask('empty'),
+    startState: () => ask<StartState>('start-state'),
+    empty: (start) => ask('empty', { start }),
     truncate: async (place, validateOnly) =>
       (await ask<{ readonly endOffset: number }>('truncate', { ...place, validateOnly })).endOffset,
     raiseLeaderEpoch: ({ topic, partition }) => ask('raise-leader-epoch', { topic, partition }),
     ends: async (brokerIds) => (await ask<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,
     clear: (ends) => ask('clear', { ends }),
     undo: () => ask('undo'),
+    activeEpoch: async () => (await ask<{ readonly epoch: number }>('active-epoch')).epoch,
     metadataOffset: async () => (await ask<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
     settle: (metadataOffset) => ask('settle', { metadataOffset }),
   };

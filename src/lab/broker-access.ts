@@ -23,6 +23,8 @@ export interface BrokerAccess extends Measured {
   readonly files: Files;
   /** The configs, quotas, ACLs and users that existed after startup, without topic configs. */
   readonly administered: readonly MetadataRecordDraft[];
+  /** The end of the metadata from which `administered` was taken. */
+  readonly administeredOffset: number;
   /** Creates `others` and the topics that the broker was started with. The metadata log contains them when the call returns. */
   createTopics(others: readonly InternalTopic[]): Promise<void>;
   /** Stops this broker, and starts it again after `pauseMs`. */

@@ -130,6 +130,17 @@ export class Laboratory {
     throw new Refusal('conflict', `a single broker stops together with its control interface; ${instead}`);
   }
 
+  controllers(): Promise<readonly never[]> {
+    return Promise.resolve([]);
+  }
+
+  activeController(): Promise<never> {
+    throw new Refusal(
+      'conflict',
+      'this is the control interface of one node, not of a cluster; GET brokers has the controllerId',
+    );
+  }
+
   async restart(nodeId: number, { pauseMs, kill = false }: Restart): Promise<void> {
     if (nodeId !== this.nodeId) throw new Refusal('missing', `there is no broker ${nodeId}; this is broker ${this.nodeId}`);
     if (kill) throw new Refusal('conflict', 'this broker can only stop cleanly; to kill it, kill its process');

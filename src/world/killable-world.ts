@@ -54,6 +54,10 @@ export class KillableWorld implements World {
     return this.#underWay > 0;
   }
 
+  get isListening(): boolean {
+    return this.#sockets.size > 0;
+  }
+
   async kill(): Promise<void> {
     if (!this.#isKilled) {
       this.#isKilled = true;

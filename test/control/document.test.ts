@@ -33,7 +33,12 @@ async function fill(broker: Broker): Promise<void> {
 }
 
 /** Operations that need an authorizer or a cluster, which this broker does not have. */
-const NEED_MORE: ReadonlySet<string> = new Set(['POST acls', 'DELETE acls', 'POST brokers/{nodeId}/stop']);
+const NEED_MORE: ReadonlySet<string> = new Set([
+  'POST acls',
+  'DELETE acls',
+  'POST brokers/{nodeId}/stop',
+  'GET controllers/active',
+]);
 
 /** Returns the first line of a stream. */
 async function lineOf(response: Response): Promise<string> {

@@ -1,10 +1,13 @@
 /** One node of a cluster in this process. Each start gets a new `World`, from which `kill` disconnects the node. */
 import type { Services } from '../../api/context.ts';
+import { sleep } from '../../basics/sleep.ts';
+import { messageOf } from '../../basics/thrown.ts';
 import { Faults } from '../../lab/faults.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../../lab/requests/request-recorder.ts';
 import { KillableWorld } from '../../world/killable-world.ts';
+import { NodeClock } from '../../world/node-clock.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
 import type { Wires } from '../../world/wires.ts';
 import type { World } from '../../world/world.ts';
@@ -17,7 +20,10 @@ export interface ClusterBrokerOptions {
   readonly id: number;
   readonly world: World;
   readonly wires: Wires;
-  /** `address`: where the node listens. The first start picks a free port, and later starts keep that port. */
+  /** Where the node listens. With port 0, the first start picks a free port, and later starts keep that port. */
+  readonly address: string;
+  /** Set only for one of several controllers. */
+  readonly majorityRuns: (() => boolean) | undefined;
   sourcesAt(address: string): BrokerSources;
   /** Faults of the whole cluster. */
   readonly faults: Faults;
@@ -26,13 +32,22 @@ export interface ClusterBrokerOptions {
   during<T>(work: Promise<T>): Promise<T>;
 }
 
+interface Life {
+  readonly world: KillableWorld;
+  /** Set while the node serves requests. */
+  broker: Broker | undefined;
+  isStarting: boolean;
+}
+
+const POLL_INTERVAL_MS = 2;
+
 export class ClusterBroker {
   readonly id: number;
   /** Faults to inject in this broker. They survive a restart. */
   readonly faults = new Faults();
   readonly #o: ClusterBrokerOptions;
-  #address = '127.0.0.1:0';
-  #life: { readonly world: KillableWorld; broker: Broker | undefined } | undefined;
+  #address: string;
+  #life: Life | undefined;
   #ending: Promise<void> = Promise.resolve();
   /** Removes the cluster's faults from the most recently started broker. */
   #releaseFaults: () => void = () => undefined;
@@ -41,6 +56,7 @@ export class ClusterBroker {
   constructor(o: ClusterBrokerOptions) {
     this.id = o.id;
     this.#o = o;
+    this.#address = o.address;
   }
 
   /** The address stays the same across restarts. */
@@ -48,8 +64,18 @@ export class ClusterBroker {
     return this.#address;
   }
 
+  /** One of several controllers also runs while it waits for the others. */
   get isRunning(): boolean {
+    return this.isReady || this.#isWaitingVoter;
+  }
+
+  /** @internal Whether the node has the cluster's metadata, and serves requests. */
+  get isReady(): boolean {
     return this.#life?.broker !== undefined;
+  }
+
+  get #isWaitingVoter(): boolean {
+    return this.#o.majorityRuns !== undefined && this.#life?.isStarting === true;
   }
 
   /** Whether the node waits for its disk or for a connection. */
@@ -93,6 +119,8 @@ export class ClusterBroker {
 
   /** Shuts down cleanly: the leaderships of this broker first move to other brokers. */
   stop(): Promise<void> {
+    // Nothing else ends the wait for a leader.
+    if (this.#isWaitingVoter) return this.kill();
     const life = this.#life;
     if (life?.broker === undefined) return this.#ending;
     const { broker, world } = life;
@@ -101,21 +129,66 @@ export class ClusterBroker {
     return this.#ending;
   }
 
-  /** Works like `kill -9`, also for the controller. Resolves when the node's ports and files are free. */
+  /** Works like `kill -9`, also for a controller. Resolves when the node's ports and files are free. */
   kill(): Promise<void> {
     const life = this.#life;
     if (life === undefined) return this.#ending;
     life.broker = undefined;
+    life.isStarting = false;
     this.#ending = life.world.kill();
     return this.#ending;
   }
 
-  /** Stops the node first. Resolves when it serves clients: after `kill`, once its previous session has expired. */
+  /**
+   * Stops the node first. Resolves when it serves clients: after `kill`, once its previous session has expired. If no majority of
+   * the controllers runs, the restart of a controller resolves as soon as this controller waits for the others.
+   */
   async restart(): Promise<void> {
     await this.stop();
-    const world = new KillableWorld(this.#o.world, this.#o.wires);
-    const life: { readonly world: KillableWorld; broker: Broker | undefined } = { world, broker: undefined };
-    this.#life = life;
+    await this.#o.during(this.#startAgain());
+  }
+
+  /** @internal The first start. Resolves when the node is ready. */
+  start(): Promise<void> {
+    return this.#o.during(this.#start(this.#newLife()));
+  }
+
+  async #startAgain(): Promise<void> {
+    const { majorityRuns } = this.#o;
+    const life = this.#newLife();
+    const started = this.#start(life);
+    if (majorityRuns === undefined) return started;
+    let isAwaited = true;
+    started.catch((error: unknown) => {
+      if (isAwaited || life.world.isKilled) return;
+      process.emitWarning(`controller ${this.id} did not start: ${messageOf(error)}`, 'BlumfeldWarning');
+    });
+    const machine = new NodeClock();
+    while (life.isStarting && (!life.world.isListening || majorityRuns())) await sleep(machine, POLL_INTERVAL_MS);
+    isAwaited = !life.isStarting;
+    if (isAwaited) await started;
+  }
+
+  #newLife(): Life {
+    this.#life = { world: new KillableWorld(this.#o.world, this.#o.wires), broker: undefined, isStarting: true };
+    return this.#life;
+  }
+
+  async #start(life: Life): Promise<void> {
+    try {
+      const broker = await Promise.race([this.#startIn(life.world), life.world.killed]);
+      if (broker === undefined || life.world.isKilled) throw new Error(`node ${this.id} was killed while it started`);
+      this.#releaseFaults();
+      this.#releaseFaults = broker.hold(this.#o.faults);
+      // The first listener is for clients. Further listeners may be for connections between nodes.
+      [this.#address = this.#address] = broker.bootstrapServers.split(',');
+      life.broker = broker;
+    } finally {
+      life.isStarting = false;
+    }
+  }
+
+  #startIn(world: KillableWorld): Promise<Broker> {
     const { log, ...sources } = this.#o.sourcesAt(this.#address);
     const quiet = log && {
       error: (...line: Parameters<typeof log.error>) => void (world.isKilled || log.error(...line)),
@@ -123,7 +196,7 @@ export class ClusterBroker {
       info: (...line: Parameters<typeof log.info>) => void (world.isKilled || log.info(...line)),
       debug: (...line: Parameters<typeof log.debug>) => void (world.isKilled || log.debug(...line)),
     };
-    const starting = Broker.startFrom({
+    return Broker.startFrom({
       ...sources,
       ...(quiet === undefined ? {} : { log: quiet }),
       world,
@@ -131,12 +204,5 @@ export class ClusterBroker {
       faults: this.faults,
       time: this.#o.time,
     });
-    const broker = await this.#o.during(Promise.race([starting, world.killed]));
-    if (broker === undefined) throw new Error(`node ${this.id} was killed while it started`);
-    this.#releaseFaults();
-    this.#releaseFaults = broker.hold(this.#o.faults);
-    // The first listener is for clients. Further listeners may be for connections between nodes.
-    [this.#address = this.#address] = broker.bootstrapServers.split(',');
-    life.broker = broker;
   }
 }

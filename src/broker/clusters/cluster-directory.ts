@@ -1,39 +1,60 @@
-/** The directory of a cluster: a data directory for each of its nodes, `controller`, `broker-1`, `broker-2` and so on. */
+/** The directory of a cluster: a data directory for each node, such as `controller`, `controller-101` and `broker-1`. */
+import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { COUNTS_FOLDER } from '../../lab/faults/shared-count.ts';
 import { isInUse } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Files } from '../../world/files.ts';
-import { CONTROLLER_ID, folderOf } from './cluster-settings.ts';
+import { CONTROLLER_ID, controllerIdsOf, folderOf, isController, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /**
  * Returns the cluster's id; undefined for a new directory. Rejects with a SettingsError if the directory is unsuitable or in use.
  * Removes what an earlier run has left.
  */
-export async function clusterIn(files: Files, path: string, brokers: number): Promise<string | undefined> {
+export async function clusterIn(files: Files, path: string, counts: NodeCounts): Promise<string | undefined> {
+  const { brokers } = counts;
   const stat = files.stat(path);
   if (stat === undefined) return undefined;
   if (!stat.directory) throw new SettingsError(`${path} is not a directory; name another one for the cluster`);
   if (files.stat(`${path}/${META_PROPERTIES_FILE}`) !== undefined)
     throw new SettingsError(`${path} holds the data of a single broker, not of a cluster; name another directory`);
   const folders = files.list(path).filter(({ directory, name }) => directory && name !== COUNTS_FOLDER);
-  const foreign = folders.find(({ name }) => !/^(?:controller|broker-[1-9]\d*)$/.test(name));
+  const foreign = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
   if (foreign !== undefined)
     throw new SettingsError(`${path} contains ${foreign.name}, which is not a node of a cluster; name an empty directory`);
   for (const one of [path, ...folders.map(({ name }) => `${path}/${name}`)]) if (await isInUse(files, one)) throw inUse(path);
-  const ids = folders.map(({ name }) => Number(name.split('-')[1] ?? 0));
-  const there = Math.max(0, ...ids);
+  const ids = folders.map(({ name }) => Number(name.split('-')[1] ?? CONTROLLER_ID));
+  const there = Math.max(0, ...ids.filter((id) => !isController(id)));
   if (there > brokers)
     throw new SettingsError(
       `${path} holds a cluster of ${there} brokers, not of ${brokers}; start ${there}, or name another directory`,
     );
-  const controller = `${path}/${folderOf(CONTROLLER_ID)}`;
-  const identity = readMetaProperties(files, controller);
-  if (identity === undefined && there > 0 && files.stat(`${path}/${folderOf(there)}/${META_PROPERTIES_FILE}`) !== undefined)
-    throw new SettingsError(`${path} holds brokers without their controller; restore ${controller}, or name another directory`);
-  if (identity !== undefined) await files.removeLater(`${path}/${COUNTS_FOLDER}`);
-  return identity?.clusterId;
+  const isFormatted = (id: number): boolean => files.stat(`${path}/${folderOf(id)}/${META_PROPERTIES_FILE}`) !== undefined;
+  const formatted = ids.filter((id) => isController(id) && isFormatted(id));
+  const [first] = formatted;
+  if (first !== undefined) checkControllers(files, path, ids.filter(isController), counts);
+  // A majority without data would elect a leader that has no metadata.
+  if (there > 0 && isFormatted(there) && 2 * formatted.length <= counts.controllers) {
+    const lost = controllerIdsOf(counts).flatMap((id) => (formatted.includes(id) ? [] : [`${path}/${folderOf(id)}`]));
+    const what = counts.controllers === 1 ? 'their controller' : 'a majority of their controllers';
+    throw new SettingsError(`${path} holds brokers without ${what}; restore ${lost.join(', ')}, or name another directory`);
+  }
+  if (first === undefined) return undefined;
+  await files.removeLater(`${path}/${COUNTS_FOLDER}`);
+  return readMetaProperties(files, `${path}/${folderOf(first)}`)?.clusterId;
+}
+
+/** Another set of voters could lose committed metadata. The stored voters also count controllers whose folders are lost. */
+function checkControllers(files: Files, path: string, ids: readonly number[], { controllers }: NodeCounts): void {
+  const voterIds = ids.flatMap((id) => readQuorumState(files, `${path}/${folderOf(id)}/${METADATA_DIRECTORY}`)?.voterIds ?? []);
+  const there = Math.max(...ids, ...voterIds) - CONTROLLER_ID + 1;
+  if (there === controllers) return;
+  throw new SettingsError(
+    `${path} holds a cluster with ${there} ${there === 1 ? 'controller' : 'controllers'}, not with ${controllers}, ` +
+      `and this number cannot change; start ${there}, or name another directory`,
+  );
 }
 
 /** Creates and locks the directory. Nodes lock only their own folders, and only after the cluster has written their settings. */

@@ -10,26 +10,30 @@ import {
   shown,
   sourcesOf,
 } from '../options.ts';
-import { checkShared, MOST_BROKERS } from './cluster-settings.ts';
+import { checkShared, MOST_BROKERS, MOST_CONTROLLERS, type NodeCounts } from './cluster-settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 export interface ClusterOptions extends Omit<BrokerOptions, 'port' | 'clock' | 'world' | 'onFatal' | 'onTransactionStep'> {
-  /** Number of brokers, 3 by default. The controller is an additional node. */
+  /** Number of brokers, 3 by default. The controllers are additional nodes. */
   readonly brokers?: number;
+  /** Number of controllers, 1 by default. With 3, the cluster survives the loss of any one node. */
+  readonly controllers?: number;
   /** `virtual`: time advances only by `cluster.time.advance`, from the current time or from the given time. */
   readonly clock?: 'virtual' | { readonly virtual: Date | number };
 }
 
-export interface ClusterSources {
-  readonly brokers: number;
+export interface ClusterSources extends NodeCounts {
   readonly shared: BrokerSources;
 }
 
+const upTo = (most: number): Kind => ({
+  described: `a whole number from 1 to ${most}`,
+  has: (value) => counted.has(value) && Number(value) <= most,
+});
+
 const CLUSTER_OPTIONS: Readonly<Record<keyof ClusterOptions, Kind>> = {
-  brokers: {
-    described: `a whole number from 1 to ${MOST_BROKERS}`,
-    has: (value) => counted.has(value) && Number(value) <= MOST_BROKERS,
-  },
+  brokers: upTo(MOST_BROKERS),
+  controllers: upTo(MOST_CONTROLLERS),
   topics: OPTIONS.topics,
   dataDir: OPTIONS.dataDir,
   settings: OPTIONS.settings,
@@ -53,7 +57,11 @@ const CLUSTER_OPTIONS: Readonly<Record<keyof ClusterOptions, Kind>> = {
 export function clusterSourcesOf(given: ClusterOptions): ClusterSources {
   if (!isNamed(given)) throw new SettingsError(`Cluster.start takes an object such as { brokers: 3 }, not ${shown(given)}`);
   const warnings: string[] = [];
-  const { brokers = 3, ...others } = checked('Cluster.start', given, CLUSTER_OPTIONS, warnings) as ClusterOptions;
+  const {
+    brokers = 3,
+    controllers = 1,
+    ...others
+  } = checked('Cluster.start', given, CLUSTER_OPTIONS, warnings) as ClusterOptions;
   checkShared(Object.keys(others.settings ?? {}), 'settings');
-  return { brokers, shared: sourcesOf(others, warnings) };
+  return { brokers, controllers, shared: sourcesOf(others, warnings) };
 }

@@ -2,9 +2,23 @@
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerOptions } from '../options.ts';
 
-/** The controller's node id. Brokers have the ids 1, 2, 3 and so on. */
+/** The node id of the first controller. Further controllers have the next ids, and brokers have 1, 2, 3 and so on. */
 export const CONTROLLER_ID = 100;
 export const MOST_BROKERS = CONTROLLER_ID - 1;
+export const MOST_CONTROLLERS = 9;
+
+export interface NodeCounts {
+  readonly brokers: number;
+  readonly controllers: number;
+}
+
+export const isController = (nodeId: number): boolean => nodeId >= CONTROLLER_ID;
+
+const idsFrom = (first: number, length: number): readonly number[] => Array.from({ length }, (_unused, i) => first + i);
+
+export const brokerIdsOf = ({ brokers }: NodeCounts): readonly number[] => idsFrom(1, brokers);
+
+export const controllerIdsOf = ({ controllers }: NodeCounts): readonly number[] => idsFrom(CONTROLLER_ID, controllers);
 
 /** Settings that the cluster itself sets for each node. */
 const OF_EACH_NODE: ReadonlySet<string> = new Set([
@@ -69,20 +83,32 @@ export function clusterDefaults({ brokers, sessionMs }: ClusterShape): ReadonlyM
   ]);
 }
 
-/** `address`: the `host:port` on which the node listens. `controller`: the address of the controller. */
-export function nodeSettings(id: number, address: string, controller: string): ReadonlyMap<string, string> {
-  const isController = id === CONTROLLER_ID;
+/** `address`: the `host:port` on which the node listens. `controllers`: the addresses of all controllers, by ascending id. */
+export function nodeSettings(id: number, address: string, controllers: readonly string[]): ReadonlyMap<string, string> {
   return new Map([
-    ['process.roles', isController ? 'controller' : 'broker'],
+    ['process.roles', isController(id) ? 'controller' : 'broker'],
     ['node.id', String(id)],
     ['controller.listener.names', 'CONTROLLER'],
-    ...(isController ? [] : [['controller.quorum.bootstrap.servers', controller] as const]),
-    ['listeners', `${isController ? 'CONTROLLER' : 'PLAINTEXT'}://${address}`],
+    ...quorumSettings(id, controllers),
+    ['listeners', `${isController(id) ? 'CONTROLLER' : 'PLAINTEXT'}://${address}`],
   ]);
 }
 
-/** Lists the node ids of a cluster, for error messages. */
-export const nodesOf = (brokers: number): string =>
-  `there are brokers 1 to ${brokers}, and ${CONTROLLER_ID}, which is the controller`;
+/** The voters are static, because their ports may change whenever the cluster starts. */
+function quorumSettings(id: number, controllers: readonly string[]): readonly (readonly [string, string])[] {
+  if (!isController(id)) return [['controller.quorum.bootstrap.servers', controllers.join()]];
+  if (controllers.length === 1) return [];
+  return [['controller.quorum.voters', controllers.map((address, i) => `${CONTROLLER_ID + i}@${address}`).join()]];
+}
 
-export const folderOf = (nodeId: number): string => (nodeId === CONTROLLER_ID ? 'controller' : `broker-${nodeId}`);
+/** Lists the node ids of a cluster, for error messages. */
+export function nodesOf({ brokers, controllers }: NodeCounts): string {
+  const last = CONTROLLER_ID + controllers - 1;
+  const others = controllers === 1 ? `${CONTROLLER_ID}, which is the controller` : `controllers ${CONTROLLER_ID} to ${last}`;
+  return `there are brokers 1 to ${brokers}, and ${others}`;
+}
+
+export function folderOf(nodeId: number): string {
+  if (nodeId === CONTROLLER_ID) return 'controller';
+  return `${isController(nodeId) ? 'controller' : 'broker'}-${nodeId}`;
+}

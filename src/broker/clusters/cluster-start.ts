@@ -1,10 +1,11 @@
-/** Starts the nodes of a cluster in this process: first the controller, then all brokers at once. Then creates the topics. */
+/** Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then creates the topics. */
 import type * as clusterAdmin from '../../admin/cluster.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
+import { activeAmong, type ControllerState, majorityRuns, statesOf } from '../../lab/controllers.ts';
 import { Faults } from '../../lab/faults.ts';
 import type { Forks } from '../../lab/snapshots/forks.ts';
 import type { Restart, Restorable, SnapshotStore } from '../../lab/snapshots/restorable.ts';
@@ -24,7 +25,18 @@ import { Wires } from '../../world/wires.ts';
 import { ClusterBroker } from './cluster-broker.ts';
 import { clusterIn } from './cluster-directory.ts';
 import { type ClusterOptions, type ClusterSources, clusterSourcesOf } from './cluster-options.ts';
-import { clusterDefaults, CONTROLLER_ID, folderOf, isSecured, nodeSettings, nodesOf } from './cluster-settings.ts';
+import { freePorts } from './cluster-ports.ts';
+import {
+  brokerIdsOf,
+  clusterDefaults,
+  CONTROLLER_ID,
+  controllerIdsOf,
+  folderOf,
+  isController,
+  isSecured,
+  nodeSettings,
+  nodesOf,
+} from './cluster-settings.ts';
 import { openClusterRegistry } from './cluster-registry.ts';
 import type { OwnRegistry } from '../registry/own-registry.ts';
 import { actorsHere, openControl } from '../laboratory/control.ts';
@@ -40,7 +52,7 @@ import { createTopics } from '../topics.ts';
 
 interface ClusterParts {
   readonly brokers: readonly ClusterBroker[];
-  readonly controller: ClusterBroker;
+  readonly controllers: readonly ClusterBroker[];
   readonly faults: Faults;
   /** The virtual clock of all nodes; undefined if the cluster uses the machine's clock. */
   readonly virtual: SharedTime | undefined;
@@ -79,7 +91,7 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
   const random = new NodeRandom();
   const files = shared.dataDir === undefined ? new NodeUnsyncedFiles() : new NodeFiles();
   const place = placeOf(shared.dataDir, random.bytes(8).toString('hex'), files);
-  const clusterId = (await clusterIn(files, place.path, count)) ?? shared.clusterId ?? randomUuid(random);
+  const clusterId = (await clusterIn(files, place.path, sources)) ?? shared.clusterId ?? randomUuid(random);
   const world = {
     clock,
     files,
@@ -97,10 +109,13 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
         { files, random, folder: place.path, host: HOST },
       )
     : undefined;
-  const node = (id: number, controller?: ClusterBroker): ClusterBroker => {
+  const hasVoters = sources.controllers > 1;
+  const voterPorts = hasVoters ? await freePorts(world.network, HOST, sources.controllers) : [];
+  const node = (id: number): ClusterBroker => {
     const dataDir = place.folder(folderOf(id));
     const own = (address: string): SettingsSource => {
-      const values = nodeSettings(id, address, controller?.bootstrapServers ?? '');
+      const addresses = controllers.map(({ bootstrapServers }) => bootstrapServers);
+      const values = nodeSettings(id, address, addresses);
       const secured = security?.settingsOf(new Map([...given, ...values])) ?? [];
       return { origin: 'cluster', values: new Map([...values, ...secured]) };
     };
@@ -113,15 +128,26 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
       sources: [...common, own(address)],
     });
     const during = <T>(work: Promise<T>): Promise<T> => virtual?.during(work) ?? work;
-    const made = new ClusterBroker({ id, world, wires, faults, time, sourcesAt, during });
+    const isVoter = hasVoters && isController(id);
+    const made = new ClusterBroker({
+      id,
+      world,
+      wires,
+      address: `${HOST}:${isVoter ? voterPorts[id - CONTROLLER_ID] : 0}`,
+      majorityRuns: isVoter ? () => majorityRuns(controllers) : undefined,
+      faults,
+      time,
+      sourcesAt,
+      during,
+    });
     nodes.push(made);
     return made;
   };
-  const controller = node(CONTROLLER_ID);
-  const brokers = Array.from({ length: count }, (_unused, i) => node(i + 1, controller));
+  const controllers: readonly ClusterBroker[] = controllerIdsOf(sources).map(node);
+  const brokers = brokerIdsOf(sources).map(node);
   const { path: dataDir, remove } = place;
   const { certificates } = security ?? {};
-  const parts = { controller, brokers, faults, virtual, time, certificates, sources, dataDir, files, clock, remove };
+  const parts = { controllers, brokers, faults, virtual, time, certificates, sources, dataDir, files, clock, remove };
   const cluster = new RunningCluster(parts);
   try {
     if (control !== undefined)
@@ -134,10 +160,9 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
         actors: () => actorsHere(new Map(brokers.map((broker) => [broker.id, () => broker.laboratory]))),
         circumstances: () => ({ isSecured: security !== undefined, names: [] }),
       });
-    await controller.restart();
-    await Promise.all(brokers.map((broker) => broker.restart()));
+    for (const some of [controllers, brokers]) await Promise.all(some.map((one) => one.start()));
     const { topics } = shared;
-    await cluster.within(createTopics(controller.services.controller, topics));
+    await cluster.within(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.known(name);
     cluster.registry = await openClusterRegistry(shared, brokers);
     await cluster.registerSchemas();
@@ -210,12 +235,12 @@ export class RunningCluster implements Restorable {
   }
 
   async stopNode(nodeId: number, { kill = false }: Pick<Restart, 'kill'>): Promise<void> {
-    const node = this.#nodeWith(nodeId);
+    const node = this.nodeWith(nodeId);
     await (kill ? node.kill() : node.stop());
   }
 
   async restart(nodeId: number, { pauseMs = 0, kill = false }: Restart): Promise<void> {
-    const node = this.#nodeWith(nodeId);
+    const node = this.nodeWith(nodeId);
     if (node.isRunning) {
       await this.stopNode(nodeId, { kill });
       const pausing = pause(this.#machine, this.#isStopping ? 0 : pauseMs);
@@ -227,11 +252,35 @@ export class RunningCluster implements Restorable {
     await node.restart();
   }
 
-  #nodeWith(nodeId: number): ClusterBroker {
-    const { brokers, controller } = this.parts;
-    const node = [...brokers, controller].find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(brokers.length)}`);
+  nodeWith(nodeId: number): ClusterBroker {
+    const { brokers, controllers, sources } = this.parts;
+    const node = [...brokers, ...controllers].find(({ id }) => id === nodeId);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(sources)}`);
     return node;
+  }
+
+  /** The services of the node with the most recent metadata. */
+  get services(): ClusterBroker['services'] {
+    const { brokers, controllers } = this.parts;
+    const all = [...controllers, ...brokers].flatMap((node) => (node.isReady ? [node.services] : []));
+    const [newest] = all.sort((a, b) => b.controller.appliedOffset - a.controller.appliedOffset);
+    if (newest === undefined) throw new Error('no node of the cluster runs; call restart() of one');
+    return newest;
+  }
+
+  controllers(): Promise<readonly ControllerState[]> {
+    const reports = this.parts.controllers.map((node) => {
+      const metadata = node.isReady ? node.services.controller : undefined;
+      const activeEpoch = metadata?.isActive === true ? metadata.leaderEpoch : -1;
+      return { nodeId: node.id, address: node.bootstrapServers, isRunning: node.isRunning, activeEpoch };
+    });
+    return Promise.resolve(statesOf(reports));
+  }
+
+  async activeController(): Promise<ControllerState> {
+    // A virtual clock advances only if there is an election to wait for.
+    const active = (await this.controllers()).find(({ isActive }) => isActive);
+    return active ?? this.within(activeAmong(() => this.controllers(), this.#machine));
   }
 
   get snapshotStore(): Promise<SnapshotStore> {
@@ -279,13 +328,15 @@ export class RunningCluster implements Restorable {
 
   #open(): Promise<Snapshots> {
     this.#snapshotStore ??= import('../../lab/snapshots/snapshots.ts').then(({ Snapshots: Loaded }) => {
-      const { dataDir, files, controller, brokers } = this.parts;
+      const { dataDir, files, controllers, brokers } = this.parts;
+      const stepsOf = async (nodes: readonly ClusterBroker[]) =>
+        Promise.all(nodes.flatMap(({ laboratory }) => laboratory?.then(({ nodeSnapshots }) => nodeSnapshots) ?? []));
       return new Loaded(files, [dataDir], async () => {
-        const [first, ...others] = await Promise.all(
-          [controller, ...brokers].map(async ({ laboratory }) => (await laboratory)?.nodeSnapshots),
-        );
-        if (first === undefined) throw new Refusal('conflict', 'the controller is not running; restart it first');
-        return { controller: first, brokers: others.flatMap((broker) => broker ?? []) };
+        const { nodeId } = await this.activeController();
+        const running = await stepsOf(controllers);
+        const controller = running.find(({ id }) => id === nodeId);
+        if (controller === undefined) throw new Refusal('conflict', `controller ${nodeId} has just stopped; try again`);
+        return { controller, standbys: running.filter((one) => one !== controller), brokers: await stepsOf(brokers) };
       });
     });
     return this.#snapshotStore;
@@ -306,6 +357,7 @@ export class RunningCluster implements Restorable {
   async #move(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
     const [admin, { laboratoriesOf }] = await Promise.all([import('../../admin/cluster.ts'), import('./cluster-queries.ts')]);
     const [{ kafka }] = await laboratoriesOf(this.parts.brokers);
+    if (this.parts.controllers.length > 1) await this.activeController();
     await this.known(await this.within(move(admin, kafka)));
   }
 
@@ -317,9 +369,9 @@ export class RunningCluster implements Restorable {
   }
 
   #isKnown(name: string): boolean {
-    const { controller, brokers } = this.parts;
-    if (!controller.isRunning) return true;
-    const decided = controller.services.image.topicsByName.get(name);
+    const { controllers, brokers } = this.parts;
+    if (!majorityRuns(controllers)) return true;
+    const decided = this.services.image.topicsByName.get(name);
     if (decided === undefined) return true;
     return brokers.every((broker) => {
       if (!broker.isRunning) return true;
@@ -339,8 +391,7 @@ export class RunningCluster implements Restorable {
       await this.control?.close();
       await this.registry?.close();
       await (await this.#forks)?.close();
-      await Promise.all(this.parts.brokers.map((broker) => broker.stop()));
-      await this.parts.controller.stop();
+      for (const some of [this.parts.brokers, this.parts.controllers]) await Promise.all(some.map((node) => node.stop()));
     } finally {
       await this.parts.remove();
     }

@@ -1,16 +1,16 @@
-/** `blumfeld cluster`: starts a controller and brokers as processes, prints a ready line with their addresses, and stops them. */
-import { CONTROLLER_ID } from '../../broker/clusters/cluster-settings.ts';
+/** `blumfeld cluster`: starts controllers and brokers as processes, prints a ready line with their addresses, and stops them. */
+import { isController } from '../../broker/clusters/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { ClusterControl } from './control.ts';
 import { CLUSTER_FLAGS, type ClusterCommand, clusterCommandOf } from './options.ts';
-import { ClusterProcesses } from './processes.ts';
+import { ClusterProcesses, type Node } from './processes.ts';
 import { command } from '../command.ts';
 import { onEndOfInput, onSignals } from '../signals.ts';
 
 export const CLUSTER = command({
   usage: '[options]',
-  about: 'runs a controller and several brokers as separate processes; `KAFKA_...` variables have no effect',
+  about: 'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
   flags: CLUSTER_FLAGS,
   run: (args) => run(clusterCommandOf(args)),
 });
@@ -45,20 +45,25 @@ function readyMessage(
   { address: control, registryUrl }: ClusterControl,
   isTerminal: boolean,
 ): string {
-  const controller = nodes.find(({ id }) => id === CONTROLLER_ID);
-  const brokers = nodes.filter(({ id }) => id !== CONTROLLER_ID);
-  const processes = brokers.map(({ id, child }) => `${id} is ${child.pid}`).join(', ');
+  const controllers = nodes.filter(({ id }) => isController(id));
+  const hasVoters = controllers.length > 1;
+  const processes = processesOf(nodes.filter(({ id }) => !isController(id)));
   const sinceMs = Math.round(new NodeClock().processMs());
-  const ready = `blumfeld is ready on ${bootstrapServers}, controller on ${controller?.address}`;
+  const addresses = controllers.map(({ address }) => address).join();
+  const ready = `blumfeld is ready on ${bootstrapServers}, ${hasVoters ? 'controllers' : 'controller'} on ${addresses}`;
   if (isTerminal) {
     const console = control === undefined ? '' : `Console: ${control}\n`;
     const registry = registryUrl === undefined ? '' : `Schema registry: ${registryUrl}\n`;
-    return `${console}${ready}, ${sinceMs} ms after its start\nData: ${dataDir}\n${registry}Processes of the brokers: ${processes}\n`;
+    const voters = hasVoters ? `Processes of the controllers: ${processesOf(controllers)}\n` : '';
+    return `${console}${ready}, ${sinceMs} ms after its start\nData: ${dataDir}\n${registry}Processes of the brokers: ${processes}\n${voters}`;
   }
   const console = control === undefined ? '' : `; control at ${control}`;
   const registry = registryUrl === undefined ? '' : `; schema registry on ${registryUrl}`;
-  return `${ready}, data in ${dataDir}, ${sinceMs} ms since the process began; processes of the brokers: ${processes}${registry}${console}\n`;
+  const voters = hasVoters ? `; processes of the controllers: ${processesOf(controllers)}` : '';
+  return `${ready}, data in ${dataDir}, ${sinceMs} ms since the process began; processes of the brokers: ${processes}${voters}${registry}${console}\n`;
 }
+
+const processesOf = (nodes: readonly Node[]): string => nodes.map(({ id, child }) => `${id} is ${child.pid}`).join(', ');
 
 async function settingsOfClients(
   { tls, users = {} }: ClusterCommand,

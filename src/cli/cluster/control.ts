@@ -6,9 +6,10 @@ import { createLogger } from '../../broker/logger.ts';
 import { openControl, registryAt } from '../../broker/laboratory/control.ts';
 import type { OpenControl } from '../../broker/laboratory/control-config.ts';
 import type { Registration } from '../../broker/registry/start-schemas.ts';
-import { CONTROLLER_ID, folderOf } from '../../broker/clusters/cluster-settings.ts';
+import { brokerIdsOf, CONTROLLER_ID, controllerIdsOf, folderOf } from '../../broker/clusters/cluster-settings.ts';
 import type { Actor } from '../../control/acting.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import { activeAmong, type ControllerState, statesOf } from '../../lab/controllers.ts';
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
 import type { Restorable } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
@@ -29,6 +30,8 @@ interface Processes {
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
   restart: Restorable['restart'];
   stopNode: Restorable['stopNode'];
+  /** `isAlive`: whether the process runs that this command has started last. */
+  nodeWith(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
 
 /** The directory for forks is next to the data directory of the cluster. */
@@ -44,7 +47,6 @@ export class ClusterControl implements Restorable {
   readonly #processes: Processes;
   /** URL of the schema registry of the cluster. */
   registryUrl: string | undefined;
-  #ids: readonly number[] = [];
   #open: OpenControl | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
@@ -88,16 +90,15 @@ export class ClusterControl implements Restorable {
   }
 
   /** `ca`: the certificate of the brokers, as PEM text. */
-  async open(ids: readonly number[], isSecured: boolean, ca: string | undefined): Promise<void> {
+  async open(isSecured: boolean, ca: string | undefined): Promise<void> {
     const { control } = this.#command;
-    this.#ids = ids;
     this.#ca = ca;
     if (control === undefined) return;
     this.#open = await openControl(control, {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
       isCluster: true,
-      actors: () => this.#actors(ids),
+      actors: () => this.#actors(brokerIdsOf(this.#command)),
       cluster: this,
       ownRegistry: () => this.#registry(),
       circumstances: () => ({ isSecured, names: [] }),
@@ -133,9 +134,27 @@ export class ClusterControl implements Restorable {
 
   async #openSnapshots(): Promise<Snapshots> {
     const { ProcessSnapshots: Loaded } = await import('./snapshots.ts');
-    const [controller, ...brokers] = await this.#actors([CONTROLLER_ID, ...this.#ids]);
-    if (controller === undefined) throw new Error('a cluster has a controller');
-    return new Loaded(new NodeFiles(), this.#command.dataDir, controller, brokers);
+    const controllers = await this.#actors(controllerIdsOf(this.#command));
+    const brokers = await this.#actors(brokerIdsOf(this.#command));
+    const activeId = async (): Promise<number> =>
+      controllers.length === 1 ? CONTROLLER_ID : (await this.activeController()).nodeId;
+    return new Loaded(new NodeFiles(), this.#command.dataDir, { controllers, brokers, activeId });
+  }
+
+  async controllers(): Promise<readonly ControllerState[]> {
+    const { activeEpochOf } = await import('./snapshots.ts');
+    const actors = await this.#actors(controllerIdsOf(this.#command));
+    const reports = actors.map(async (actor) => {
+      const epoch = await activeEpochOf(actor);
+      const { address, isAlive } = this.#processes.nodeWith(actor.id);
+      // A controller that was restarted manually is known only by its response.
+      return { nodeId: actor.id, address, isRunning: isAlive || epoch !== undefined, activeEpoch: epoch ?? -1 };
+    });
+    return statesOf(await Promise.all(reports));
+  }
+
+  activeController(): Promise<ControllerState> {
+    return activeAmong(() => this.controllers(), new NodeClock());
   }
 
   get forks(): Promise<Forks> {

@@ -3,7 +3,13 @@ import { resolve } from 'node:path';
 import { topicOfText } from '../../broker/settings/environment.ts';
 import type { OwnRegistryConfig } from '../../broker/registry/own-registry-config.ts';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
-import { checkShared, type ClusterSecurityOptions, MOST_BROKERS } from '../../broker/clusters/cluster-settings.ts';
+import {
+  checkShared,
+  type ClusterSecurityOptions,
+  MOST_BROKERS,
+  MOST_CONTROLLERS,
+  type NodeCounts,
+} from '../../broker/clusters/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -20,7 +26,11 @@ const DEFAULT_DATA_DIR = './cluster';
 
 export const CLUSTER_FLAGS = {
   brokers: single('N', `number of brokers, up to ${MOST_BROKERS}`, { parse: wholeNumber(1, MOST_BROKERS), default: '3' }),
-  port: single('N', 'port of the first broker; the others and the controller use the next ones. 0 selects free ports', {
+  controllers: single('N', `number of controllers, up to ${MOST_CONTROLLERS}. With 3, any one node may fail`, {
+    parse: wholeNumber(1, MOST_CONTROLLERS),
+    default: '1',
+  }),
+  port: single('N', 'port of the first broker; the others and the controllers use the next ones. 0 selects free ports', {
     parse: portOf,
     default: '9092',
   }),
@@ -29,11 +39,10 @@ export const CLUSTER_FLAGS = {
   ...NODE_FLAGS,
 };
 
-export interface ClusterCommand extends ClusterSecurityOptions {
-  readonly brokers: number;
+export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
   /** The port of the first broker. 0: use free ports. */
   readonly port: number;
-  /** An address or name of this machine. The controller always listens on localhost. */
+  /** An address or name of this machine. The controllers always listen on localhost. */
   readonly host: string;
   readonly dataDir: string;
   readonly stopAtEof: boolean;
@@ -54,9 +63,10 @@ export interface ClusterCommand extends ClusterSecurityOptions {
 export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUSTER_FLAGS>): ClusterCommand {
   if (positionals.length > 0)
     throw new SettingsError(`What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`);
-  const { brokers, port } = values;
-  if (port > 0 && port + brokers > 65535)
-    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and their controller; use a lower one`);
+  const { brokers, controllers, port } = values;
+  const ofControllers = controllers === 1 ? 'their controller' : `${controllers} controllers`;
+  if (port > 0 && port + brokers + controllers - 1 > 65535)
+    throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and ${ofControllers}; use a lower one`);
   const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
   const overrides = new Map(values.override.map(overrideOf));
@@ -69,6 +79,7 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
   const people = securityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
+    controllers,
     port,
     host,
     dataDir,

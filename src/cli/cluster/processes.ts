@@ -1,16 +1,21 @@
-/** The processes of a cluster: a controller and brokers. Each runs `blumfeld start` with a properties file next to its data. */
+/** The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties file next to its data. */
 import { clusterIn, lockCluster } from '../../broker/clusters/cluster-directory.ts';
 import type { ClusterSecurity } from '../../broker/clusters/cluster-security.ts';
 import {
+  brokerIdsOf,
   clusterDefaults,
-  CONTROLLER_ID,
+  controllerIdsOf,
   folderOf,
+  isController,
   isSecured,
   nodeSettings,
   nodesOf,
 } from '../../broker/clusters/cluster-settings.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
+import { sleep } from '../../basics/sleep.ts';
+import { messageOf } from '../../basics/thrown.ts';
+import { majorityRuns } from '../../lab/controllers.ts';
 import type { Fork } from '../../lab/snapshots/forks.ts';
 import type { Restart } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
@@ -26,13 +31,14 @@ import { ClusterControl, forksOf } from './control.ts';
 import type { ClusterCommand } from './options.ts';
 import { CLUSTER_NODE } from '../client-commands.ts';
 
-/** This broker creates the topics before it is ready. The controller creates them again after a reset. */
+/** This broker creates the topics before it is ready. The active controller creates them again after a reset. */
 const FIRST_BROKER_ID = 1;
 /**
  * The controller fences a dead broker after this time. The time is longer than in tests, because a busy machine delays
  * heartbeats.
  */
 const SESSION_MS = 2000;
+const POLL_INTERVAL_MS = 50;
 
 /** Settings of a single broker, such as the variables of Apache Kafka's images. The nodes do not get them. */
 const OF_ONE_BROKER = /^KAFKA_|^CLUSTER_ID$|^BLUMFELD_SCHEMA_REGISTRY/;
@@ -46,6 +52,8 @@ export interface Node {
   readonly flags: readonly string[];
   start(): Child;
   child: Child;
+  /** Whether `child` has not ended yet. */
+  isAlive: boolean;
   /** Resolves when the next process has started; undefined unless the node is restarting. */
   restarting?: Promise<void> | undefined;
   /** Starts the next process of a stopped node. */
@@ -62,14 +70,17 @@ export class ClusterProcesses {
   readonly ready: Promise<void>;
   /** Resolves when all processes have ended. */
   readonly ended: Promise<void>;
+  readonly #command: ClusterCommand;
   readonly #unlock: () => void;
   #isStopping = false;
 
   private constructor(
+    command: ClusterCommand,
     nodes: readonly Node[],
     { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
     unlock: () => void,
   ) {
+    this.#command = command;
     this.#unlock = unlock;
     this.nodes = nodes;
     this.control = control;
@@ -84,11 +95,12 @@ export class ClusterProcesses {
     const { child } = node;
     void child.ready.then((line) => this.control.setReadyLine(node.id, line));
     const how = await child.ended;
+    if (node.child === child) node.isAlive = false;
     this.control.setReadyLine(node.id, undefined);
     await node.restarting;
     if (node.child !== child) return this.#whenEnded(node);
     node.isLost = true;
-    if (!this.#isStopping && (await child.ready) !== undefined) process.stderr.write(endMessage(node, how));
+    if (!this.#isStopping && (await child.ready) !== undefined) process.stderr.write(endMessage(node, how, this.#command));
   }
 
   /** Ends the process of a node, and starts another one with the same data. Resolves when the node is ready. */
@@ -96,7 +108,27 @@ export class ClusterProcesses {
     const node = this.#nodeWith(nodeId);
     node.endPause?.();
     await this.#replace(node, how);
-    await isReady(node);
+    await (this.#isVoter(node) ? this.#whileMajorityRuns(node) : isReady(node));
+  }
+
+  #isVoter({ id }: Node): boolean {
+    return isController(id) && this.#command.controllers > 1;
+  }
+
+  /** Waits until a controller is ready. Without a majority it cannot become ready, and the caller has to restart others. */
+  async #whileMajorityRuns(node: Node): Promise<void> {
+    const ready = isReady(node);
+    const over = ready.then(
+      () => true,
+      () => true,
+    );
+    const clock = new NodeClock();
+    do {
+      if (await Promise.race([over, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) return ready;
+    } while (majorityRuns(await this.control.controllers()));
+    ready.catch((error: unknown) => {
+      if (!this.#isStopping && node.restarting === undefined) process.stderr.write(`${messageOf(error)}\n`);
+    });
   }
 
   async stopNode(nodeId: number, { kill }: Pick<Restart, 'kill'>): Promise<void> {
@@ -108,7 +140,7 @@ export class ClusterProcesses {
 
   #nodeWith(nodeId: number): Node {
     const node = this.nodes.find(({ id }) => id === nodeId);
-    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(this.nodes.length - 1)}`);
+    if (node === undefined) throw new Refusal('missing', `there is no node ${nodeId}; ${nodesOf(this.#command)}`);
     return node;
   }
 
@@ -123,6 +155,7 @@ export class ClusterProcesses {
       delete node.endPause;
       if (this.#isStopping) return;
       node.child = node.start();
+      node.isAlive = true;
       if (node.isLost === true) void this.#whenEnded(node);
       node.isLost = false;
     };
@@ -131,18 +164,20 @@ export class ClusterProcesses {
   }
 
   static async start(command: ClusterCommand): Promise<ClusterProcesses> {
-    const { brokers, dataDir } = command;
+    const { dataDir } = command;
     const files = new NodeFiles();
-    const clusterId = (await clusterIn(files, dataDir, brokers)) ?? randomUuid(new NodeRandom());
+    const clusterId = (await clusterIn(files, dataDir, command)) ?? randomUuid(new NodeRandom());
     const addresses = await freeAddresses(command);
     const unlock = await lockCluster(files, dataDir);
     let processes: ClusterProcesses | undefined;
+    const started = (): ClusterProcesses => {
+      if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
+      return processes;
+    };
     const control = new ClusterControl(command, {
       fork: (store, token) => forkOf(command, store, token),
-      restart: async (nodeId, how) => {
-        if (processes === undefined) throw new Refusal('unavailable', 'the cluster is still starting');
-        await processes.restart(nodeId, how);
-      },
+      restart: async (nodeId, how) => started().restart(nodeId, how),
+      nodeWith: (nodeId) => started().#nodeWith(nodeId),
       stopNode: async (nodeId, how) => processes?.stopNode(nodeId, how),
     });
     const others = Object.entries(process.env).filter(([name]) => !OF_ONE_BROKER.test(name));
@@ -150,11 +185,7 @@ export class ClusterProcesses {
     const nodes: Node[] = [];
     try {
       const security = await securityOf(command, files);
-      await control.open(
-        Array.from({ length: brokers }, (_unused, i) => i + 1),
-        security !== undefined,
-        security?.certificates?.ca,
-      );
+      await control.open(security !== undefined, security?.certificates?.ca);
       for (const [id, { address, values }] of settingsOf(command, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
         files.makeDirectory(`${dataDir}/${folderOf(id)}`);
@@ -172,13 +203,13 @@ export class ClusterProcesses {
           command.logLevel,
           ...control.flags,
           ...flags,
-          ...(id === FIRST_BROKER_ID || id === CONTROLLER_ID ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
+          ...(id === FIRST_BROKER_ID || isController(id) ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
         ];
         const start = (): Child =>
           startChild(args, environment, (line) => void process.stderr.write(`${folderOf(id)}: ${line}\n`));
-        nodes.push({ id, address, file, flags, start, child: start() });
+        nodes.push({ id, address, file, flags, start, child: start(), isAlive: true });
       }
-      processes = new ClusterProcesses(nodes, { control, security }, unlock);
+      processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
       return processes;
     } catch (error) {
       await control.close();
@@ -191,7 +222,7 @@ export class ClusterProcesses {
   /** `host:port` of each broker, separated by commas. */
   get bootstrapServers(): string {
     return this.nodes
-      .filter(({ id }) => id !== CONTROLLER_ID)
+      .filter(({ id }) => !isController(id))
       .map(({ address }) => address)
       .join(',');
   }
@@ -244,14 +275,14 @@ async function forkOf(command: ClusterCommand, store: Snapshots, token: string |
   }
 }
 
-/** Stops the controller last, because brokers need it for controlled shutdown. */
+/** Stops the controllers last, because brokers need them for controlled shutdown. */
 async function stopAll(nodes: readonly Node[]): Promise<void> {
   const end = async (some: readonly Node[]): Promise<void> => {
     for (const { child } of some) child.stop();
     await Promise.all(some.map(({ child }) => child.ended));
   };
-  await end(nodes.filter(({ id }) => id !== CONTROLLER_ID));
-  await end(nodes.filter(({ id }) => id === CONTROLLER_ID));
+  await end(nodes.filter(({ id }) => !isController(id)));
+  await end(nodes.filter(({ id }) => isController(id)));
 }
 
 async function isReady({ id, child }: Node): Promise<void> {
@@ -268,10 +299,13 @@ async function securityOf(command: ClusterCommand, files: NodeFiles): Promise<Cl
   return clusterSecurity(command, { files, random: new NodeRandom(), folder, host });
 }
 
-function endMessage({ id, address, file, flags }: Node, how: number | string): string {
+function endMessage({ id, address, file, flags }: Node, how: number | string, { controllers }: ClusterCommand): string {
   const restart = shellCommand('blumfeld', 'start', file, ...flags);
-  const effect =
-    id === CONTROLLER_ID ? 'there are no leader elections until it restarts' : 'other brokers take over its partitions';
+  const ofController =
+    controllers === 1
+      ? 'there are no leader elections until it restarts'
+      : `the other controllers continue if a majority of the ${controllers} runs`;
+  const effect = isController(id) ? ofController : 'other brokers take over its partitions';
   return `${folderOf(id)} (${address}) ended with ${how}; ${effect}; to restart it: ${restart}\n`;
 }
 
@@ -282,17 +316,18 @@ interface NodeSettings {
 
 /** Returns the settings of each node, by its id. */
 function settingsOf(
-  { brokers, dataDir, overrides, likeProduction }: ClusterCommand,
+  command: ClusterCommand,
   addresses: readonly NodeAddress[],
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
+  const { brokers, dataDir, overrides, likeProduction } = command;
   const defaults = clusterDefaults({ brokers, sessionMs: likeProduction ? undefined : SESSION_MS });
-  const controller = addresses[brokers]?.address ?? '';
-  const ids = [...Array.from({ length: brokers }, (_unused, i) => i + 1), CONTROLLER_ID];
+  const controllers = addresses.slice(brokers).map(({ address }) => address);
+  const ids = [...brokerIdsOf(command), ...controllerIdsOf(command)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
   return new Map(
     nodes.map(({ id, listener, address }) => {
-      const own = nodeSettings(id, listener, controller);
+      const own = nodeSettings(id, listener, controllers);
       const advertised = listener === address ? [] : [['advertised.listeners', `PLAINTEXT://${address}`] as const];
       const plain = new Map([...defaults, ...overrides, ...own, ...advertised, ['log.dirs', `${dataDir}/${folderOf(id)}`]]);
       return [id, { address, values: new Map([...plain, ...(security?.settingsOf(plain) ?? [])]) }];

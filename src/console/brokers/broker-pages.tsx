@@ -7,6 +7,7 @@ import { Page, viewsOf } from '../parts/page.tsx';
 import { SettingsView } from '../settings/settings-view.tsx';
 import { Acls } from './acls.tsx';
 import { Brokers } from './brokers.tsx';
+import { Controllers } from './controllers.tsx';
 import { Quotas } from './quotas.tsx';
 import { Users } from './users.tsx';
 
@@ -29,7 +30,7 @@ export function BrokerPages(): JSX.Element {
   const View = VIEWS[open];
   const titles = Object.fromEntries(Object.entries(TITLES).filter(([view]) => identity?.unsupported.includes(view) !== true));
   return (
-    <Page title="Brokers" tabs={viewsOf(['brokers'], open, titles)}>
+    <Page title="Brokers" facts={<Controllers />} tabs={viewsOf(['brokers'], open, titles)}>
       <View />
     </Page>
   );

@@ -1,4 +1,4 @@
-/** Lists the brokers of the cluster. */
+/** Lists, stops and restarts the brokers and controllers of the cluster. */
 import { type Static, Type } from 'typebox';
 import { moveCoordinator } from '../../admin/cluster.ts';
 import { clusterSummary } from '../../admin/brokers.ts';
@@ -25,7 +25,17 @@ export const BrokerList = Type.Object({
   ),
 });
 
-const nodeId = Type.Integer({ description: 'The `node.id` of the broker, or in a cluster also of the controller' });
+const Controller = Type.Object({
+  nodeId: Type.Integer(),
+  address: Type.String({ description: '`host:port` of the controller listener' }),
+  isRunning: Type.Boolean({ description: 'Also true while the controller waits for a majority' }),
+  isActive: Type.Boolean({ description: 'No controller is active during an election, or while no majority runs' }),
+});
+
+export type ControllerList = Static<typeof ControllerList>;
+export const ControllerList = Type.Object({ controllers: Type.Array(Controller) });
+
+const nodeId = Type.Integer({ description: 'The `node.id` of the broker, or in a cluster also of a controller' });
 const kill = Type.Optional(
   Type.Boolean({ description: 'Stops the broker without a shutdown, as `kill -9` does. Only for brokers of a cluster' }),
 );
@@ -67,7 +77,7 @@ export const BROKERS_OPERATIONS = [
     summary: 'Stop a broker, and start it again on the same port',
     description:
       'The response is sent when the broker serves clients again. Its data remains. Its faults and recorded requests remain, too, ' +
-      'except with `blumfeld cluster`, which starts a new process.',
+      'except with `blumfeld cluster`, which starts a new process. A controller does not wait for a majority that is not running.',
     changes: true,
     parameters: { nodeId },
     body: Type.Object({
@@ -82,6 +92,24 @@ export const BROKERS_OPERATIONS = [
       await whole.restart(parameters.nodeId, body);
       return {};
     },
+  }),
+  operationOfRestorable({
+    method: 'GET',
+    path: 'controllers',
+    summary: 'List the controllers of a cluster',
+    description: 'The list is empty if the interface controls only one node.',
+    changes: false,
+    answer: ControllerList,
+    run: async (whole) => ({ controllers: await whole.controllers() }),
+  }),
+  operationOfRestorable({
+    method: 'GET',
+    path: 'controllers/active',
+    summary: 'Get the active controller of a cluster',
+    description: 'Waits for an election that is in progress. Fails at once if no majority of the controllers runs.',
+    changes: false,
+    answer: Controller,
+    run: (whole) => whole.activeController(),
   }),
   operationOfKafka({
     method: 'GET',

@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import { type Static, type TSchema, Type } from 'typebox';
 import type { Laboratory } from '../../lab/laboratory.ts';
-import type { Former, SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';
+import type { Former, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
 import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
 import { type Operation, operation } from '../operation.ts';
 
@@ -39,10 +39,11 @@ const PARTITION = { topic: Type.String(), partition: Type.Integer() };
 const FormerState = Type.Unsafe<Former>(
   Type.Object({ groups: Type.Array(Type.Unknown()), producers: Type.Array(Type.Unknown()), schemas: Type.Array(Type.Unknown()) }),
 );
-/** The body contains all schemas of the registry. */
-const MAX_FORMER_BYTES = 256 * 1024 * 1024;
+/** A body may contain all schemas of the registry, or all ACLs. */
+const MAX_STATE_BYTES = 256 * 1024 * 1024;
 const Ends = Type.Object({ ends: Type.Array(Type.Object({ ...PARTITION, topicId: Type.String(), offset: Type.Integer() })) });
 const Metadata = Type.Object({ metadataOffset: Type.Integer() });
+const Start = Type.Unsafe<StartState>(Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }));
 
 export const NODE_OPERATIONS: readonly Operation[] = [
   step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
@@ -59,7 +60,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     ...step('resume', 'Let clients continue with these groups, producers and schemas', FormerState, (node, former) =>
       node.resume(former),
     ),
-    maxBodyBytes: MAX_FORMER_BYTES,
+    maxBodyBytes: MAX_STATE_BYTES,
   },
   step('release', 'Release the requests of clients', Nothing, (node) => node.release()),
   step(
@@ -84,7 +85,16 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     Type.Object({ snapshot: Type.String(), places: Places }),
     (node, given, laboratory) => node.replaceTopics(foldersFor(laboratory, given), given.places),
   ),
-  step('empty', 'Replace all topics with those that the node was started with', Nothing, (node) => node.empty()),
+  step('start-state', 'Get the configs, quotas, ACLs and users of the start', Nothing, (node) => node.startState(), Start),
+  {
+    ...step(
+      'empty',
+      'Replace all topics with those that the node was started with',
+      Type.Object({ start: Type.Optional(Start) }),
+      (node, { start }) => node.empty(start),
+    ),
+    maxBodyBytes: MAX_STATE_BYTES,
+  },
   step(
     'truncate',
     'Remove the newest records from a replica',
@@ -106,6 +116,13 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   step('undo', 'Remove faults and recorded requests, and reset the clock', Nothing, (node) => node.undo()),
   step('settle', 'Wait until the broker has applied the metadata', Metadata, (node, { metadataOffset }) =>
     node.settle(metadataOffset),
+  ),
+  step(
+    'active-epoch',
+    'Get the epoch in which the node is the active controller',
+    Nothing,
+    async (node) => ({ epoch: await node.activeEpoch() }),
+    Type.Object({ epoch: Type.Integer() }),
   ),
   step(
     'metadata-offset',

@@ -5,6 +5,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Stepwise } from '../../basics/stepwise.ts';
+import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { directoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
@@ -12,6 +13,7 @@ import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { inLanes, inSlices, Slices } from '../../world/slices.ts';
@@ -57,6 +59,13 @@ export interface Former {
   readonly schemas: readonly NewRecord[];
 }
 
+/** The configs, quotas, ACLs and users that existed when a node became ready. */
+export interface StartState {
+  readonly metadataOffset: number;
+  /** Metadata records in Base64. */
+  readonly records: readonly string[];
+}
+
 /** `folders`: the folders of a snapshot, one for each data directory, or one for the whole cluster. */
 export interface SnapshotNode {
   readonly id: number;
@@ -78,8 +87,12 @@ export interface SnapshotNode {
   receive(folders: readonly string[]): Promise<Places>;
   /** Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the controller can do this. */
   replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void>;
-  /** Replaces all topics with those that the node was started with. Only the controller can do this. */
-  empty(): Promise<void>;
+  startState(): Promise<StartState>;
+  /**
+   * Replaces all topics with those that the node was started with, and returns to `start`, by default the node's own start state.
+   * Only the controller can do this.
+   */
+  empty(start?: StartState): Promise<void>;
   /**
    * Removes the newest records from this broker's replica. Returns the end of its log, or -1 if there is no replica. With
    * `validateOnly`, the leader only checks the offset.
@@ -93,6 +106,8 @@ export interface SnapshotNode {
   clear(ends: readonly PartitionEnd[]): Promise<void>;
   /** Removes faults and recorded requests, and resets the clock. */
   undo(): Promise<void>;
+  /** The epoch in which this node is the active controller; -1 if it is not. */
+  activeEpoch(): Promise<number>;
   /** The end of the metadata that this node has applied. */
   metadataOffset(): Promise<number>;
   /**
@@ -258,7 +273,7 @@ export class NodeSnapshots implements SnapshotNode {
   async replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void> {
     const contents = await this.#inSlices(this.#contents(folders));
     const then = await this.#inSlices(imageOf(contents));
-    return replaceTopics(this.#controller, then, (partition) => this.#replicasOf(partition), places);
+    return this.#decided(replaceTopics(this.#controller, then, (partition) => this.#replicasOf(partition), places));
   }
 
   /** A broker that is its own controller hosts all partitions, since the snapshot may come from another broker. */
@@ -267,12 +282,20 @@ export class NodeSnapshots implements SnapshotNode {
     return controller instanceof MetadataLog && image.brokers.has(nodeId) ? [nodeId] : remainingReplicas(partition);
   }
 
+  startState(): Promise<StartState> {
+    const { administered, administeredOffset: metadataOffset } = this.#broker;
+    const records = administered.map((record) => writeMetadataRecord(record, 0).toString('base64'));
+    return Promise.resolve({ metadataOffset, records });
+  }
+
   /**
    * Deletes topics through the metadata log, as in any deletion. Internal topics have many partitions with few records. If they
    * have no followers, the topics are kept, and only their records are deleted.
    */
-  async empty(): Promise<void> {
+  async empty(start?: StartState): Promise<void> {
     const controller = this.#controller;
+    const administered =
+      start?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ?? this.#broker.administered;
     const { groups, transactions, image, nodeId } = this.#services;
     const internal = [transactions, groups].filter(({ topic }) => topic.exists);
     const isOnlyHere = (name: string): boolean =>
@@ -284,10 +307,8 @@ export class NodeSnapshots implements SnapshotNode {
     const others = internal.flatMap(({ topic }) => (kept.has(topic.asCreated.name) ? [] : [topic.asCreated]));
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
-    await Promise.all([
-      controller.decide((around) => ({ records: removalsOf(around.image, kept, this.#broker.administered), reply: null })),
-      this.#broker.createTopics(others),
-    ]);
+    const removed = controller.decide((around) => ({ records: removalsOf(around.image, kept, administered), reply: null }));
+    await this.#decided(Promise.all([removed, this.#broker.createTopics(others)]));
     for (const coordinator of cleared) await coordinator.clear();
   }
 
@@ -305,7 +326,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async raiseLeaderEpoch({ topic, partition: index }: Omit<Truncation, 'offset'>): Promise<void> {
-    await this.#controller.decide(({ image }) => {
+    const raised = this.#controller.decide(({ image }) => {
       const found = image.topicsByName.get(topic);
       const partition = found?.partitions.get(index);
       if (found === undefined || partition === undefined) throw new Refusal('missing', `there is no partition ${topic}-${index}`);
@@ -313,6 +334,19 @@ export class NodeSnapshots implements SnapshotNode {
       const version = recordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
     });
+    await this.#decided(raised);
+  }
+
+  async #decided(change: Promise<unknown>): Promise<void> {
+    try {
+      await change;
+    } catch (error) {
+      if (!(error instanceof ControllerUnavailable)) throw error;
+      throw new Refusal(
+        'conflict',
+        `node ${this.id} is no longer the active controller, and the change may be incomplete; try again`,
+      );
+    }
   }
 
   async ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
@@ -321,6 +355,11 @@ export class NodeSnapshots implements SnapshotNode {
 
   async clear(ends: readonly PartitionEnd[]): Promise<void> {
     await (await import('../clearing/clearing.ts')).clearUpTo(this.#broker, ends);
+  }
+
+  activeEpoch(): Promise<number> {
+    const { isActive, leaderEpoch } = this.#services.controller;
+    return Promise.resolve(isActive ? leaderEpoch : -1);
   }
 
   metadataOffset(): Promise<number> {
@@ -347,8 +386,11 @@ export class NodeSnapshots implements SnapshotNode {
   };
 
   get #controller(): MetadataLog {
-    const { controller } = this.#services;
-    if (controller instanceof MetadataLog) return controller;
+    const { controller, settings } = this.#services;
+    // One of several dedicated controllers reaches the active one through a RemoteController.
+    const isDedicated = !settings.list('process.roles').includes('broker');
+    const log = isDedicated && 'metadata' in controller ? controller.metadata : controller;
+    if (log instanceof MetadataLog) return log;
     throw new Refusal(
       'conflict',
       `node ${controller.nodeId} is the controller of this broker; reset or restore the whole cluster instead`,

@@ -1,4 +1,5 @@
 /** The interface of a single broker or a whole cluster that can be reset, restored and forked. */
+import type { ControllerState } from '../controllers.ts';
 import type { Forks } from './forks.ts';
 import type { SnapshotInfo } from './snapshot-folder.ts';
 
@@ -32,6 +33,10 @@ export interface Restorable {
   stopNode(nodeId: number, how: Pick<Restart, 'kill'>): Promise<void>;
   /** Stops a broker, and starts it again on the same port. Resolves when it serves clients. */
   restart(nodeId: number, how: Restart): Promise<void>;
+  /** Empty unless this is a whole cluster. */
+  controllers(): Promise<readonly ControllerState[]>;
+  /** Waits for an election that is in progress. */
+  activeController(): Promise<ControllerState>;
   readonly snapshotStore: Promise<SnapshotStore>;
   /** Forks that were started over HTTP. */
   readonly forks: Promise<Forks>;

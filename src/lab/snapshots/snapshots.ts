@@ -6,7 +6,7 @@ import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
 import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
-import type { Part, Places, SnapshotNode } from './node-snapshots.ts';
+import type { Part, Places, SnapshotNode, StartState } from './node-snapshots.ts';
 import { imageOf, remainingReplicas } from './restore.ts';
 import type { SnapshotStore, Truncation } from './restorable.ts';
 import {
@@ -21,7 +21,10 @@ import {
 } from './snapshot-folder.ts';
 
 export interface Nodes {
+  /** The active controller. */
   readonly controller: SnapshotNode;
+  /** The other controllers that are ready. Absent for a single broker. */
+  readonly standbys?: readonly SnapshotNode[];
   /** The running brokers. */
   readonly brokers: readonly SnapshotNode[];
 }
@@ -39,6 +42,7 @@ export class Snapshots implements SnapshotStore {
   readonly #dataDirs: readonly string[];
   readonly #nodes: () => Promise<Nodes>;
   #last: Promise<unknown>;
+  #start: StartState | undefined;
 
   /** `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in folders next to them. */
   constructor(files: Files, dataDirs: readonly string[], nodes: () => Promise<Nodes>, clock?: SliceClock) {
@@ -59,11 +63,22 @@ export class Snapshots implements SnapshotStore {
   reset(): Promise<void> {
     return this.#exclusively(async () => {
       const nodes = await this.#nodes();
+      const start = await this.#earliestStart(nodes);
       await released(nodes, async () => {
-        await replace(nodes, () => nodes.controller.empty());
+        await replace(nodes, () => nodes.controller.empty(start));
         await each(nodes.brokers, (broker) => broker.undo());
       });
     });
+  }
+
+  /** The start state of a restarted controller contains the changes of earlier tests. */
+  async #earliestStart({ controller, standbys, brokers }: Nodes): Promise<StartState | undefined> {
+    if (standbys === undefined) return undefined;
+    if (this.#start === undefined) {
+      const all = await Promise.all([controller, ...standbys, ...brokers].map((node) => node.startState()));
+      [this.#start] = all.sort((a, b) => a.metadataOffset - b.metadataOffset);
+    }
+    return this.#start;
   }
 
   /** Holds no requests. Records that arrive after the ends were read stay. */

@@ -1,0 +1,35 @@
+/** Chooses free ports for nodes that have to know each other's addresses before they start. */
+import type { ListeningSocket, Network } from '../../world/network.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+
+/**
+ * The nodes open these ports a moment later. Operating systems give higher ports to outgoing connections, which could take them
+ * in the meantime.
+ */
+const LOWEST_PORT = 20_000;
+const PORTS = 12_000;
+const ATTEMPTS = 20;
+
+/** The port is reserved until the socket is closed. */
+export async function freePort(network: Network, host: string): Promise<ListeningSocket> {
+  const random = new NodeRandom();
+  for (let i = 0; i < ATTEMPTS; i++) {
+    const port = LOWEST_PORT + random.below(PORTS);
+    try {
+      return await network.listen(host, port, (connection) => connection.destroy());
+    } catch {
+      // The port is in use, or reserved by the system.
+    }
+  }
+  return network.listen(host, 0, (connection) => connection.destroy());
+}
+
+export async function freePorts(network: Network, host: string, count: number): Promise<readonly number[]> {
+  const sockets: ListeningSocket[] = [];
+  try {
+    while (sockets.length < count) sockets.push(await freePort(network, host));
+    return sockets.map(({ port }) => port);
+  } finally {
+    for (const socket of sockets) await socket.close();
+  }
+}

@@ -1,0 +1,54 @@
+/** Finds the active controller of a cluster on one machine. */
+import { sleep } from '../basics/sleep.ts';
+import { Refusal } from '../wire/refusal.ts';
+import type { Clock } from '../world/clock.ts';
+
+interface Controller {
+  readonly nodeId: number;
+  /** `host:port` of the controller listener. */
+  readonly address: string;
+  /** Also true while the controller waits for a majority. */
+  readonly isRunning: boolean;
+}
+
+export interface ControllerState extends Controller {
+  readonly isActive: boolean;
+}
+
+export interface ControllerReport extends Controller {
+  /** The epoch in which the controller takes itself for the active one; -1 if it does not. */
+  readonly activeEpoch: number;
+}
+
+const POLL_INTERVAL_MS = 5;
+const TIMEOUT_MS = 30_000;
+
+export const majorityRuns = (controllers: readonly Pick<Controller, 'isRunning'>[]): boolean =>
+  2 * controllers.filter(({ isRunning }) => isRunning).length > controllers.length;
+
+/** A leader needs a moment to notice that it has lost its majority, or that it has a successor. */
+export function statesOf(reports: readonly ControllerReport[]): readonly ControllerState[] {
+  const epoch = majorityRuns(reports) ? Math.max(0, ...reports.map(({ activeEpoch }) => activeEpoch)) : undefined;
+  return reports.map(({ activeEpoch, ...controller }) => ({ ...controller, isActive: activeEpoch === epoch }));
+}
+
+/** Waits for an election that is in progress. Refuses at once if no majority runs. `clock`: the machine's real time. */
+export async function activeAmong(states: () => Promise<readonly ControllerState[]>, clock: Clock): Promise<ControllerState> {
+  const deadline = clock.monotonic() + TIMEOUT_MS;
+  for (;;) {
+    const all = await states();
+    const active = all.find(({ isActive }) => isActive);
+    if (active !== undefined) return active;
+    if (!majorityRuns(all)) throw new Refusal('conflict', missingMajority(all));
+    if (clock.monotonic() > deadline)
+      throw new Refusal('conflict', `the controllers have elected no leader within ${TIMEOUT_MS} ms; their logs say why`);
+    await sleep(clock, POLL_INTERVAL_MS);
+  }
+}
+
+function missingMajority(all: readonly ControllerState[]): string {
+  if (all.length === 1) return 'the controller is not running; restart it first';
+  const down = all.flatMap(({ nodeId, isRunning }) => (isRunning ? [] : [nodeId]));
+  const needed = Math.floor(all.length / 2) + 1 - (all.length - down.length);
+  return `no majority of the ${all.length} controllers runs, so none is active; restart ${needed} of the controllers ${down.join(', ')} first`;
+}
