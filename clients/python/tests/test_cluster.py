@@ -61,3 +61,25 @@ class TestCluster:
     def test_names_missing_partitions(self, blumfeld_cluster: Cluster) -> None:
         with pytest.raises(BlumfeldError, match="there is no partition orders-2"):
             blumfeld_cluster.partition("orders", 2)
+
+
+@pytest.mark.blumfeld(brokers=1, controllers=3)
+class TestSeveralControllers:
+    def test_survives_the_active_controller(self, blumfeld_cluster: Cluster) -> None:
+        kafka = blumfeld_cluster
+        assert [one.id for one in kafka.controllers] == [100, 101, 102]
+        first = kafka.active_controller()
+        first.kill()
+        assert not first.is_running
+        second = kafka.active_controller()
+        assert second.id != first.id
+        kafka.create_topic("orders", 2)
+        assert len(kafka.partitions("orders")) == 2
+        second.stop()
+        with pytest.raises(BlumfeldError, match="no majority of the 3 controllers runs"):
+            kafka.reset()
+
+    def test_has_all_controllers_again(self, blumfeld_cluster: Cluster) -> None:
+        assert [one.is_running for one in blumfeld_cluster.controllers] == [True, True, True]
+        with pytest.raises(BlumfeldError, match="orders"):
+            blumfeld_cluster.partitions("orders")

@@ -1,4 +1,4 @@
-"""Several brokers and their controller, for tests in which brokers fail."""
+"""Several brokers and their controllers, for tests in which brokers fail."""
 
 from __future__ import annotations
 
@@ -34,6 +34,7 @@ class Cluster(Blumfeld):
         self,
         *,
         brokers: int = 3,
+        controllers: int = 1,
         topics: Topics | None = None,
         settings: Settings | None = None,
         users: Mapping[str, str] | None = None,
@@ -44,9 +45,13 @@ class Cluster(Blumfeld):
         like: str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
     ) -> None:
-        """The other options are those of `Blumfeld`. `settings` apply to all nodes."""
+        """
+        With three controllers, the cluster survives the loss of any one node.
+
+        The other options are those of `Blumfeld`. `settings` apply to all nodes.
+        """
         self._options = Options(topics, settings, users, tls, like_production, data_dir, requests, like, schemas)
-        arguments = ["cluster", "--brokers", str(brokers), *self._options.flags()]
+        arguments = ["cluster", "--brokers", str(brokers), "--controllers", str(controllers), *self._options.flags()]
         self._server = Process(arguments, self._options.passwords())
 
     @property
@@ -54,6 +59,17 @@ class Cluster(Blumfeld):
         """The brokers with the ids 1, 2, 3 and so on."""
         servers = self.bootstrap_servers.split(",")
         return [ClusterBroker(broker, server, self._control) for broker, server in enumerate(servers, 1)]
+
+    @property
+    def controllers(self) -> list[ClusterController]:
+        """The controllers with the ids 100, 101, 102 and so on."""
+        states = self._control.get("controllers")["controllers"]
+        return [ClusterController(one["nodeId"], one["address"], self._control) for one in states]
+
+    def active_controller(self) -> ClusterController:
+        """The leader of the controllers. Waits for an election, and raises BlumfeldError if no majority runs."""
+        active = self._control.get("controllers/active")
+        return ClusterController(active["nodeId"], active["address"], self._control)
 
     def create_topic(
         self,
@@ -122,4 +138,32 @@ class ClusterBroker:
 
     def restart(self, pause: Duration = 0) -> None:
         """Starts the broker again, with its data and at the same address. Stops it first if it is running."""
+        self._cluster.call("POST", f"brokers/{self.id}/restart", body={"pauseMs": milliseconds(pause)})
+
+
+class ClusterController:
+    """One controller of a cluster."""
+
+    def __init__(self, controller: int, address: str, cluster: Control) -> None:
+        self.id = controller
+        #: `host:port`, which stays the same after a restart.
+        self.address = address
+        self._cluster = cluster
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the process runs, even if it waits for a majority."""
+        states = self._cluster.get("controllers")["controllers"]
+        return any(one["nodeId"] == self.id and one["isRunning"] for one in states)
+
+    def stop(self) -> None:
+        """Stops the controller cleanly. If it is the active one, it asks the others to elect a successor."""
+        self._cluster.call("POST", f"brokers/{self.id}/stop", body={})
+
+    def kill(self) -> None:
+        """Ends the process at once, like `kill -9`."""
+        self._cluster.call("POST", f"brokers/{self.id}/stop", body={"kill": True})
+
+    def restart(self, pause: Duration = 0) -> None:
+        """Starts the controller again, and waits for it if a majority runs. Stops it first if it is running."""
         self._cluster.call("POST", f"brokers/{self.id}/restart", body={"pauseMs": milliseconds(pause)})

@@ -54,6 +54,10 @@ class Brokers:
         kafka = self._with(kind, options).start()
         if kafka in self._used:
             if isinstance(kafka, Cluster):
+                # A broker cannot start without an active controller.
+                for controller in kafka.controllers:
+                    if not controller.is_running:
+                        controller.restart()
                 for broker in kafka.brokers:
                     if not broker.is_running:
                         broker.restart()

@@ -27,8 +27,8 @@ FIXTURES = {"blumfeld", "blumfeld_session"}
 #: A fixture in the parameters of a function.
 PARAMETER = re.compile(rb"[(,]\s*blumfeld(_session)?\s*[,:)]")
 MARKER = (
-    "blumfeld(topics, settings, schemas, users, tls, like, like_production, brokers): the options of the broker or "
-    "cluster for a test. Topics are added; tests with the same other options share a broker."
+    "blumfeld(topics, settings, schemas, users, tls, like, like_production, brokers, controllers): the options of the "
+    "broker or cluster for a test. Topics are added; tests with the same other options share a broker."
 )
 
 BROKERS: pytest.StashKey[Brokers] = pytest.StashKey()
