@@ -410,6 +410,18 @@ public class Blumfeld implements AutoCloseable {
         return ClusterBroker.allOf(server().addresses(), control());
     }
 
+    /** The controllers of a cluster, with the ids 100, 101 and so on. A single broker has an empty list. */
+    public List<ClusterController> controllers() {
+        Control control = control();
+        return Answer.list(control.get("controllers"), "controllers", one -> new ClusterController(one, control));
+    }
+
+    /** The leader of the controllers of a cluster. Waits for an election, and fails if no majority runs. */
+    public ClusterController activeController() {
+        Control control = control();
+        return new ClusterController(control.get("controllers/active"), control);
+    }
+
     /** Stops the broker, and deletes its data unless it has a {@link BlumfeldBuilder#dataDir}. May be called repeatedly. */
     @Override
     public void close() {

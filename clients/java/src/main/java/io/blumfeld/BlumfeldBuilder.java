@@ -46,6 +46,13 @@ public final class BlumfeldBuilder {
         return this;
     }
 
+    /** The number of controllers of a cluster, 1 by default. With 3, the cluster survives the loss of any one node. */
+    public BlumfeldBuilder controllers(int controllers) {
+        if (!command.get(0).equals("cluster"))
+            throw new IllegalStateException("a single broker is its own controller; use Blumfeld.cluster(brokers)");
+        return flags("--controllers", String.valueOf(controllers));
+    }
+
     /** Creates a topic with the default number of partitions, which is 1 unless {@code num.partitions} is set. */
     public BlumfeldBuilder topic(String name) {
         return flags("--topic", name);

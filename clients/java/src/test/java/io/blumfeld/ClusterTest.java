@@ -2,6 +2,8 @@ package io.blumfeld;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -13,6 +15,26 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
 class ClusterTest {
+    @Test
+    void anotherControllerTakesOver() {
+        assertThrows(IllegalStateException.class, () -> Blumfeld.broker().controllers(3));
+        try (Blumfeld kafka = Blumfeld.cluster(1).controllers(3).start()) {
+            assertEquals(3, kafka.controllers().size());
+            ClusterController first = kafka.activeController();
+            first.kill();
+            assertFalse(first.isRunning());
+            ClusterController second = kafka.activeController();
+            assertNotEquals(first.id(), second.id());
+            second.stop();
+            String refusal = assertThrows(BlumfeldException.class, kafka::reset).getMessage();
+            assertTrue(refusal.contains("no majority of the 3 controllers runs"), refusal);
+            first.restart();
+            assertTrue(first.isRunning());
+            kafka.createTopic("payments", 2, 1, Map.of());
+            assertEquals(2, kafka.partitions("payments").size());
+        }
+    }
+
     @Test
     void coordinatorsMove() throws Exception {
         try (Blumfeld kafka =
