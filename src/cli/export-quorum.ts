@@ -8,7 +8,6 @@ import { type MetadataCopy, readMetadataCopy, replaceMetadata, writeController }
 import { onlyVoter } from '../host/metadata/quorum-records.ts';
 import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
-import type { VotersRecordVoter } from '../wire/generated/records/voters-record.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { plural } from '../basics/plural.ts';
 import { isError } from '../basics/thrown.ts';
@@ -101,7 +100,7 @@ async function toControllers(
   const inUse = formatted.find(({ path }) => files.stat(path) !== undefined);
   if (inUse !== undefined) throw new Error(`${inUse.path} exists; remove it, or name another folder with --to`);
   const voters = formatted.map(({ nodeId, directoryId, host, port }) =>
-    voterOf(nodeId, directoryId, { name: listener, host, port }),
+    onlyVoter(nodeId, directoryId, { name: listener, host, port }),
   );
   for (const { nodeId, directoryId, path } of formatted) {
     await writeController(files, path, { clusterId: identity.clusterId, nodeId, directoryId }, copy, voters, nowMs);
@@ -148,7 +147,7 @@ async function toBroker(files: Files, source: string, target: string, listener: 
   // If several folders have the same id, nothing shows which of them is the copy.
   const paths = others.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
   for (const path of paths) await refuseInUse(files, path);
-  const voters = [voterOf(own.nodeId, own.directoryId, { name: listener, host: 'localhost', port: DEFAULT_CONTROLLER_PORT })];
+  const voters = [onlyVoter(own.nodeId, own.directoryId, { name: listener, host: 'localhost', port: DEFAULT_CONTROLLER_PORT })];
   await replaceMetadata(files, target, copy, voters, new NodeClock().now());
   // metadata.log.dir may lie outside log.dirs.
   const isOfData = known.size === 0 || known.has(own.directoryId);
@@ -204,7 +203,3 @@ function foldersBeside(
 const inShell = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 const DEFAULT_CONTROLLER_PORT = 9093;
-
-function voterOf(nodeId: number, directoryId: string, endpoint: Parameters<typeof onlyVoter>[2]): VotersRecordVoter {
-  return onlyVoter(nodeId, directoryId, endpoint) as VotersRecordVoter;
-}

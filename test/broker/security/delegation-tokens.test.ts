@@ -25,7 +25,7 @@ describe('Expired delegation tokens', () => {
     expect(lines.join('')).to.include(`Delegation token expired for token: ${tokenId} for owner: User:alice`);
     expect(lines.join('')).not.to.include(hmac.toString('base64'));
     await broker.issue('alice');
-    await stop();
+    stop();
     expect(await remainingAt(1000)).to.equal(1);
   });
 });
