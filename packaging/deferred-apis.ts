@@ -19,6 +19,14 @@ const FEATURES = {
       '-(?:quorum|quorum-epoch|raft-voter|reassignments)$',
     ].join('|'),
   ),
+  admin: new RegExp(
+    [
+      '^(?:describe|list)-(?:groups|transactions)$',
+      '^(?:consumer-group-describe|describe-producers|describe-topic-partitions|list-config-resources)$',
+      '^(?:create-partitions|delete-groups|delete-records|offset-delete)$',
+      '(?:alter-configs|-log-dirs)$',
+    ].join('|'),
+  ),
 };
 
 /** The modules that import the handlers and the codecs. They must import only functions from the files of a feature. */

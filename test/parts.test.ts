@@ -79,6 +79,7 @@ describe('the parts of the package', function () {
         client.call('streamsGroupDescribe', { groupIds: ['g'], includeAuthorizedOperations: false }, 0, 'test'),
       security: (client) => client.call('describeUserScramCredentials', { users: [{ name: 'nobody' }] }, 0, 'test'),
       cluster: (client) => client.call('listPartitionReassignments', { topics: null }, 0, 'test'),
+      admin: (client) => client.call('listGroups', {}, 0, 'test'),
     };
     const [bundled, source] = [await Broker.start({ port: 0 }), await BrokerClass.start({ port: 0 })];
     const clients = [bundled, source].map((broker) => new PlainClient(address(broker.bootstrapServers)));
