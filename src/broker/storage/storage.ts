@@ -16,7 +16,7 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { BatchThread } from '../../log/batch-thread.ts';
 import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
-import type { StorageFailure } from '../../world/files.ts';
+import { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
 import { applyCordons, concernsCordons } from './cordons.ts';
 import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
@@ -195,6 +195,7 @@ function openMetadata(
   const advertised = named && addresses.advertised.get(controllerName);
   const host = advertised?.host || (named?.host ?? '');
   const clientPort = bound[0]?.port ?? 0;
+  const log = options.loggers.of('org.apache.kafka.raft.KafkaRaftClient');
   return MetadataLog.open({
     files,
     clock,
@@ -217,8 +218,12 @@ function openMetadata(
       port: advertised?.port || named?.port || Math.min(clientPort + 1, 65535),
     },
     isEndpointGuessed: isWildcard(host),
-    onFailure: (error) => options.onFatal(error),
-    report: (level, message) => options.loggers.of('org.apache.kafka.raft.KafkaRaftClient')[level](message),
+    onFailure: (error) => {
+      // The data directory reports its own failures.
+      if (!(error instanceof StorageFailure)) log.error(`this node can no longer follow the metadata log: ${error.message}`);
+      options.onFatal(error);
+    },
+    report: (level, message) => log[level](message),
     endpoints: registeredEndpoints(bound, addresses.advertised),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,

@@ -28,6 +28,13 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "add this node's principal to super.users of the controllers"],
 ]);
 
+/** The only voter never gives up its leadership, since its broker is registered once. It grants no vote. */
+const REFUSALS_OF_ONLY_VOTER: Partial<Record<QuorumRequest['kind'], ErrorCode>> = {
+  vote: ErrorCode.NONE,
+  beginQuorumEpoch: ErrorCode.INVALID_REQUEST,
+  endQuorumEpoch: ErrorCode.INVALID_REQUEST,
+};
+
 export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
   readonly #download: SnapshotDownload;
@@ -73,6 +80,8 @@ export class QuorumNetwork implements QuorumRemote {
     const driver = this.#driver;
     if (driver.isNew) await driver.conditions.until(() => !driver.isNew || this.#isLeaving);
     if (driver.isStopped || this.#isLeaving) return this.#unavailable();
+    const refusal = driver.isOnlyVoter ? REFUSALS_OF_ONLY_VOTER[request.kind] : undefined;
+    if (refusal !== undefined) return { errorCode: refusal, leader: currentLeader(driver.state) };
     return new Promise((resolve) => {
       const requestId = ++this.#lastRequestId;
       this.#replies.set(requestId, resolve);
