@@ -81,15 +81,16 @@ export const deleteTopics: Guard<'deleteTopics'> = (request, access) => {
   const names = [...new Set([...byName, ...byId])];
   const hidden = new Set(access.part(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied);
   const kept = new Set(access.part(AclOperation.DELETE, TOPIC, names, (name) => name).denied);
-  const isDenied = (name: string): boolean => hidden.has(name) || (kept.has(name) && image.topicsByName.has(name));
   const refused: Response<'deleteTopics'>['responses'][number][] = [];
-  const refuse = (name: string | null, topicId: string): void => {
-    refused.push({ name, topicId, errorCode: TOPIC_AUTHORIZATION_FAILED, errorMessage: textOf(TOPIC_AUTHORIZATION_FAILED) });
+  const refuse = (name: string | null, topicId: string, errorCode: ErrorCode = TOPIC_AUTHORIZATION_FAILED): void => {
+    refused.push({ name, topicId, errorCode, errorMessage: textOf(errorCode) });
   };
   const isTwice = (name: string): boolean => byName.indexOf(name) !== byName.lastIndexOf(name);
   const passes = (name: string): boolean => {
-    if (isTwice(name) || !isDenied(name)) return true;
-    refuse(name, ZERO_UUID);
+    if (isTwice(name) || !(hidden.has(name) || kept.has(name))) return true;
+    // The controller must not get the name of a missing topic either: it may already have decided to create it.
+    const isMissing = !hidden.has(name) && !image.topicsByName.has(name);
+    refuse(name, ZERO_UUID, isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : TOPIC_AUTHORIZATION_FAILED);
     return false;
   };
   const topicNames = request.topicNames.filter(passes);

@@ -54,6 +54,16 @@ describe('Topic authorization', () => {
     expect([...broker.services.image.topicsByName.keys()]).to.include.members(['seen', 'hidden']);
   });
 
+  it('refuses to delete a topic without permission while its creation is not committed', async () => {
+    const topics = [{ name: 'young', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+    const created = broker.services.controller.submit('createTopics', { topics, timeoutMs: 1000, validateOnly: false });
+    const ask = askWith(allowingOnly(['TOPIC', 'young', 'DESCRIBE']));
+    const { responses } = await ask('deleteTopics', 6, { topics: [{ name: 'young' }], timeoutMs: 1000 });
+    await created;
+    expect(responses.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
+    expect(broker.services.image.topicsByName.has('young')).to.equal(true);
+  });
+
   it('appends records only to the topics of a request that the client may write to', async () => {
     const topicData = [ids.hidden, ids.seen, NOBODY].map((topicId) => ({
       topicId,
