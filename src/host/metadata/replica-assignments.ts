@@ -1,8 +1,9 @@
 /** Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in Kafka's AssignmentsManager. */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Controller, Metadata } from './controller.ts';
+import { type Controller, ControllerUnavailable, type Metadata } from './controller.ts';
 
 type Callback = (error: ErrorCode | undefined) => void;
 
@@ -13,16 +14,20 @@ export class ReplicaAssignments {
   readonly #controller: Decider;
   #waiting = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
   #sending: Promise<void> = Promise.resolve();
+  #isSending = false;
 
   constructor(clock: Pick<Clock, 'endOfTurn'>, controller: Decider) {
     this.#clock = clock;
     this.#controller = controller;
   }
 
-  /** Resolves with the controller's error code, or with undefined if the metadata log is closed. */
+  /**
+   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If no controller responds in time,
+   * resolves with that error, and goes on sending the assignment until another one replaces it.
+   */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
     const key = `${assignment.topicId}-${assignment.partitionIndex}`;
-    if (this.#waiting.size === 0) this.#sending = new Promise((resolve) => this.#clock.endOfTurn(() => resolve(this.#send())));
+    if (!this.#isSending) this.#sending = this.#sendAll();
     return new Promise((resolve) => {
       const callbacks = this.#waiting.get(key)?.callbacks ?? [];
       this.#waiting.set(key, { assignment, callbacks: [...callbacks, resolve] });
@@ -34,18 +39,32 @@ export class ReplicaAssignments {
     return this.#sending;
   }
 
+  /** Sends one request at a time, so that a repeated assignment does not overtake a later one. */
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    try {
+      do await new Promise<void>((resolve) => this.#clock.endOfTurn(() => resolve(this.#send())));
+      while (this.#waiting.size > 0);
+    } finally {
+      this.#isSending = false;
+    }
+  }
+
   async #send(): Promise<void> {
-    const sent = [...this.#waiting.values()];
+    const sent = [...this.#waiting];
     this.#waiting = new Map();
-    const assignments = sent.map(({ assignment }) => assignment);
+    const assignments = sent.map(([, { assignment }]) => assignment);
     let errors: readonly (ErrorCode | undefined)[] = [];
     try {
       errors = await this.#controller.submit('assignReplicasToDirs', { brokerId: this.#controller.nodeId, assignments });
     } catch (error) {
-      // A failed or stopped metadata log is reported elsewhere; any other error is a bug.
-      if (!this.#controller.isClosed) throw error;
+      // A failed or stopped metadata log is reported elsewhere.
+      if (this.#controller.isClosed) return;
+      if (!(error instanceof ControllerUnavailable)) throw error;
+      errors = sent.map(() => error.error);
+      for (const [key, { assignment }] of sent) getOrAdd(this.#waiting, key, () => ({ assignment, callbacks: [] }));
     } finally {
-      for (const [i, { callbacks }] of sent.entries()) for (const callback of callbacks) callback(errors[i]);
+      for (const [i, [, { callbacks }]] of sent.entries()) for (const callback of callbacks) callback(errors[i]);
     }
   }
 }

@@ -3,8 +3,10 @@
  * reported.
  */
 import { expect } from 'chai';
+import { ControllerUnavailable } from '../../../src/host/metadata/controller.ts';
 import { ReplicaAssignments } from '../../../src/host/metadata/replica-assignments.ts';
 import type { MetadataLog } from '../../../src/host/metadata/metadata-log.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 
 interface Asked {
   readonly assignments: readonly { readonly partitionIndex: number; readonly directoryId: string }[];
@@ -50,6 +52,25 @@ describe('directory assignments', () => {
     endTurn();
     expect(await results).to.equal(undefined);
     await assignments.settled();
+  });
+
+  it('are sent again if no controller has responded, unless a later one has replaced them', async () => {
+    const { asked, assign, endTurn, assignments } = started(({ assignments: sent }) =>
+      asked.length === 1 ? Promise.reject(new ControllerUnavailable('no controller')) : Promise.resolve(sent.map(() => 0)),
+    );
+    const first = [assign(0, 'a'), assign(1, 'a')];
+    endTurn();
+    const later = assign(1, 'b');
+    expect(await Promise.all(first)).to.deep.equal([ErrorCode.REQUEST_TIMED_OUT, ErrorCode.REQUEST_TIMED_OUT]);
+    await new Promise(setImmediate);
+    endTurn();
+    expect(await later).to.equal(ErrorCode.NONE);
+    await assignments.settled();
+    const places = asked.map((one) => one.assignments.map(({ partitionIndex, directoryId }) => partitionIndex + directoryId));
+    expect(places).to.deep.equal([
+      ['0a', '1a'],
+      ['1b', '0a'],
+    ]);
   });
 
   it('resolve with undefined after an unexpected error, which `settled` throws', async () => {
