@@ -27,6 +27,7 @@ export function nodeElsewhere(actor: Actor, signal?: AbortSignal): SnapshotNode 
     finish: (folders) => ask('finish', nameOf(folders)),
     receive: (folders) => ask<Places>('receive', nameOf(folders)),
     replaceTopics: (folders, places) => ask('replace-topics', { ...nameOf(folders), places }),
+    raiseFirstLeaderEpoch: async (epoch) => (await ask<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     startState: () => ask<StartState>('start-state'),
     empty: (start) => ask('empty', { start }),
     truncate: async (place, validateOnly) =>

@@ -43,6 +43,7 @@ const FormerState = Type.Unsafe<Former>(
 const MAX_STATE_BYTES = 256 * 1024 * 1024;
 const Ends = Type.Object({ ends: Type.Array(Type.Object({ ...PARTITION, topicId: Type.String(), offset: Type.Integer() })) });
 const Metadata = Type.Object({ metadataOffset: Type.Integer() });
+const Epoch = Type.Object({ epoch: Type.Integer() });
 const Start = Type.Unsafe<StartState>(Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }));
 
 export const NODE_OPERATIONS: readonly Operation[] = [
@@ -85,6 +86,13 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     Type.Object({ snapshot: Type.String(), places: Places }),
     (node, given, laboratory) => node.replaceTopics(foldersFor(laboratory, given), given.places),
   ),
+  step(
+    'first-leader-epoch',
+    'Raise the leader epoch with which new partitions start',
+    Epoch,
+    async (node, { epoch }) => ({ epoch: await node.raiseFirstLeaderEpoch(epoch) }),
+    Epoch,
+  ),
   step('start-state', 'Get the configs, quotas, ACLs and users of the start', Nothing, (node) => node.startState(), Start),
   {
     ...step(
@@ -122,7 +130,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'Get the epoch in which the node is the active controller',
     Nothing,
     async (node) => ({ epoch: await node.activeEpoch() }),
-    Type.Object({ epoch: Type.Integer() }),
+    Epoch,
   ),
   step(
     'metadata-offset',

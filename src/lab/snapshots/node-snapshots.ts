@@ -87,6 +87,8 @@ export interface SnapshotNode {
   receive(folders: readonly string[]): Promise<Places>;
   /** Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the controller can do this. */
   replaceTopics(folders: readonly string[], places: Readonly<Places>): Promise<void>;
+  /** Makes a controller start new partitions with at least this leader epoch. Returns the epoch with which they start. */
+  raiseFirstLeaderEpoch(epoch: number): Promise<number>;
   startState(): Promise<StartState>;
   /**
    * Replaces all topics with those that the node was started with, and returns to `start`, by default the node's own start state.
@@ -280,6 +282,12 @@ export class NodeSnapshots implements SnapshotNode {
   #replicasOf(partition: PartitionImage): readonly number[] {
     const { controller, image, nodeId } = this.#services;
     return controller instanceof MetadataLog && image.brokers.has(nodeId) ? [nodeId] : remainingReplicas(partition);
+  }
+
+  raiseFirstLeaderEpoch(epoch: number): Promise<number> {
+    const controller = this.#controller;
+    controller.firstLeaderEpoch = Math.max(controller.firstLeaderEpoch, epoch);
+    return Promise.resolve(controller.firstLeaderEpoch);
   }
 
   startState(): Promise<StartState> {

@@ -190,9 +190,19 @@ async function replace(nodes: Nodes, change: () => Promise<void>): Promise<void>
     producers: all.flatMap(({ producers }) => producers),
     schemas: all.flatMap(({ schemas }) => schemas),
   };
+  await shareFirstLeaderEpoch(nodes);
   await change();
+  await shareFirstLeaderEpoch(nodes);
   await settled(nodes);
   await each(nodes.brokers, (broker) => broker.resume(former));
+}
+
+/** This epoch is not in the metadata log. The active controller may have restarted since, and a standby may take over later. */
+async function shareFirstLeaderEpoch({ controller, standbys = [] }: Nodes): Promise<void> {
+  if (standbys.length === 0) return;
+  const all = [controller, ...standbys];
+  const epoch = Math.max(...(await Promise.all(all.map((node) => node.raiseFirstLeaderEpoch(0)))));
+  await each(all, (node) => node.raiseFirstLeaderEpoch(epoch));
 }
 
 async function settled({ controller, brokers }: Nodes): Promise<void> {

@@ -97,6 +97,18 @@ describe('a cluster with three controllers', function () {
     assert.equal(users(), 0);
   });
 
+  it('gives a topic a higher leader epoch than before a reset, also under the next controller', async () => {
+    await using cluster = await Cluster.start({ ...THREE, topics: {} });
+    const create = () => controlOf(() => cluster).ask('POST', 'topics', { name: 'orders' });
+    await create();
+    const epochNow = (): number => cluster.brokers[0]?.services.image.partition('orders', 0)?.leaderEpoch ?? -1;
+    const before = epochNow();
+    await cluster.reset();
+    await killActive(cluster);
+    await create();
+    assert.ok(epochNow() > before);
+  });
+
   const VARIANTS: Readonly<Record<string, ClusterOptions>> = {
     'a virtual clock': { clock: 'virtual' },
     'TLS, users and an authorizer': {
