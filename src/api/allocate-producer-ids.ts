@@ -2,14 +2,10 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
-export const allocateProducerIds: Handler<'allocateProducerIds'> = async ({ brokerId, brokerEpoch }, { controller, image }) => {
-  if (image.brokers.get(brokerId)?.epoch !== Number(brokerEpoch)) {
-    const errorCode = controller.isActive ? ErrorCode.STALE_BROKER_EPOCH : ErrorCode.NOT_CONTROLLER;
-    return { throttleTimeMs: 0, errorCode, producerIdStart: 0, producerIdLen: 0 };
-  }
-  const { firstProducerId, size } = await controller.submit('allocateProducerIds', {
-    brokerId,
-    brokerEpoch: Number(brokerEpoch),
-  });
+export const allocateProducerIds: Handler<'allocateProducerIds'> = async ({ brokerId, brokerEpoch }, { controller }) => {
+  const broker = { brokerId, brokerEpoch: Number(brokerEpoch) };
+  if (!(await controller.submit('isCurrentBroker', broker)))
+    return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, producerIdStart: 0, producerIdLen: 0 };
+  const { firstProducerId, size } = await controller.submit('allocateProducerIds', broker);
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, producerIdStart: firstProducerId, producerIdLen: size };
 };

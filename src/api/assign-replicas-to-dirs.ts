@@ -2,12 +2,10 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 
-export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (request, { controller, image }) => {
+export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (request, { controller }) => {
   const { brokerId, directories } = request;
-  if (image.brokers.get(brokerId)?.epoch !== Number(request.brokerEpoch)) {
-    const errorCode = controller.isActive ? ErrorCode.STALE_BROKER_EPOCH : ErrorCode.NOT_CONTROLLER;
-    return { throttleTimeMs: 0, errorCode, directories: [] };
-  }
+  if (!(await controller.submit('isCurrentBroker', { brokerId, brokerEpoch: Number(request.brokerEpoch) })))
+    return { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, directories: [] };
   const assignments = directories.flatMap(({ id, topics }) =>
     topics.flatMap(({ topicId, partitions }) =>
       partitions.map(({ partitionIndex }) => ({ topicId, partitionIndex, directoryId: id })),

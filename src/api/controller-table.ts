@@ -9,7 +9,7 @@ import { brokerRegistration } from './broker-registration.ts';
 import { controllerRegistration } from './controller-registration.ts';
 import { describeControllers } from './describe-controllers.ts';
 import { envelope } from './envelope.ts';
-import type { HandlerTable } from './context.ts';
+import type { Handler, HandlerTable } from './context.ts';
 import { quorumHandler } from './shared/quorum-handler.ts';
 import { HANDLERS } from './table.ts';
 
@@ -45,6 +45,28 @@ const SHARED: readonly ApiName[] = [
   'updateFeatures',
 ];
 
+/** APIs that nodes need to start, and to keep their partitions available. All others are those of administrators. */
+const OF_NODES: ReadonlySet<string> = new Set<ApiName>([
+  'allocateProducerIds',
+  'alterPartition',
+  'apiVersions',
+  'assignReplicasToDirs',
+  'beginQuorumEpoch',
+  'brokerHeartbeat',
+  'brokerRegistration',
+  'controllerRegistration',
+  'describeCluster',
+  'describeQuorum',
+  'endQuorumEpoch',
+  'envelope',
+  'fetch',
+  'fetchSnapshot',
+  'saslAuthenticate',
+  'saslHandshake',
+  'updateRaftVoter',
+  'vote',
+]);
+
 const NONE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as { readonly [N in ApiName]: null };
 
 export const CONTROLLER_HANDLERS: HandlerTable = {
@@ -65,3 +87,15 @@ export const CONTROLLER_HANDLERS: HandlerTable = {
   updateRaftVoter: quorumHandler('updateRaftVoter'),
   vote: quorumHandler('vote'),
 };
+
+/** Makes the requests of administrators wait for the promise that `delay` returns, if it returns one. */
+export function withDelayedAdministration(handlers: HandlerTable, delay: () => Promise<unknown> | undefined): HandlerTable {
+  const delayed =
+    (handler: Handler<ApiName>): Handler<ApiName> =>
+    (request, context) =>
+      delay()?.then(() => handler(request, context)) ?? handler(request, context);
+  const entries = Object.entries(handlers) as [ApiName, Handler<ApiName> | null][];
+  return Object.fromEntries(
+    entries.map(([name, handler]) => [name, handler === null || OF_NODES.has(name) ? handler : delayed(handler)]),
+  ) as unknown as HandlerTable;
+}

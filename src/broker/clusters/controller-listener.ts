@@ -1,6 +1,6 @@
 /** The controller listener, where voters elect their leader, and brokers register and fetch the metadata log. */
 import { CONTROLLER_GUARDS, guardedHandlers } from '../../api/access/table.ts';
-import { CONTROLLER_HANDLERS } from '../../api/controller-table.ts';
+import { CONTROLLER_HANDLERS, withDelayedAdministration } from '../../api/controller-table.ts';
 import type { Endpoint, Services } from '../../api/context.ts';
 import { refusalOf } from '../../api/refusals/table.ts';
 import { advertisedApis } from '../../api/table.ts';
@@ -122,8 +122,10 @@ export class ControllerListener {
       controllers: this.#controllers(metadata, endpoint),
       advertisedApis: () => RANGES,
     } satisfies Partial<Services> as Services;
-    const handlers =
+    const guarded =
       services.authorizer === undefined ? CONTROLLER_HANDLERS : guardedHandlers(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
+    // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
+    const handlers = withDelayedAdministration(guarded, () => metadata.endOfHold());
     const { olderRelease } = services;
     const older = olderRelease && dispatchTo(olderRelease.handlers(handlers), here);
     const dispatch: Dispatch = dispatchTo(handlers, {

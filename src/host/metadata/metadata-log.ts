@@ -221,6 +221,13 @@ export class MetadataLog implements Controller, Metadata {
     return this.#publisher.hold(run);
   }
 
+  /** Undefined unless the active controller's image is held. Resolves when the image has the decisions of that time. */
+  endOfHold(): Promise<unknown> | undefined {
+    const { conditions, state } = this.quorum;
+    if (!this.isActive || !this.#publisher.isHeld) return undefined;
+    return conditions.until(() => !this.isActive || !this.#publisher.isHeld).then(() => this.applied(state.highWatermark));
+  }
+
   /**
    * Resolves with true when the listeners have every record below `offset` or the log is closed, or with false after `timeoutMs`.
    */

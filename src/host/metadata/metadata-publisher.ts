@@ -81,6 +81,10 @@ export class MetadataPublisher {
     return this.#nextOffset === this.#o.quorum.log.endOffset && this.#pending.every(({ upcoming }) => upcoming !== undefined);
   }
 
+  get isHeld(): boolean {
+    return this.#holds > 0;
+  }
+
   startSnapshots(): void {
     this.#takesSnapshots = true;
     this.#snapshots.start();
@@ -240,7 +244,7 @@ export class MetadataPublisher {
     }
     this.#appliedOffset = state.committed.offset + 1;
     this.#isPublishing = false;
-    for (const { settle } of group) settle?.(quorum.isOnlyVoter ? quorum.failure : undefined);
+    for (const { settle } of group) settle?.(quorum.isOnlyVoter && quorum.isStopped ? quorum.failure : undefined);
     this.#considerSnapshot();
   }
 

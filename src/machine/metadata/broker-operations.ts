@@ -108,3 +108,11 @@ export function unregisterBroker({ brokerId }: { readonly brokerId: number }, ar
   };
   return { records: [...elections, removal], reply: { error: ErrorCode.NONE, message: null } };
 }
+
+/** Whether this is the epoch of the broker's latest registration, which the image of the handlers may still lack. */
+export function isCurrentBroker(
+  { brokerId, brokerEpoch }: { readonly brokerId: number; readonly brokerEpoch: number },
+  around: Surroundings,
+): Decision<boolean> {
+  return { records: [], reply: around.image.brokers.get(brokerId)?.epoch === brokerEpoch };
+}

@@ -11,7 +11,7 @@ import { createAcls, deleteAcls } from './acl-operations.ts';
 import { alterPartition } from './alter-partition.ts';
 import { brokerHeartbeat, fenceStaleBroker } from './broker-heartbeat.ts';
 import { registerRemoteBroker } from './broker-registration.ts';
-import { fenceBroker, registerBroker, unfenceBroker, unregisterBroker } from './broker-operations.ts';
+import { fenceBroker, isCurrentBroker, registerBroker, unfenceBroker, unregisterBroker } from './broker-operations.ts';
 import { alterConfigs, incrementalAlterConfigs } from './config-operations.ts';
 import { registerController, unregisterController } from './controller-operations.ts';
 import { type Deciding, type Decision, decisionOf, type Surroundings } from './decision.ts';
@@ -54,6 +54,7 @@ const OPERATIONS = {
   registerBroker,
   registerRemoteBroker,
   brokerHeartbeat,
+  isCurrentBroker,
   fenceStaleBroker,
   unfenceBroker,
   fenceBroker,
