@@ -16,8 +16,9 @@ export const DEVELOPMENT_DEFAULTS: ReadonlyMap<string, string> = new Map(
   BROKER_CONFIGS.flatMap(({ name, development }) => (development === undefined ? [] : [[name, development] as const])),
 );
 
-/** This text is shown in the ready line. */
-export const DEVELOPMENT_DEFAULTS_TEXT = 'no rebalance delay, one replica';
+/** Matches the settings for the replicas of an internal topic, and captures their common prefix. */
+const OF_REPLICAS = /^(.+\.)(?:replication\.factor|min\.isr)$/;
+const USUAL_REPLICAS = 3;
 
 /** Required configs for which Kafka has no default. They count as explicitly set, since Kafka requires them in the properties. */
 const STANDALONE: ReadonlyMap<string, string> = new Map([
@@ -78,8 +79,7 @@ export class Settings extends ConfigValues {
     for (const source of sources) takeSource(source, { explicit, found, remarks, systemProperties });
     this.systemProperties = systemProperties;
     for (const [name, origin] of found) takeOlderValue(name, origin, explicit, remarks);
-    const chosen = new Set([...explicit.keys()].map(bounded));
-    const development = o.likeProduction === true ? [] : [...DEVELOPMENT_DEFAULTS].filter(([name]) => !chosen.has(bounded(name)));
+    const development = o.likeProduction === true ? [] : developmentDefaultsBeside(explicit);
     this.developmentDefaults = new Map(development);
     const id = explicit.get('node.id') ?? explicit.get('broker.id') ?? STANDALONE_ID;
     for (const [name, value] of [...development, ...STANDALONE, ['node.id', id] as const, ['broker.id', id] as const])
@@ -108,6 +108,22 @@ export class Settings extends ConfigValues {
     this.#values.set(name, value);
     return value;
   }
+}
+
+function developmentDefaultsBeside(explicit: ReadonlyMap<string, string>): readonly (readonly [string, string])[] {
+  const chosen = new Set([...explicit.keys()].map(bounded));
+  const isReplicated = (name: string): boolean => {
+    const prefix = OF_REPLICAS.exec(name)?.[1];
+    return prefix !== undefined && isAmongCombinedNodes(explicit) && !explicit.has(`${prefix}replication.factor`);
+  };
+  return [...DEVELOPMENT_DEFAULTS].filter(([name]) => !chosen.has(bounded(name)) && !isReplicated(name));
+}
+
+/** Such a cluster has three brokers, and is meant to keep its groups and transactions when one of them fails. */
+function isAmongCombinedNodes(explicit: ReadonlyMap<string, string>): boolean {
+  const listOf = (name: string): readonly string[] => (explicit.get(name) ?? STANDALONE.get(name))?.match(/[^\s,]+/g) ?? [];
+  const controllers = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers'].map(listOf);
+  return listOf('process.roles').length > 1 && controllers.some(({ length }) => length >= USUAL_REPLICAS);
 }
 
 /**

@@ -1,11 +1,12 @@
 /** The ready message: one line for programs, which parse its beginning, or several short lines for people. */
-import { DEVELOPMENT_DEFAULTS_TEXT } from '../../broker/settings/settings.ts';
 
 export interface ReadyFacts {
   readonly bootstrapServers: string;
   readonly dataDirs: readonly string[];
   readonly sinceMs: number;
   readonly isLikeProduction: boolean;
+  /** True if the internal topics get several replicas. */
+  readonly isReplicated?: boolean;
   /** The older release that the broker imitates, such as `kafka:2.8`. */
   readonly like?: string | undefined;
   /** True if a listener without authentication accepts connections on all addresses. */
@@ -20,10 +21,9 @@ export interface ReadyFacts {
 export function readyMessage(facts: ReadyFacts, isTerminal: boolean): string {
   const { bootstrapServers, dataDirs, sinceMs, isLikeProduction, like, isOpen, control, schemaRegistry } = facts;
   const data = dataDirs.join(', ');
+  const defaults = facts.isReplicated === true ? 'no rebalance delay' : 'no rebalance delay, one replica';
   if (!isTerminal) {
-    const development = isLikeProduction
-      ? ''
-      : ` (development defaults: ${DEVELOPMENT_DEFAULTS_TEXT}; --like-production for Apache Kafka's)`;
+    const development = isLikeProduction ? '' : ` (development defaults: ${defaults}; --like-production for Apache Kafka's)`;
     const release = like === undefined ? '' : `; behaves like ${like}`;
     const open = isOpen ? '; listens on all addresses, no authentication' : '';
     const console = control === undefined ? '' : `; control at ${control}`;
@@ -36,7 +36,7 @@ export function readyMessage(facts: ReadyFacts, isTerminal: boolean): string {
     `Data: ${data}`,
     ...(schemaRegistry === undefined ? [] : [`Schema registry: ${schemaRegistry}`]),
     ...(like === undefined ? [] : [`Behaves like ${like}`]),
-    ...(isLikeProduction ? [] : [`Development defaults: ${DEVELOPMENT_DEFAULTS_TEXT} (--like-production: Apache Kafka's)`]),
+    ...(isLikeProduction ? [] : [`Development defaults: ${defaults} (--like-production: Apache Kafka's)`]),
     ...(isOpen ? ['Open to the network without authentication (--host localhost: only for this machine)'] : []),
   ];
   return `${lines.join('\n')}\n`;

@@ -98,6 +98,7 @@ function readyFacts(broker: Broker, options: StartOptions): ReadyFacts {
     dataDirs: broker.dataDirs,
     sinceMs: Math.round(options.clock.processMs()),
     isLikeProduction: options.likeProduction === true,
+    isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
     like: options.like,
     isOpen: client.some(({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol)),
     control: controlAddress(broker, options.control),

@@ -61,6 +61,24 @@ describe('Settings', () => {
     expect(production.developmentDefaults.size).to.equal(0);
   });
 
+  it("have Apache Kafka's replicas for the internal topics of three combined nodes, unless a topic's factor is set", () => {
+    const replicasWith = (values: Record<string, string>): number[] => {
+      const settings = settingsOf(values);
+      const names = [
+        'offsets.topic.replication.factor',
+        'transaction.state.log.replication.factor',
+        'transaction.state.log.min.isr',
+      ];
+      return names.map((name) => settings.int(name));
+    };
+    const voters = { 'controller.quorum.voters': '1@a:1, 2@b:1, 3@c:1' };
+    expect(replicasWith(voters)).to.deep.equal([3, 3, 2]);
+    expect(replicasWith({ 'controller.quorum.bootstrap.servers': 'a:1,b:1,c:1' })).to.deep.equal([3, 3, 2]);
+    expect(replicasWith({ ...voters, 'transaction.state.log.replication.factor': '1' })).to.deep.equal([3, 1, 1]);
+    expect(replicasWith({ ...voters, 'process.roles': 'broker' })).to.deep.equal([1, 1, 1]);
+    expect(replicasWith({ 'controller.quorum.voters': '1@a:1,2@b:1' })).to.deep.equal([1, 1, 1]);
+  });
+
   it('from later sources override those from earlier sources', () => {
     const places = ['environment', 'file', '--override'].map((origin, i) => ({
       origin,
