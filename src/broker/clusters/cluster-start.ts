@@ -70,6 +70,7 @@ interface ClusterParts {
 const SESSION_MS = 1000;
 const HOST = '127.0.0.1';
 const LOOKS_AGAIN_MS = 1;
+const REPLICATION_MS = 5000;
 /** Suffix of the snapshot folder, which is next to the cluster's directory. */
 const SNAPSHOTS = '.snapshots';
 
@@ -164,6 +165,7 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
     const { topics } = shared;
     await cluster.within(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.known(name);
+    await cluster.replicated();
     cluster.registry = await openClusterRegistry(shared, brokers);
     await cluster.registerSchemas();
     return cluster;
@@ -192,6 +194,15 @@ function placeOf(dataDir: string | undefined, name: string, files: NodeFiles) {
       for (const one of paths) forgetTemporary(one);
     },
   };
+}
+
+function hidesRecords({ services: { image, partitions } }: ClusterBroker): boolean {
+  return [...image.topicsByName.values()].some((topic) =>
+    [...topic.partitions.keys()].some((index) => {
+      const partition = partitions.find(topic.name, index);
+      return partition?.isLeader === true && partition.highWatermark < partition.log.logEndOffset;
+    }),
+  );
 }
 
 export class RunningCluster implements Restorable {
@@ -363,9 +374,18 @@ export class RunningCluster implements Restorable {
 
   /** Resolves when all running brokers know the topic's leaders, and each leader has taken over its partitions. */
   async known(topic: string): Promise<void> {
-    while (!this.#isKnown(topic)) {
-      await (this.parts.virtual?.advance(LOOKS_AGAIN_MS) ?? sleep(this.#machine, LOOKS_AGAIN_MS));
-    }
+    while (!this.#isKnown(topic)) await this.#pause();
+  }
+
+  /** After a restart, a leader shows its newest records only when its followers are in sync again. They may never be. */
+  async replicated(): Promise<void> {
+    const { clock, brokers } = this.parts;
+    const deadline = clock.monotonic() + REPLICATION_MS;
+    while (brokers.some(hidesRecords) && clock.monotonic() < deadline) await this.#pause();
+  }
+
+  #pause(): Promise<unknown> {
+    return this.parts.virtual?.advance(LOOKS_AGAIN_MS) ?? sleep(this.#machine, LOOKS_AGAIN_MS);
   }
 
   #isKnown(name: string): boolean {

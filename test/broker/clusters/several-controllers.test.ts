@@ -151,6 +151,14 @@ describe('a cluster with three controllers', function () {
     await assert.rejects(start(3), /holds brokers without a majority of their controllers; restore .*controller-101, /);
   });
 
+  it('shows all acknowledged records as soon as it has started again', async () => {
+    for (let count = 0; count < 6; count++) {
+      await using cluster = await Cluster.start({ ...THREE, brokers: 3, dataDir });
+      assert.equal((await valuesOf(cluster)).length, count);
+      await produce(cluster, 'kept');
+    }
+  });
+
   it('refuses the directory of a cluster with one controller, and invalid numbers', async () => {
     await (await Cluster.start({ brokers: 1, dataDir })).stop();
     await assert.rejects(Cluster.start({ ...THREE, dataDir }), /holds a cluster with 1 controller, not with 3/);
