@@ -66,7 +66,9 @@ export function listedVoters(settings: BrokerConfigs): readonly ListedVoter[] {
     const [, id, server = ''] = /^(\d+)@(.+)$/.exec(voter) ?? [];
     const address = addressOf(server);
     if (id === undefined || address === undefined) {
-      throw new SettingsError(`Invalid value ${voter} for configuration controller.quorum.voters: write id@host:port`);
+      throw new SettingsError(
+        `Invalid value ${voter} for configuration controller.quorum.voters: write id@host:port, with commas between the voters`,
+      );
     }
     return { id: Number(id), ...address };
   });
@@ -83,6 +85,6 @@ function bootstrapServers(settings: BrokerConfigs): readonly Address[] {
 }
 
 export function addressOf(text: string): Address | undefined {
-  const [, ipv6, host = ipv6, port] = /^(?:\[(.+)\]|(.+)):(\d+)$/.exec(text) ?? [];
+  const [, ipv6, host = ipv6, port] = /^(?:\[([^\]]+)\]|([^\s@;]+)):(\d+)$/.exec(text) ?? [];
   return host === undefined || Number(port) > 65535 ? undefined : { host, port: Number(port) };
 }

@@ -44,7 +44,11 @@ const WORDS: ReadonlyMap<number, Words> = new Map<number, Words>([
   [ErrorCode.NOT_CONTROLLER, { kind: 'conflict', why: 'there is no active controller', remedy: 'try again' }],
   [
     ErrorCode.REQUEST_TIMED_OUT,
-    { kind: 'conflict', why: 'the request timed out', remedy: 'check that all nodes are running, and try again' },
+    {
+      kind: 'conflict',
+      why: 'the request timed out',
+      remedy: 'it may still take effect, so check that all nodes are running, and look at the result before you try again',
+    },
   ],
   [
     ErrorCode.SECURITY_DISABLED,

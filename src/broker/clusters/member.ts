@@ -11,9 +11,10 @@ import type { DataDirectories } from '../storage/data-directories.ts';
 import { registeredEndpoints } from '../connections/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../connections/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
-import { controllerAddresses } from '../roles.ts';
+import { controllerAddresses, isMember, namesSeveralControllers } from '../roles.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
+import { remindWhile } from './other-voters.ts';
 import { controllerConnectionOptions } from './peers.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import type { Listening } from './listening.ts';
@@ -47,13 +48,23 @@ export function lifecycleOf(
     metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),
     registrationTimeoutMs: settings.int('initial.broker.registration.timeout.ms'),
+    electionMs: namesSeveralControllers(settings) ? electionMsOf(settings) : 0,
     log: (message) => log.warn(message),
   });
 }
 
+/** The voters first wait for their silent leader, and then for up to twice the election timeout. */
+const electionMsOf = (settings: StorageOptions['settings']): number =>
+  settings.int('controller.quorum.fetch.timeout.ms') + 2 * settings.int('controller.quorum.election.timeout.ms');
+
 /** Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error message for the operator. */
 export async function clusterIdFor(options: StorageOptions): Promise<string> {
-  const { errorCode, clusterId } = (await describedCluster(options)).answer;
+  const { settings } = options;
+  const described = describedCluster(options);
+  const reminder = (): string =>
+    `this controller has no data and is no voter, so it waits for the cluster id from ${controllerAddresses(settings).map(hostAndPort).join()}: ` +
+    'start the voters, or list this node in controller.quorum.voters, or format a new cluster with --initial-controllers';
+  const { errorCode, clusterId } = (await (isMember(settings) ? described : remindWhile(options, described, reminder))).answer;
   if (errorCode === ErrorCode.NONE) return clusterId;
   throw new Error(`the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`);
 }

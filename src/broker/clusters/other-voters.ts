@@ -4,6 +4,8 @@ import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { pause } from '../../world/pause.ts';
+import { listenerConfigs } from '../connections/listener-config.ts';
+import { listedVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { controllerConnectionOptions, unlessGone } from './peers.ts';
 
@@ -85,11 +87,21 @@ export async function remindWhile<T>(
 ): Promise<T> {
   const pauseMs = (count: number): number => (count === 0 ? FIRST_REMINDER_MS : REMINDER_MS);
   await checkWhile(options, work, pauseMs, async (isOver) => {
-    const sentence = await reminder();
+    const sentence = [await reminder(), ...wrongOwnPort(options)].join('. ');
     if (!isOver()) options.loggers.of('kafka.server.BrokerServer').warn(sentence);
     return false;
   });
   return work;
+}
+
+/** Only a hint for a node that waits, since a container may publish its listener on another port. */
+function wrongOwnPort({ settings }: StorageOptions): readonly string[] {
+  const listed = listedVoters(settings).find(({ id }) => id === settings.int('node.id'));
+  const [listener] = listenerConfigs(settings).controller;
+  if (listed === undefined || listener === undefined || listed.port === listener.port) return [];
+  return [
+    `controller.quorum.voters has port ${listed.port} for node.id=${listed.id}, but this node's listener ${listener.name} has port ${listener.port}: check both settings`,
+  ];
 }
 
 /** Waits without a time limit until this node has the committed metadata, and logs which voters are missing. */
@@ -108,7 +120,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
     if (founder.length > 0)
       return `waiting for the controller ${shownVoters(founder)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
     const answers = silent.length === 0 ? 'all of them answer' : `no answer from ${names}`;
-    return `waiting for the controllers to elect a leader: ${answers}; check that they are upgraded, have the same cluster id and voters, and have the permission CLUSTER_ACTION`;
+    return `waiting for the controllers to elect a leader: ${answers}; check that they are upgraded, have the same cluster id and voters, have different node ids, and have the permission CLUSTER_ACTION`;
   };
   return withOtherVoters(options, voters, (others) => remindWhile(options, metadata.caughtUp(), () => reminder(others)));
 }

@@ -27,6 +27,8 @@ export interface BrokerLifecycleOptions {
   metadataOffset(): number;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
+  /** How long the controllers may need to replace their leader. Default: 0, for a single controller. */
+  readonly electionMs?: number;
   log(message: string): void;
 }
 
@@ -35,7 +37,7 @@ type Phase = 'starting' | 'caughtUp' | 'serving' | 'leaving' | 'gone';
 /** The longest delay between heartbeats while the broker starts or shuts down, since each step waits for a heartbeat. */
 const TRANSITION_HEARTBEAT_MS = 10;
 
-/** A controller election takes less time than this number of heartbeat intervals. */
+/** This many heartbeats may fail without a warning. */
 const LATE_HEARTBEATS = 2;
 const NO_CONTROLLER =
   'no controller accepts heartbeats: existing leaders keep serving, but no topic is created and no leader elected, and producers with acks=all wait for lost replicas; start the controllers';
@@ -185,7 +187,7 @@ export class BrokerLifecycle {
   }
 
   async #heartbeat(): Promise<void> {
-    const { channel, brokerId, heartbeatIntervalMs } = this.#o;
+    const { channel, brokerId, heartbeatIntervalMs, electionMs = 0 } = this.#o;
     const request = {
       brokerId,
       brokerEpoch: this.#epoch,
@@ -200,7 +202,7 @@ export class BrokerLifecycle {
       peer.request('brokerHeartbeat', request, { timeoutMs: Math.max(1000, heartbeatIntervalMs) }),
     );
     if (answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER) {
-      this.#refused(NO_CONTROLLER, LATE_HEARTBEATS * heartbeatIntervalMs);
+      this.#refused(NO_CONTROLLER, Math.max(electionMs, LATE_HEARTBEATS * heartbeatIntervalMs));
       return answer && channel.refused();
     }
     if (answer.errorCode !== ErrorCode.NONE) {

@@ -109,6 +109,29 @@ describe('A quorum of three voters', () => {
     await Promise.all(cluster.ids.map((id) => cluster.stop(id)));
   });
 
+  it('refuses voters that are not separated by commas', async () => {
+    for (const separator of [' ', ';']) {
+      const voters = ['1@localhost:9093', '2@localhost:9094', '3@localhost:9095'].join(separator);
+      cluster = await VotingCluster.of({ roles: COMBINED, variables: () => ({ KAFKA_CONTROLLER_QUORUM_VOTERS: voters }) });
+      expect(await cluster.start(1).catch(String)).to.contain('write id@host:port, with commas between the voters');
+      await cluster.end();
+    }
+  });
+
+  it("logs why a node waits if the voters have the brokers' ports, or if a dynamic quorum is not formatted", async () => {
+    const variables = (id: number): Variables =>
+      id === 1
+        ? { KAFKA_CONTROLLER_QUORUM_VOTERS: cluster.ids.map((one) => `${one}@127.0.0.1:${cluster.port('broker', one)}`).join() }
+        : { KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: [2, 3].map((one) => cluster.controllerAddress(one)).join() };
+    cluster = await VotingCluster.of({ roles: COMBINED, variables });
+    void cluster.start(1, 2);
+    const warningOf = (id: number): Promise<string> => found(() => cluster.warnings.find((line) => line.startsWith(`${id}: `)));
+    expect(await warningOf(1)).to.contain(
+      `has port ${cluster.port('broker', 1)} for node.id=1, but this node's listener CONTROLLER has port ${cluster.port('controller', 1)}`,
+    );
+    expect(await warningOf(2)).to.match(/has no data and is no voter.*format a new cluster with --initial-controllers$/);
+  });
+
   it('logs which controllers are missing, and turns clients away until a majority runs', async () => {
     cluster = await VotingCluster.of({
       roles: COMBINED,
