@@ -1,6 +1,6 @@
 /**
- * `blumfeld export-quorum`: moves the metadata of a stopped broker or cluster to controllers of Apache Kafka, or back to a broker
- * in combined mode.
+ * `blumfeld export-quorum`: moves the metadata of a stopped broker or cluster to new controllers, or back to a broker in
+ * combined mode.
  */
 import { dirname, join, resolve } from 'node:path';
 import { knownDirectories, shownPartitions } from '../broker/storage/known-directories.ts';
@@ -10,6 +10,7 @@ import { type MetaProperties, readMetaProperties } from '../log/meta-properties.
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { plural } from '../basics/plural.ts';
+import { shellCommand } from '../basics/shell-command.ts';
 import { isError } from '../basics/thrown.ts';
 import { randomUuid } from '../wire/uuid.ts';
 import type { Files } from '../world/files.ts';
@@ -152,9 +153,9 @@ async function toBroker(files: Files, source: string, target: string, listener: 
   // metadata.log.dir may lie outside log.dirs.
   const isOfData = known.size === 0 || known.has(own.directoryId);
   const dataDirs = isOfData ? [target, ...paths] : paths;
-  const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', inShell(dataDirs.join(','))])];
+  const command = ['blumfeld start', ...(dataDirs.length === 0 ? [] : ['--data-dir', shellCommand(dataDirs.join(','))])];
   command.push(`--override node.id=${own.nodeId}`);
-  if (!isOfData) command.push('--override', inShell(`metadata.log.dir=${target}`));
+  if (!isOfData) command.push('--override', shellCommand(`metadata.log.dir=${target}`));
   return [
     `Node ${own.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
@@ -200,6 +201,4 @@ function foldersBeside(
 }
 
 /** Quotes an argument for the shell if necessary. */
-const inShell = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
-
 const DEFAULT_CONTROLLER_PORT = 9093;
