@@ -1,31 +1,30 @@
-/** Simulates clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds. */
+/**
+ * Simulates clusters. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `SEEDS=n` runs n seeds with one
+ * controller, and `QUORUM_SEEDS=n` with three.
+ */
 import { expect } from 'chai';
 import { THOROUGH } from '../support/property.ts';
 import { simulateCluster } from './cluster-simulation.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? (THOROUGH ? 400 : 10));
 const FIRST = Number(process.env['SEED'] ?? 1);
-const LAST = process.env['SEED'] === undefined ? SEEDS : FIRST;
 const SEEDS_PER_TEST = 10;
+
+const lastSeed = (variable: string, quickSeeds: number): number =>
+  process.env['SEED'] === undefined ? Number(process.env[variable] ?? (THOROUGH ? 400 : quickSeeds)) : FIRST;
+
+const LAYOUTS = [
+  ['one controller', lastSeed('SEEDS', 10)],
+  ['three controllers', lastSeed('QUORUM_SEEDS', 3)],
+  ['combined nodes', lastSeed('QUORUM_SEEDS', 3)],
+] as const;
 
 describe('a simulated cluster', function () {
   this.timeout(600_000);
 
-  for (let first = FIRST; first <= LAST; first += SEEDS_PER_TEST) {
-    const last = Math.min(LAST, first + SEEDS_PER_TEST - 1);
-    it(`loses no record that all replicas have acknowledged, with seeds ${first} to ${last}`, async () => {
-      for (let seed = first; seed <= last; seed++) {
-        const { acknowledged } = await simulateCluster(seed, process.env['TRACE'] === '1');
-        expect(acknowledged, `SEED=${seed}`).to.be.greaterThan(0);
-      }
-    });
-  }
-
-  for (const layout of ['three controllers', 'combined nodes'] as const) {
-    for (let first = FIRST; first <= LAST; first += SEEDS_PER_TEST) {
-      // These seeds take longer, so a quick run has fewer of them.
-      const last = Math.min(LAST, first + (SEEDS > SEEDS_PER_TEST ? SEEDS_PER_TEST : 3) - 1);
-      it(`loses no such record with ${layout}, with seeds ${first} to ${last}`, async () => {
+  for (const [layout, lastOfLayout] of LAYOUTS) {
+    for (let first = FIRST; first <= lastOfLayout; first += SEEDS_PER_TEST) {
+      const last = Math.min(lastOfLayout, first + SEEDS_PER_TEST - 1);
+      it(`loses no record that all replicas have acknowledged, with ${layout} and seeds ${first} to ${last}`, async () => {
         for (let seed = first; seed <= last; seed++) {
           const { acknowledged } = await simulateCluster(seed, process.env['TRACE'] === '1', layout);
           expect(acknowledged, `SEED=${seed}`).to.be.greaterThan(0);
