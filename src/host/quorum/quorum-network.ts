@@ -31,8 +31,8 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
 /** The only voter never gives up its leadership, since its broker is registered once. It grants no vote. */
 const REFUSALS_OF_ONLY_VOTER: Partial<Record<QuorumRequest['kind'], ErrorCode>> = {
   vote: ErrorCode.NONE,
-  beginQuorumEpoch: ErrorCode.INVALID_REQUEST,
-  endQuorumEpoch: ErrorCode.INVALID_REQUEST,
+  beginQuorumEpoch: ErrorCode.INCONSISTENT_VOTER_SET,
+  endQuorumEpoch: ErrorCode.INCONSISTENT_VOTER_SET,
 };
 
 export class QuorumNetwork implements QuorumRemote {

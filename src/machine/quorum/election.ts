@@ -25,8 +25,7 @@ function senderError(q: Quorum, id: number, epoch: number): ErrorCode {
 
 export function answerVote(q: Quorum, request: VoteRequest): Answer {
   const { epoch, candidate, logEnd, isPreVote } = request;
-  const highestLastEpoch = isPreVote ? epoch : epoch - 1;
-  const isValid = logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= highestLastEpoch;
+  const isValid = logEnd.endOffset >= 0 && logEnd.epoch >= 0 && logEnd.epoch <= epoch;
   const errorCode = isValid ? senderError(q, candidate.id, epoch) : ErrorCode.INVALID_REQUEST;
   if (errorCode !== ErrorCode.NONE) return { errorCode, isGranted: false };
   observe(q, { id: -1, epoch, endpoints: [] });
@@ -50,7 +49,8 @@ function grantsPreVote(q: Quorum, request: VoteRequest): boolean {
 }
 
 function grantsVote(q: Quorum, request: VoteRequest): boolean {
-  if (q.leaderId >= 0) return false;
+  // A voter of Apache Kafka that has lost an election asks for it again after a restart, although it has the winner's records.
+  if (q.leaderId >= 0 || request.logEnd.epoch === request.epoch) return false;
   if (q.votedFor !== undefined) return matches(q.votedFor, request.candidate);
   if (compare(request.logEnd, logEndOf(q)) < 0 || !maySupport(q, request)) return false;
   q.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };

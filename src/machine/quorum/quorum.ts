@@ -110,7 +110,8 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
     leadership: undefined,
     effects: [],
     held: [],
-    unstored: 'nothing',
+    // The records with this epoch may not be synced yet.
+    unstored: log.lastEpoch > (stored?.epoch ?? 0) ? 'urgent' : 'nothing',
     storing: 'nothing',
     nowMs: 0,
     deadlineMs: Infinity,

@@ -51,11 +51,11 @@ export class QuorumAuditor {
     demand(first?.previous === log.last, () => `Q3: node ${id} continues another log at offset ${log.entries.length}`);
   }
 
-  /** The log is about to be cut back to, or replaced by, `kept`. */
-  discards(id: number, log: SimulatedLog, kept: readonly Entry[]): void {
+  /** The log is about to be cut back to, or replaced by, `kept`, because the leader of `epoch` says so. */
+  discards(id: number, epoch: number, log: SimulatedLog, kept: readonly Entry[]): void {
     const lost = log.entries.find((entry) => entry === this.committed[entry.offset] && entry !== kept[entry.offset]);
     // A deposed leader that has not yet learnt it may still make a follower drop what a later leader has committed elsewhere.
-    const isLost = lost !== undefined && (this.#commitEpochs[lost.offset] ?? 0) <= (this.#toldEpochs.get(log) ?? Infinity);
+    const isLost = lost !== undefined && (this.#commitEpochs[lost.offset] ?? 0) <= epoch;
     demand(!isLost, () => `Q5: node ${id} discards the committed record at offset ${lost?.offset}`);
   }
 

@@ -250,14 +250,14 @@ export class SimulatedVoter {
         log.entries.push(...entries);
         return this.#write(() => (log.syncedOffset = log.entries.length), { kind: 'written' });
       case 'truncate':
-        auditor.discards(id, log, log.entries.slice(0, effect.offset));
+        auditor.discards(id, quorum.epoch, log, log.entries.slice(0, effect.offset));
         return this.#write(() => log.truncate(effect.offset), { kind: 'written' });
       case 'writeSnapshot': {
         const download = [...this.#download.slice(0, effect.position), ...entries];
         this.#download = download;
         if (!effect.isLast) return this.#write(() => undefined, { kind: 'written' });
         demand(download.length === effect.snapshot.endOffset, () => `node ${id} has mixed the parts of snapshots`);
-        auditor.discards(id, log, download);
+        auditor.discards(id, quorum.epoch, log, download);
         log.isReplacing = true;
         return this.#write(() => log.replaceBy(download), { kind: 'written' });
       }

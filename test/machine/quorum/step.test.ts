@@ -137,10 +137,20 @@ describe('the only voter', () => {
   });
 });
 
+describe('a voter whose log has a higher epoch than its election state', () => {
+  it('stores that epoch before it sends a request', () => {
+    const q = newQuorum(OPTIONS, logOf([1, 4]), STORED);
+    const kindsAfter = (input: QuorumInput) => step(q, input, { timeMs: 0, monotonicMs: 0 }).map(({ kind }) => kind);
+    expect(kindsAfter({ kind: 'start' })).to.deep.equal(['store']);
+    expect(kindsAfter({ kind: 'stored' })).to.include('send');
+  });
+});
+
 describe('a voter that is asked for its vote', () => {
   const refusals: readonly [string, Partial<VoteRequest>, ErrorCode][] = [
     ['an earlier epoch', { epoch: 2, logEnd: { epoch: 1, endOffset: 9 } }, ErrorCode.FENCED_LEADER_EPOCH],
-    ['a log that already has the new epoch', { logEnd: { epoch: 4, endOffset: 9 } }, ErrorCode.INVALID_REQUEST],
+    ['a log that already has the new epoch', { logEnd: { epoch: 4, endOffset: 9 } }, ErrorCode.NONE],
+    ['a log with a later epoch', { logEnd: { epoch: 5, endOffset: 9 } }, ErrorCode.INVALID_REQUEST],
     ['a negative offset', { logEnd: { epoch: 3, endOffset: -1 } }, ErrorCode.INVALID_REQUEST],
     ['a negative id', { candidate: voterOf(-1) }, ErrorCode.INVALID_REQUEST],
     ['a request for another node', { voter: voterOf(3) }, ErrorCode.INVALID_VOTER_KEY],
