@@ -22,8 +22,8 @@ export class ReplicaAssignments {
   }
 
   /**
-   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If no controller responds in time,
-   * resolves with that error, and goes on sending the assignment until another one replaces it.
+   * Resolves with the controller's error code, or with undefined if the metadata log is closed. If no controller responds in
+   * time, resolves with that error, and goes on sending the assignment until another one replaces it.
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
     const key = `${assignment.topicId}-${assignment.partitionIndex}`;
