@@ -196,11 +196,14 @@ function placeOf(dataDir: string | undefined, name: string, files: NodeFiles) {
   };
 }
 
-function hidesRecords({ services: { image, partitions } }: ClusterBroker): boolean {
+/** Whether the broker leads a partition that lacks a running follower in its ISR, or has uncommitted records. */
+function isReplicating({ services: { image, partitions } }: ClusterBroker, runningIds: readonly number[]): boolean {
   return [...image.topicsByName.values()].some((topic) =>
-    [...topic.partitions.keys()].some((index) => {
+    [...topic.partitions.values()].some(({ index, replicas, isr }) => {
       const partition = partitions.find(topic.name, index);
-      return partition?.isLeader === true && partition.highWatermark < partition.log.logEndOffset;
+      if (partition?.isLeader !== true) return false;
+      const lacksFollower = replicas.some((id) => runningIds.includes(id) && !isr.includes(id));
+      return lacksFollower || partition.highWatermark < partition.log.logEndOffset;
     }),
   );
 }
@@ -377,11 +380,12 @@ export class RunningCluster implements Restorable {
     while (!this.#isKnown(topic)) await this.#pause();
   }
 
-  /** After a restart, a leader shows its newest records only when its followers are in sync again. They may never be. */
+  /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
   async replicated(): Promise<void> {
     const { clock, brokers } = this.parts;
     const deadline = clock.monotonic() + REPLICATION_MS;
-    while (brokers.some(hidesRecords) && clock.monotonic() < deadline) await this.#pause();
+    const ids = brokers.map(({ id }) => id);
+    while (brokers.some((broker) => isReplicating(broker, ids)) && clock.monotonic() < deadline) await this.#pause();
   }
 
   #pause(): Promise<unknown> {
