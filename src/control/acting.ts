@@ -1,7 +1,9 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
+import { PATIENCE_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure, type FailureCode, failureOf } from './failure.ts';
 import type { Checked, Operation } from './operation.ts';
+import { CATCH_UP } from './operations/nodes.ts';
 
 /** A broker that the interface controls, in this process or another. */
 export interface Actor {
@@ -66,6 +68,12 @@ export async function actTogether(actors: readonly Actor[], operation: Operation
   const answers = done.map(({ answer }) => answer);
   const ids = done.map(({ broker }) => broker);
   return operation.merge(answers, ids);
+}
+
+/** Waits until the running brokers have all committed metadata. The timeout is for a broker whose process is suspended. */
+export async function catchUp(actors: readonly Actor[]): Promise<void> {
+  const input = { parameters: {}, body: undefined, signal: AbortSignal.timeout(PATIENCE_MS), accept: undefined };
+  await Promise.all(actors.map((actor) => reported(actor, CATCH_UP, input)));
 }
 
 /** Runs the operation on the first available broker. */

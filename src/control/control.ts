@@ -4,7 +4,7 @@ import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
-import { type Actor, actorsOf, actTogether } from './acting.ts';
+import { type Actor, actorsOf, actTogether, catchUp } from './acting.ts';
 import { checkBody, checkedParameters } from './checking.ts';
 import { documentOf } from './document.ts';
 import { Failure, FAILURES, failureOf } from './failure.ts';
@@ -145,6 +145,7 @@ async function perform(
     return { status: 200, headers: { 'content-type': operation.contentType }, body: lines(things as AsyncIterable<unknown>) };
   }
   const answer = isAlone && first !== undefined ? await first.act(operation, input) : await actOfAll(actors, operation, input);
+  if (operation.changesMetadata === true && options.anyKafka === undefined) await catchUp(options.actors);
   if (operation.format === 'text') return written(answer as Text);
   return json(operation.isUnavailable?.(answer) === true ? 503 : 200, answer);
 }

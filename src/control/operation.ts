@@ -33,6 +33,8 @@ interface Described<P extends TProperties, B extends TSchema> {
   readonly description?: string;
   /** True if the operation changes something and therefore needs the token. Always false for GET. */
   readonly changes: boolean;
+  /** True if the controller stores the change. The response then waits until the brokers have received it. */
+  readonly changesMetadata?: boolean;
   /**
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the metadata, which the controller does
    * for all. `in each process`: one broker of each process, for example to advance the clock. Default: all brokers.

@@ -1,5 +1,7 @@
 /** The control interface for all brokers of a cluster. */
 import { expect } from 'chai';
+import type { Services } from '../../src/api/context.ts';
+import type { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { streamTogether } from '../../src/control/streaming.ts';
 import { stream } from '../../src/control/operation.ts';
@@ -44,6 +46,25 @@ describe('the control interface of a cluster', function () {
       404,
       { error: { code: 'missing', message: 'there is no broker 3; there are 1, 2' } },
     ]);
+  });
+
+  it('answers a change of the metadata only when all brokers have it', async () => {
+    const control = controlOf(() => cluster);
+    const [first, slow] = cluster.brokers.map(({ services }) => services);
+    const changes = [
+      ['POST', 'topics', { name: 'late' }, ({ image }) => image.topicsByName.has('late')],
+      ['POST', 'topics/late/partitions', { count: 2 }, ({ image }) => image.partition('late', 1) !== undefined],
+      ['DELETE', 'topics/late', undefined, ({ image }) => !image.topicsByName.has('late')],
+      ['PUT', 'users', { name: 'alice', password: 'secret' }, ({ image }) => image.scramCredentials.size === 1],
+    ] satisfies [Parameters<typeof control.ask>[0], string, unknown, (services: Services) => boolean][];
+    for (const [method, path, body, isKnownTo] of changes) {
+      const answered = control.ask(method, path, body).then(() => isKnownTo(slow!));
+      await (slow!.controller as RemoteController).hold(async () => {
+        await eventually(async () => first!, isKnownTo);
+        await control.ask('GET', 'topic-names');
+      });
+      expect(await answered, `${method} ${path}`).to.equal(true);
+    }
   });
 
   it('moves the leader of a partition to another broker', async () => {

@@ -1,11 +1,11 @@
 /**
- * Brokers with ZooKeeper read and write configs, ACLs and quotas there, so they show a change as soon as it is acknowledged. A
- * broker that imitates them first waits for its copy of the metadata.
+ * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface promises this. So do brokers with
+ * ZooKeeper, which read and write configs, ACLs and quotas there.
  */
 import type { Services } from '../context.ts';
 
 /** Without a controller, the broker still responds, with the metadata that it has. */
-const PATIENCE_MS = 3000;
+export const PATIENCE_MS = 3000;
 
 export function caughtUp({ controller, clock }: Pick<Services, 'controller' | 'clock'>): Promise<void> | undefined {
   const upToDate = controller.upToDate?.();

@@ -47,6 +47,7 @@ export const BROKERS_OPERATIONS = [
     summary: 'Make another broker the coordinator of a group or a transactional id',
     description: 'Give either `group` or `transactionalId`. Others that are stored in the same partition move, too.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters: { group: Type.Optional(Type.String()), transactionalId: Type.Optional(Type.String()) },
     body: Type.Object({ broker: Type.Integer() }),

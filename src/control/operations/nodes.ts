@@ -1,9 +1,10 @@
 /**
- * Internal operations that `blumfeld cluster` uses to coordinate its processes for resets and snapshots. They are not in the
- * OpenAPI document. All nodes access the same directory of the cluster, which has a data directory for each node.
+ * Internal operations that `blumfeld cluster` uses to coordinate its processes, mostly for resets and snapshots. They are not in
+ * the OpenAPI document. All nodes access the same directory of the cluster, which has a data directory for each node.
  */
 import { dirname } from 'node:path';
 import { type Static, type TSchema, Type } from 'typebox';
+import { caughtUp } from '../../api/shared/caught-up.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { Former, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
 import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
@@ -46,7 +47,20 @@ const Metadata = Type.Object({ metadataOffset: Type.Integer() });
 const Epoch = Type.Object({ epoch: Type.Integer() });
 const Start = Type.Unsafe<StartState>(Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }));
 
+export const CATCH_UP = operation({
+  method: 'POST',
+  path: 'node/catch-up',
+  summary: 'Wait until the broker has all committed metadata',
+  changes: true,
+  answer: Nothing,
+  run: async ({ services }) => {
+    await caughtUp(services);
+    return {};
+  },
+});
+
 export const NODE_OPERATIONS: readonly Operation[] = [
+  CATCH_UP,
   step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
     node.hold(isReplaced),
   ),

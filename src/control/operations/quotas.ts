@@ -28,6 +28,7 @@ export const QUOTA_OPERATIONS = [
     path: 'quotas',
     summary: 'Change the quota of a user, client id or IP address',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     body: Type.Object({
       entity: Entity,

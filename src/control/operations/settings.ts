@@ -54,6 +54,7 @@ export const SETTINGS_OPERATIONS = [
     summary: 'Change settings while the broker runs',
     description: 'Applies all changes or none.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters,
     body: Type.Object({

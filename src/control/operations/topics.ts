@@ -127,6 +127,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'Create a topic',
     description: 'Missing values have the defaults of the broker. The response is sent when the topic can be used.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     body: Type.Object({
       name: Type.String(),
@@ -143,6 +144,7 @@ export const TOPIC_OPERATIONS = [
     path: 'topics/{topic}',
     summary: 'Delete a topic and all its records',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters: { topic },
     example: { parameters: orders },
@@ -158,6 +160,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'Add partitions to a topic',
     description: 'Afterwards, new records of a key may go to another partition. Partitions cannot be removed.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters: { topic },
     body: Type.Object({
@@ -176,6 +179,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'Make another broker the leader of a partition',
     description: 'The broker needs a replica that is in sync.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters: { topic, partition: Count },
     body: Type.Object({ broker: Type.Integer() }),

@@ -33,6 +33,7 @@ export const USER_OPERATIONS = [
     summary: 'Set the SCRAM password of a user',
     description: 'The broker stores only keys that are derived from the password.',
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     body: Type.Object({
       name: Type.String(),
@@ -52,6 +53,7 @@ export const USER_OPERATIONS = [
     path: 'users',
     summary: "Delete a user's password for one SCRAM mechanism",
     changes: true,
+    changesMetadata: true,
     actsOnce: true,
     parameters: { name: Type.String(), mechanism: Mechanism },
     example: { parameters: { name: 'alice', mechanism: 'SCRAM-SHA-256' } },
