@@ -42,7 +42,7 @@ export interface ReplicaFetcherOptions {
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly partitionMaxBytes: number;
-  /** replica.fetch.backoff.ms: after an error, the partition is not fetched for this time. */
+  /** replica.fetch.backoff.ms: after an error, the partition is not fetched for up to this time. */
   readonly backoffMs: number;
   /** Whether the replication throttle currently permits fetching the partition. Undefined if there is no throttle. */
   readonly mayFetch?: (partition: Partition) => boolean;
@@ -56,6 +56,7 @@ type PartitionRequest = NonNullable<Request['topics']>[number]['partitions'][num
 interface Followed {
   readonly partition: Partition;
   readonly leaderEpoch: number;
+  readonly sinceMs: number;
   backoffUntilMs: number;
   /** The fetch offset in the last request or in its session. Undefined if that did not contain the partition. */
   fetchOffset: number | undefined;
@@ -96,6 +97,7 @@ export class ReplicaFetcher {
     this.#followed.set(key, {
       partition,
       leaderEpoch: partition.leaderEpoch,
+      sinceMs: this.#o.clock.monotonic(),
       backoffUntilMs: 0,
       fetchOffset: undefined,
       sent: undefined,
@@ -138,9 +140,9 @@ export class ReplicaFetcher {
 
   async #run(): Promise<void> {
     while (!this.#isStopped && this.#followed.size > 0) {
-      const { request, asked } = this.#request();
+      const { request, asked, soonestMs } = this.#request();
       if (asked === 0) {
-        await this.#backOff();
+        await this.#backOff(soonestMs);
         continue;
       }
       const answer = await this.#fetch(request);
@@ -156,18 +158,23 @@ export class ReplicaFetcher {
     this.#isRunning = false;
   }
 
-  #request(): { readonly request: Request; readonly asked: number } {
+  /** `soonestMs`: the time after which a partition needs another fetch, even without new records. */
+  #request(): { readonly request: Request; readonly asked: number; readonly soonestMs: number } {
     const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, mayFetch } = this.#o;
     const nowMs = clock.monotonic();
     const isNew = this.#sessionEpoch === NEW_SESSION;
     const topics = new Map<string, PartitionRequest[]>();
     const forgotten = new Map<string, number[]>();
     let asked = 0;
+    let soonestMs = Number.POSITIVE_INFINITY;
     const forget = (partition: Partition): void => appendTo(forgotten, partition.topicId, partition.index);
     for (const [key, partition] of this.#forgotten) if (!isNew && !this.#followed.has(key)) forget(partition);
     this.#forgotten.clear();
     for (const followed of this.#followed.values()) {
       const { partition, leaderEpoch } = followed;
+      if (followed.backoffUntilMs > nowMs) soonestMs = Math.min(soonestMs, followed.backoffUntilMs - nowMs);
+      // The leader adds a follower to the ISR only when a fetch arrives.
+      else if (!partition.isr.includes(nodeId)) soonestMs = Math.min(soonestMs, patienceMs(followed, nowMs));
       const isReady = followed.backoffUntilMs <= nowMs && partition.failure === ErrorCode.NONE && (mayFetch?.(partition) ?? true);
       if (!isReady) {
         if (!isNew && followed.sent !== undefined) forget(partition);
@@ -196,7 +203,7 @@ export class ReplicaFetcher {
       appendTo(topics, partition.topicId, followed.sent);
     }
     const request = {
-      maxWaitMs,
+      maxWaitMs: Math.min(maxWaitMs, Math.ceil(soonestMs)),
       minBytes,
       maxBytes,
       replicaState: { replicaId: nodeId, replicaEpoch: this.#o.brokerEpoch() },
@@ -205,7 +212,7 @@ export class ReplicaFetcher {
       topics: [...topics].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
       forgottenTopicsData: [...forgotten].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
     };
-    return { request, asked };
+    return { request, asked, soonestMs };
   }
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
@@ -259,7 +266,7 @@ export class ReplicaFetcher {
     const { log } = partition;
     const { epoch, endOffset } = data.divergingEpoch;
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await this.#handleOutOfRange(followed);
-    else if (data.errorCode !== ErrorCode.NONE) followed.backoffUntilMs = this.#o.clock.monotonic() + this.#o.backoffMs;
+    else if (data.errorCode !== ErrorCode.NONE) this.#delay(followed);
     else if (epoch >= 0) await this.#truncate(partition, epoch, Number(endOffset));
     if (data.errorCode !== ErrorCode.NONE || epoch >= 0) return false;
     const { records } = data;
@@ -270,6 +277,11 @@ export class ReplicaFetcher {
       this.#o.onBytes?.(partition, records.length);
     }
     return true;
+  }
+
+  #delay(followed: Followed): void {
+    const nowMs = this.#o.clock.monotonic();
+    followed.backoffUntilMs = nowMs + Math.min(this.#o.backoffMs, patienceMs(followed, nowMs));
   }
 
   /** These offsets must not be skipped, because the leader returns each change only once. */
@@ -309,20 +321,26 @@ export class ReplicaFetcher {
   }
 
   /** Waits before the next attempt, because no partition may be fetched now. */
-  #backOff(): Promise<void> {
+  #backOff(soonestMs: number): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
         timer.cancel();
         this.#wake = undefined;
         resolve();
       };
-      const timer = this.#o.clock.after(Math.min(this.#o.backoffMs, 100), done);
+      const timer = this.#o.clock.after(Math.min(this.#o.backoffMs, soonestMs, 100), done);
       this.#wake = done;
     });
   }
 }
 
 const keyOf = (topicId: string, index: number): string => `${topicId}/${index}`;
+
+/**
+ * A new leader often gets the metadata a moment after its follower. It then refuses the first fetch, or takes the follower for
+ * fenced. So the waits of a partition begin short, and double with each attempt.
+ */
+const patienceMs = ({ sinceMs }: Followed, nowMs: number): number => Math.max(SOON_MS, nowMs - sinceMs);
 
 /** Whether the response still applies. It does not if the leader epoch or the log end offset has changed since the request. */
 function isAnswered({ partition, leaderEpoch, fetchOffset }: Followed): boolean {
