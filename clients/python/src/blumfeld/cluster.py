@@ -106,16 +106,39 @@ class Cluster(Blumfeld):
         self._control.call("PUT", "coordinator", of, {"broker": broker})
 
 
-class ClusterBroker:
+class ClusterNode:
+    """A broker or a controller of a cluster."""
+
+    def __init__(self, node: int, cluster: Control) -> None:
+        self.id = node
+        self._cluster = cluster
+
+    def stop(self) -> None:
+        """Stops the node cleanly. Other nodes first take over its partitions, or its role as the active controller."""
+        self._cluster.call("POST", f"brokers/{self.id}/stop", body={})
+
+    def kill(self) -> None:
+        """Ends the process at once, like `kill -9`: without a flush or a controlled shutdown."""
+        self._cluster.call("POST", f"brokers/{self.id}/stop", body={"kill": True})
+
+    def restart(self, pause: Duration = 0) -> None:
+        """
+        Starts the node again, with its data and at the same address. Stops it first if it is running.
+
+        Waits for a controller only if a majority of them runs.
+        """
+        self._cluster.call("POST", f"brokers/{self.id}/restart", body={"pauseMs": milliseconds(pause)})
+
+
+class ClusterBroker(ClusterNode):
     """One broker of a cluster."""
 
     def __init__(self, broker: int, bootstrap_servers: str, cluster: Control) -> None:
-        self.id = broker
+        super().__init__(broker, cluster)
         #: `host:port`, which stays the same after a restart.
         self.bootstrap_servers = bootstrap_servers
         #: Faults that affect only this broker.
         self.faults = Faults(cluster.of_broker(broker))
-        self._cluster = cluster
 
     @property
     def is_running(self) -> bool:
@@ -128,42 +151,17 @@ class ClusterBroker:
             raise
         return True
 
-    def stop(self) -> None:
-        """Stops the broker cleanly. Other brokers take over its partitions first."""
-        self._cluster.call("POST", f"brokers/{self.id}/stop", body={})
 
-    def kill(self) -> None:
-        """Ends the process at once, like `kill -9`: it flushes nothing, and tells nobody."""
-        self._cluster.call("POST", f"brokers/{self.id}/stop", body={"kill": True})
-
-    def restart(self, pause: Duration = 0) -> None:
-        """Starts the broker again, with its data and at the same address. Stops it first if it is running."""
-        self._cluster.call("POST", f"brokers/{self.id}/restart", body={"pauseMs": milliseconds(pause)})
-
-
-class ClusterController:
+class ClusterController(ClusterNode):
     """One controller of a cluster."""
 
     def __init__(self, controller: int, address: str, cluster: Control) -> None:
-        self.id = controller
+        super().__init__(controller, cluster)
         #: `host:port`, which stays the same after a restart.
         self.address = address
-        self._cluster = cluster
 
     @property
     def is_running(self) -> bool:
         """Whether the process runs, even if it waits for a majority."""
         states = self._cluster.get("controllers")["controllers"]
         return any(one["nodeId"] == self.id and one["isRunning"] for one in states)
-
-    def stop(self) -> None:
-        """Stops the controller cleanly. If it is the active one, it asks the others to elect a successor."""
-        self._cluster.call("POST", f"brokers/{self.id}/stop", body={})
-
-    def kill(self) -> None:
-        """Ends the process at once, like `kill -9`."""
-        self._cluster.call("POST", f"brokers/{self.id}/stop", body={"kill": True})
-
-    def restart(self, pause: Duration = 0) -> None:
-        """Starts the controller again, and waits for it if a majority runs. Stops it first if it is running."""
-        self._cluster.call("POST", f"brokers/{self.id}/restart", body={"pauseMs": milliseconds(pause)})
