@@ -33,7 +33,7 @@ interface NewController {
 
 export const EXPORT_QUORUM = command({
   usage: 'DIR [options]',
-  about: 'moves the metadata of a stopped broker or cluster to controllers of Apache Kafka, or back',
+  about: 'moves the metadata of a stopped broker or cluster to new controllers, or back',
   flags: {
     controllers: single('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
     to: single('FOLDER', 'folder for their data directories'),
@@ -112,7 +112,7 @@ async function toControllers(
   return [
     `The metadata up to offset ${copy.id.endOffset} is that of ${plural(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
     ...formatted.map(({ nodeId, path, port }) => `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`),
-    `Start each with Apache Kafka: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
+    `Start each with Apache Kafka or Blumfeld: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,
     `process.roles=broker, controller.listener.names=${listener} and the same controller.quorum.bootstrap.servers.`,
   ];
