@@ -54,6 +54,7 @@ export class WorkThread<Work, Result> {
   #idle: Timer | undefined;
   #next = 0;
   #isOver = false;
+  #failure: Error | undefined;
   #onFailure: (reason: Error) => void = () => undefined;
 
   /** The thread has to call `serveWork` with the same `kind`. */
@@ -66,6 +67,11 @@ export class WorkThread<Work, Result> {
   /** Sets the listener that learns why a thread has failed. */
   onFailure(listener: (reason: Error) => void): void {
     this.#onFailure = listener;
+  }
+
+  /** Why a computation has resolved with undefined, for an error message. */
+  get endReason(): string {
+    return this.#isOver || this.#failure === undefined ? 'it was stopped' : this.#failure.message;
   }
 
   /** Resolves with undefined if the thread fails or is ended. */
@@ -90,6 +96,7 @@ export class WorkThread<Work, Result> {
     thread.onMessage((message) => this.#take(message as WorkReport));
     thread.onEnd((reason) => {
       if (thread !== this.#thread) return;
+      this.#failure = reason;
       this.#forget();
       this.#onFailure(reason);
     });

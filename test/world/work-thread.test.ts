@@ -26,6 +26,19 @@ describe('WorkThread', () => {
     expect(await refused).to.equal(undefined);
   });
 
+  it('tells why a computation has no result', async () => {
+    let fail: (reason: Error) => void = () => undefined;
+    const ignore = () => undefined;
+    const thread: Thread = { post: ignore, onMessage: ignore, onEnd: (listener) => void (fail = listener), end: async () => {} };
+    const worker = new WorkThread<string, string>('test', { start: () => thread }, new VirtualClock());
+    const failing = worker.do('first');
+    fail(new Error('out of memory'));
+    expect([await failing, worker.endReason]).to.deep.equal([undefined, 'out of memory']);
+    const stopped = worker.do('second');
+    worker.end();
+    expect([await stopped, worker.endReason]).to.deep.equal([undefined, 'it was stopped']);
+  });
+
   it('ends a thread that holds much memory after a short time without work', async () => {
     const clock = new VirtualClock();
     let heldBytes = 0;

@@ -45,7 +45,8 @@ async function matchesIn(thread: FilterThread, choice: Choice, { partition, reco
   const { offset, timestamp, key, value, headers } = record;
   const work = { choice, partition, offset, timestamp, headerKeys: headers.map((one) => one.key) };
   const done = await thread.doWithBytes(work, [key, value, ...headers.map((one) => one.value)]);
-  if (done === undefined) throw new Refusal('unavailable', 'the thread that filters large records has ended; try again');
+  if (done === undefined)
+    throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
   if ('failure' in done.result) throw done.result.failure as Error;
   return done.result.matches;
 }

@@ -91,7 +91,7 @@ export class Parser {
 
   async #do<K extends SchemaWork['kind']>(work: SchemaWork & { readonly kind: K }): Promise<SchemaWorkResults[K]> {
     const outcome = this.#doHere(work) ?? (await this.#thread?.do(work));
-    if (outcome === undefined) throw new Error('the thread that processes large schemas has ended');
+    if (outcome === undefined) throw new Error(`the thread that processes large schemas has ended: ${this.#thread?.endReason}`);
     if ('invalid' in outcome) throw invalidSchema(outcome.invalid);
     if ('failure' in outcome) throw outcome.failure as Error;
     return outcome.result as SchemaWorkResults[K];
