@@ -70,6 +70,16 @@ describe('blumfeld start --in-container', () => {
     expect(valueOf(['--in-container', '--override', 'log.retention.ms=9'])).to.equal('--override');
   });
 
+  it('opens the control interface and the registry to other machines, unless --host is a loopback address', () => {
+    const hostsOf = (...args: string[]) => {
+      const { control, schemaRegistry } = startOptions(argumentsOf('start', START, ['--in-container', ...args]), {});
+      return [control?.host, schemaRegistry?.host];
+    };
+    expect(hostsOf()).to.deep.equal(['', '']);
+    expect(hostsOf('--host', 'kafka')).to.deep.equal(['', '']);
+    expect(hostsOf('--host', '127.0.0.1')).to.deep.equal([undefined, undefined]);
+  });
+
   it('parses the address of a published port', () => {
     expect(publishedOf('localhost')).to.deep.equal({ host: 'localhost' });
     expect(publishedOf('kafka.example:19092')).to.deep.equal({ host: 'kafka.example', port: 19_092 });

@@ -30,6 +30,8 @@ export const CONTROL_FLAGS = {
 type Flags = Values<typeof CONTROL_FLAGS>;
 
 interface ContainerOptions {
+  /** Whether the control interface and the registry listen on all addresses, so that their ports can be published. */
+  readonly isExposed?: boolean;
   readonly isInContainer?: boolean;
   readonly published?: PublishedAddress | undefined;
 }
@@ -45,7 +47,7 @@ export const REGISTRY_PORT = 8081;
 export function controlConfigOf(
   flags: Partial<Flags>,
   environment: Environment,
-  { isInContainer = false, published }: ContainerOptions = {},
+  { isExposed = false, published }: ContainerOptions = {},
 ): ControlConfig | undefined {
   if (flags['no-control'] === true) return undefined;
   const token = environment[TOKEN] || undefined;
@@ -53,7 +55,7 @@ export function controlConfigOf(
     throw new SettingsError(`${TOKEN} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`);
   return {
     port: flags.control,
-    host: isInContainer ? '' : undefined,
+    host: isExposed ? '' : undefined,
     names: [
       ...(flags['control-host'] ?? []).flatMap((names) => names.split(',')),
       ...(published === undefined ? [] : [published.host]),
@@ -89,11 +91,11 @@ function registryOf(flag: string | undefined, environment: Environment): string 
 export function ownRegistryOf(
   { 'schema-registry': flag, schema: files }: Pick<Flags, 'schema-registry' | 'schema'>,
   environment: Environment,
-  { isInContainer = false }: ContainerOptions = {},
+  { isInContainer = false, isExposed = false }: ContainerOptions = {},
 ): { readonly schemaRegistry?: OwnRegistryConfig } {
   const [name, port] = registryGiven(flag, environment);
   const schemas = schemasOf(files);
-  const place = isInContainer ? { host: '', schemas } : { schemas };
+  const place = isExposed ? { host: '', schemas } : { schemas };
   if (/^\d+$/.test(port)) return { schemaRegistry: { ...place, port: portOf(port, name) } };
   if (schemas !== undefined) return { schemaRegistry: { ...place, port: REGISTRY_PORT } };
   return isInContainer && port === '' ? { schemaRegistry: { ...place, port: REGISTRY_PORT, isOptional: true } } : {};

@@ -10,6 +10,7 @@ import { sourceOfEnvironment, topicOfText, topicsOfEnvironment } from '../../bro
 import { withProvidedValues } from '../../broker/settings/config-providers.ts';
 import { withImageSecurity } from '../../broker/security/image-security.ts';
 import { LOG_LEVELS } from '../../broker/logger.ts';
+import { isLoopback } from '../../broker/connections/listener-config.ts';
 import { withListeners } from '../../broker/connections/older-listeners.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
@@ -91,7 +92,8 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
   if (isInContainer) sources.push(volumeWarnings(files, sources));
   const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID'].map((name) => environment[name]).find(Boolean);
   const published = isInContainer || values.published !== undefined ? publishedOf(values.published ?? 'localhost') : undefined;
-  const control = controlConfigOf(values, environment, { isInContainer, published });
+  const isExposed = isInContainer && !isLoopback(values.host ?? '');
+  const control = controlConfigOf(values, environment, { isExposed, published });
   const [file] = positionals;
   // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
   const ofCluster =
@@ -110,7 +112,7 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
     settingsFile: values['write-settings'],
     formatting: formattingOfEnvironment(environment),
     ...securityOptions(values, environment, files),
-    ...ownRegistryOf(values, environment, { isInContainer }),
+    ...ownRegistryOf(values, environment, { isInContainer, isExposed }),
     ...(published === undefined ? {} : { published }),
     ...(port === undefined ? {} : { port }),
     ...(control === undefined ? {} : { control: ofCluster === undefined ? control : { ...control, token: ofCluster.token } }),
