@@ -71,7 +71,7 @@ export async function openStorage(options: StorageOptions, listening: Listening,
 
   const { image, nodeId } = controller;
   const configs = new ConfigsInForce(() => configLayers(image, nodeId, settings));
-  const assignments = new ReplicaAssignments(world.clock, controller);
+  const assignments = new ReplicaAssignments(world.clock, controller, (message) => directoriesLog(options).warn(message));
   const partitions = partitionsOf(options, { directories, controller, assignments, configs }, node.replication);
   undo.push(() => partitions.stop());
   const affected = { directories, partitions, controller, assignments, configs };

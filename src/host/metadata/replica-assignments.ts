@@ -1,5 +1,6 @@
 /** Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in Kafka's AssignmentsManager. */
 import { getOrAdd } from '../../basics/map-entries.ts';
+import { counted } from '../../basics/plural.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -12,13 +13,15 @@ type Decider = Controller & Pick<Metadata, 'isClosed' | 'nodeId'>;
 export class ReplicaAssignments {
   readonly #clock: Pick<Clock, 'endOfTurn'>;
   readonly #controller: Decider;
+  readonly #warn: (message: string) => void;
   #waiting = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
   #sending: Promise<void> = Promise.resolve();
   #isSending = false;
 
-  constructor(clock: Pick<Clock, 'endOfTurn'>, controller: Decider) {
+  constructor(clock: Pick<Clock, 'endOfTurn'>, controller: Decider, warn: (message: string) => void) {
     this.#clock = clock;
     this.#controller = controller;
+    this.#warn = warn;
   }
 
   /**
@@ -61,6 +64,9 @@ export class ReplicaAssignments {
       // A failed or stopped metadata log is reported elsewhere.
       if (this.#controller.isClosed) return;
       if (!(error instanceof ControllerUnavailable)) throw error;
+      this.#warn(
+        `the directories of ${counted(sent.length, 'replica')} are not recorded yet, and are sent again: ${error.message}`,
+      );
       errors = sent.map(() => error.error);
       for (const [key, { assignment }] of sent) getOrAdd(this.#waiting, key, () => ({ assignment, callbacks: [] }));
     } finally {

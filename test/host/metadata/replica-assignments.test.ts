@@ -24,13 +24,14 @@ function started(answer: (asked: Asked) => Promise<readonly number[]>) {
     },
   };
   const clock = { endOfTurn: (run: () => void) => void ends.push(run) };
-  const assignments = new ReplicaAssignments(clock, controller as unknown as MetadataLog);
+  const warnings: string[] = [];
+  const assignments = new ReplicaAssignments(clock, controller as unknown as MetadataLog, (line) => warnings.push(line));
   const assign = (partitionIndex: number, directoryId: string) =>
     assignments.assign({ topicId: 'topic', partitionIndex, directoryId });
   const endTurn = (): void => {
     for (const run of ends.splice(0)) run();
   };
-  return { controller, asked, assignments, assign, endTurn };
+  return { controller, asked, assignments, assign, endTurn, warnings };
 }
 
 describe('directory assignments', () => {
@@ -55,7 +56,7 @@ describe('directory assignments', () => {
   });
 
   it('are sent again if no controller has responded, unless a later one has replaced them', async () => {
-    const { asked, assign, endTurn, assignments } = started(({ assignments: sent }) =>
+    const { asked, assign, endTurn, assignments, warnings } = started(({ assignments: sent }) =>
       asked.length === 1 ? Promise.reject(new ControllerUnavailable('no controller')) : Promise.resolve(sent.map(() => 0)),
     );
     const first = [assign(0, 'a'), assign(1, 'a')];
@@ -71,6 +72,7 @@ describe('directory assignments', () => {
       ['0a', '1a'],
       ['1b', '0a'],
     ]);
+    expect(warnings).to.deep.equal(['the directories of 2 replicas are not recorded yet, and are sent again: no controller']);
   });
 
   it('resolve with undefined after an unexpected error, which `settled` throws', async () => {
