@@ -50,7 +50,7 @@ describe('the control interface of a cluster', function () {
 
   it('answers a change of the metadata only when all brokers have it', async () => {
     const control = controlOf(() => cluster);
-    const [first, slow] = cluster.brokers.map(({ services }) => services);
+    const [first, slow] = cluster.brokers.map(({ services }) => services) as [Services, Services];
     const changes = [
       ['POST', 'topics', { name: 'late' }, ({ image }) => image.topicsByName.has('late')],
       ['POST', 'topics/late/partitions', { count: 2 }, ({ image }) => image.partition('late', 1) !== undefined],
@@ -58,9 +58,9 @@ describe('the control interface of a cluster', function () {
       ['PUT', 'users', { name: 'alice', password: 'secret' }, ({ image }) => image.scramCredentials.size === 1],
     ] satisfies [Parameters<typeof control.ask>[0], string, unknown, (services: Services) => boolean][];
     for (const [method, path, body, isKnownTo] of changes) {
-      const answered = control.ask(method, path, body).then(() => isKnownTo(slow!));
-      await (slow!.controller as RemoteController).hold(async () => {
-        await eventually(async () => first!, isKnownTo);
+      const answered = control.ask(method, path, body).then(() => isKnownTo(slow));
+      await (slow.controller as RemoteController).hold(async () => {
+        await eventually(async () => first, isKnownTo);
         await control.ask('GET', 'topic-names');
       });
       expect(await answered, `${method} ${path}`).to.equal(true);

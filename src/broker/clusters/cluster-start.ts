@@ -150,10 +150,11 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
   const { certificates } = security ?? {};
   const parts = { controllers, brokers, faults, virtual, time, certificates, sources, dataDir, files, clock, remove };
   const cluster = new RunningCluster(parts);
+  const log = shared.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line));
   try {
     if (control !== undefined)
       cluster.control = await openControl(control, {
-        log: shared.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
+        log,
         random,
         isCluster: true,
         cluster,
@@ -165,7 +166,8 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
     const { topics } = shared;
     await cluster.within(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.known(name);
-    await cluster.replicated();
+    if (!(await cluster.replicated()))
+      log.warn(`some replicas are not in sync after ${REPLICATION_MS} ms; until they are, reads may lack the newest records`);
     cluster.registry = await openClusterRegistry(shared, brokers);
     await cluster.registerSchemas();
     return cluster;
@@ -380,12 +382,19 @@ export class RunningCluster implements Restorable {
     while (!this.#isKnown(topic)) await this.#pause();
   }
 
-  /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
-  async replicated(): Promise<void> {
+  /**
+   * After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. Returns
+   * false if that takes too long.
+   */
+  async replicated(): Promise<boolean> {
     const { clock, brokers } = this.parts;
     const deadline = clock.monotonic() + REPLICATION_MS;
     const ids = brokers.map(({ id }) => id);
-    while (brokers.some((broker) => isReplicating(broker, ids)) && clock.monotonic() < deadline) await this.#pause();
+    while (brokers.some((broker) => isReplicating(broker, ids))) {
+      if (clock.monotonic() >= deadline) return false;
+      await this.#pause();
+    }
+    return true;
   }
 
   #pause(): Promise<unknown> {

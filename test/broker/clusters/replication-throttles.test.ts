@@ -25,9 +25,7 @@ describe('A replication throttle', function () {
   let cluster: Cluster;
 
   beforeEach(async () => {
-    // A follower may learn of a new leader before the leader itself does. The follower then backs off, so the backoff is short
-    // here.
-    cluster = await Cluster.start({ brokers: 2, clock: 'virtual', settings: { 'replica.fetch.backoff.ms': 10 } });
+    cluster = await Cluster.start({ brokers: 2, clock: 'virtual' });
     const assignments = [{ partitionIndex: 0, brokerIds: [LEADER] }];
     const topics = [{ name: 'orders', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
     assert.equal((await ask(LEADER, 'createTopics', { topics, timeoutMs: 5000 }, 7)).topics[0]?.errorCode, ErrorCode.NONE);

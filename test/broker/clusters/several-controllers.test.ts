@@ -159,6 +159,25 @@ describe('a cluster with three controllers', function () {
     }
   });
 
+  it('warns if it starts with a replica that does not catch up', async () => {
+    const settings = { 'replica.fetch.max.bytes': 1 };
+    const options = { ...THREE, brokers: 2, dataDir, settings, clock: 'virtual' } as const;
+    {
+      await using cluster = await Cluster.start(options);
+      const change = (of: string, set: object) => controlOf(() => cluster).ask('PUT', `settings?${of}`, { set });
+      await change('kind=topics&name=orders', { 'follower.replication.throttled.replicas': '*' });
+      await change('kind=brokers&name=2', { 'follower.replication.throttled.rate': '1' });
+      await cluster.brokers[1]?.stop();
+      for (const value of ['first', 'second', 'third']) await produce(cluster, value.repeat(100));
+    }
+    const warnings: string[] = [];
+    await using cluster = await Cluster.start({ ...options, log: { ...log, warn: (line) => warnings.push(line) } });
+    assert.deepEqual(cluster.partition('orders', 0).isr, [1]);
+    assert.ok(
+      warnings.includes('some replicas are not in sync after 5000 ms; until they are, reads may lack the newest records'),
+    );
+  });
+
   it('refuses the directory of a cluster with one controller, and invalid numbers', async () => {
     await (await Cluster.start({ brokers: 1, dataDir })).stop();
     await assert.rejects(Cluster.start({ ...THREE, dataDir }), /holds a cluster with 1 controller, not with 3/);
