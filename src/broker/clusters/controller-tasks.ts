@@ -6,15 +6,13 @@ import type { StorageOptions } from './cluster-node.ts';
 /** The tasks run whenever this node is the active controller. */
 export function runControllerTasks({ settings, world: { clock }, loggers }: StorageOptions, controller: MetadataLog): void {
   const log = loggers.of('kafka.network.SocketServer');
-  const every = (intervalMs: number, run: (lateMs: number) => Promise<unknown>): void =>
+  const every = (intervalMs: number, run: () => Promise<unknown>): void =>
     controller.whileActive(() => repeat(clock, intervalMs, run));
-  const sessionMs = settings.int('broker.session.timeout.ms');
   // Checks twice per heartbeat interval, so that a broker is fenced soon after its session has expired.
-  every(Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2), async (lateMs) => {
-    // If the controller itself has stalled, it first processes the heartbeats that have arrived meanwhile.
-    if (lateMs > sessionMs / 4) return;
+  const intervalMs = Math.max(1, settings.int('broker.heartbeat.interval.ms') / 2);
+  every(intervalMs, async () => {
     for (;;) {
-      const { fenced: brokerId } = await controller.submit('fenceStaleBroker', null);
+      const { fenced: brokerId } = await controller.submit('fenceStaleBroker', { intervalMs });
       if (brokerId === undefined) return;
       log.warn(
         `broker ${brokerId} has sent no heartbeat for its session timeout and is fenced: other brokers lead its partitions`,
@@ -27,13 +25,12 @@ export function runControllerTasks({ settings, world: { clock }, loggers }: Stor
 }
 
 /** Repeats `run` until the returned function is called, or until `run` rejects because the controller is no longer active. */
-function repeat(clock: Clock, intervalMs: number, run: (lateMs: number) => Promise<unknown>): () => void {
+function repeat(clock: Clock, intervalMs: number, run: () => Promise<unknown>): () => void {
   let timer: Timer | undefined;
   let isStopped = false;
   const wait = (): void => {
     if (isStopped) return;
-    const dueMs = clock.monotonic() + intervalMs;
-    timer = clock.after(intervalMs, () => void run(clock.monotonic() - dueMs).then(wait, () => undefined));
+    timer = clock.after(intervalMs, () => void run().then(wait, () => undefined));
   };
   wait();
   return () => {

@@ -97,9 +97,13 @@ function recordsFor(next: State, { id: brokerId, epoch, inControlledShutdown }: 
 
 /**
  * Fences the broker that has been silent for longest, if its session has expired. Fences only one broker per call, so that the
- * decision on the next broker includes the new leaders.
+ * decision on the next broker includes the new leaders. `intervalMs`: how often the controller makes this call.
  */
-export function fenceStaleBroker(_request: null, around: Surroundings): Decision<{ readonly fenced: number | undefined }> {
+export function fenceStaleBroker(
+  { intervalMs }: { readonly intervalMs: number },
+  around: Surroundings,
+): Decision<{ readonly fenced: number | undefined }> {
+  around.sessions.excuseStall(around.monotonicMs, intervalMs);
   const oldest = around.sessions.oldest(around.image);
   if (oldest === undefined || oldest.expiresAtMs >= around.monotonicMs) return { records: [], reply: { fenced: undefined } };
   const { brokerId } = oldest;

@@ -18,6 +18,7 @@ interface Session {
 export class BrokerSessions {
   readonly timeoutMs: number;
   readonly #sessions = new Map<number, Session>();
+  #nextCheckMs = Number.POSITIVE_INFINITY;
 
   constructor(timeoutMs: number) {
     this.timeoutMs = timeoutMs;
@@ -44,6 +45,17 @@ export class BrokerSessions {
     }
     session.lastContactMs = nowMs;
     session.metadataOffset = metadataOffset;
+  }
+
+  /**
+   * Call this with each periodic check. If the check is late, the controller was suspended, or busy with a large operation or a
+   * slow disk. Heartbeats had to wait too, so the sessions are extended by that time.
+   */
+  excuseStall(nowMs: number, intervalMs: number): void {
+    const lateMs = nowMs - this.#nextCheckMs;
+    this.#nextCheckMs = nowMs + intervalMs;
+    if (lateMs <= this.timeoutMs / 4) return;
+    for (const session of this.#sessions.values()) session.lastContactMs = Math.min(nowMs, session.lastContactMs + lateMs);
   }
 
   registeredOffset(brokerId: number): number {

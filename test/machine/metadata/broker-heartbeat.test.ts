@@ -117,11 +117,22 @@ describe('A broker on another node', () => {
     cluster.create('t', { assignments: { 0: [2, 3, 1] } });
     cluster.elapsedMs = SESSION_MS;
     beat(cluster, 3);
-    expect(cluster.perform('fenceStaleBroker', null).fenced).to.equal(undefined);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(undefined);
     cluster.elapsedMs = SESSION_MS + 1;
-    expect(cluster.perform('fenceStaleBroker', null).fenced).to.equal(2);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(2);
     expect(cluster.image.partition('t', 0)).to.deep.include({ leader: 3, isr: [3, 1] });
-    expect(cluster.perform('fenceStaleBroker', null).fenced).to.equal(undefined);
+    expect(cluster.perform('fenceStaleBroker', { intervalMs: 1 }).fenced).to.equal(undefined);
+  });
+
+  it('keeps its session while the controller is stalled, and loses it if it stays silent afterwards', () => {
+    const cluster = three();
+    const fencedAt = (elapsedMs: number) => {
+      cluster.elapsedMs = elapsedMs;
+      return cluster.perform('fenceStaleBroker', { intervalMs: SESSION_MS / 2 }).fenced;
+    };
+    const stalledMs = 3 * SESSION_MS;
+    const times = [0, stalledMs + SESSION_MS / 2, stalledMs + SESSION_MS, stalledMs + SESSION_MS + 1];
+    expect(times.map((ms) => fencedAt(ms) !== undefined)).to.deep.equal([false, false, false, true]);
   });
 
   it('shuts down once other brokers lead its partitions and all brokers know the new leaders', () => {
