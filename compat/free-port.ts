@@ -1,9 +1,12 @@
 /** Finds free ports for brokers. */
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-/** The ports that were already returned. A port stays free until a broker uses it, so it must not be returned twice. */
-const given = new Set<number>();
+const HOST = '127.0.0.1';
+/** The product chooses its own ports from 20,000 upwards. */
+const LOWEST_PORT = 10_000;
+const PORTS = 10_000;
 
 /**
  * Returns a port outside of the range that the system uses for outgoing connections. Otherwise, a client that tries to reconnect
@@ -11,18 +14,32 @@ const given = new Set<number>();
  */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {
-    const port = 10_000 + Math.floor(Math.random() * 20_000);
-    const server = createServer();
-    const isFree = await new Promise<boolean>((resolve) => {
-      server.once('error', () => resolve(false));
-      server.listen(port, '127.0.0.1', () => resolve(true));
-    });
-    if (!isFree) continue;
-    server.close();
-    await once(server, 'close');
-    if (given.has(port)) continue;
-    given.add(port);
-    return port;
+    const port = LOWEST_PORT + Math.floor(Math.random() * PORTS);
+    if ((await reserve(port)) && (await isFree(port))) return port;
   }
   throw new Error('no port is free');
 }
+
+/**
+ * A port is free until a broker uses it, and while the broker restarts. So this process keeps the UDP port of the same number
+ * until it ends, and no test in any process gets the port again.
+ */
+async function reserve(port: number): Promise<boolean> {
+  const socket = createSocket('udp4').unref();
+  const isBound = await hasSucceeded(once(socket.bind(port, HOST), 'listening'));
+  if (!isBound) socket.close();
+  return isBound;
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = createServer();
+  const isBound = await hasSucceeded(once(server.listen(port, HOST), 'listening'));
+  if (isBound) await once(server.close(), 'close');
+  return isBound;
+}
+
+const hasSucceeded = (attempt: Promise<unknown>): Promise<boolean> =>
+  attempt.then(
+    () => true,
+    () => false,
+  );
