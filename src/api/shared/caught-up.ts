@@ -1,6 +1,6 @@
 /**
- * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface promises this. So do brokers with
- * ZooKeeper, which read and write configs, ACLs and quotas there.
+ * Waits until a broker's copy of the metadata has all acknowledged changes. The control interface promises this. So do brokers
+ * with ZooKeeper, which read and write configs, ACLs and quotas there.
  */
 import type { Services } from '../context.ts';
 
