@@ -8,6 +8,8 @@ import { discard, restart } from './segment-keeper.ts';
 
 export async function truncateTo(log: LogParts, offset: number): Promise<void> {
   const { writer, segments, leaderEpochs } = log;
+  const last = offset < writer.queuedOffset ? segments.floor(offset) : undefined;
+  if (last?.isShared === true) await last.unshare();
   if (offset >= writer.queuedOffset) {
     leaderEpochs.truncateFromEnd(writer.queuedOffset);
     leaderEpochs.save();

@@ -272,6 +272,7 @@ async function recoverSegment(o: Recovery, segment: Segment): Promise<boolean> {
   }
   const validBytes = placement.end();
   const truncated = validBytes < segment.size;
+  if (truncated && segment.isShared) await segment.unshare();
   if (truncated) segment.handles.file(segment.path).truncate(validBytes);
   segment.size = validBytes;
   const isActive = segment === o.segments.active;

@@ -12,6 +12,7 @@ import { endOfFile, endOfWhole, type FileEnd, findBatch, holdsOffset, isBatchFor
 import { CorruptBatch } from './corrupt-batch.ts';
 import type { FileHandles } from './file-handles.ts';
 import type { OffsetEntry } from './offset-index.ts';
+import { copyPart } from './opened-file.ts';
 import { INDEX_SUFFIXES, SegmentIndexes } from './segment-indexes.ts';
 import { DELETED_SUFFIX, LOG_SUFFIX, OFFSET_INDEX_SUFFIX, paddedOffset, TIME_INDEX_SUFFIX } from './segment-names.ts';
 
@@ -262,6 +263,24 @@ export class Segment {
     // Concurrent syncs share the file system's journal writes.
     await Promise.all([records, withIndexes ? this.indexes.sync(this.handles) : undefined]);
     if (!withIndexes) await this.indexes.syncAborted();
+  }
+
+  /** Whether a snapshot or a fork has a hard link to the log file. Such a file must not change. */
+  get isShared(): boolean {
+    return (this.files.stat(this.path)?.links ?? 1) > 1;
+  }
+
+  /** Replaces a shared log file with a copy. The copy has a name that is deleted after a crash. */
+  async unshare(): Promise<void> {
+    const { files, handles, path } = this;
+    const copy = `${path}.copy${DELETED_SUFFIX}`;
+    files.remove(copy);
+    await handles.borrow(path, (file) => copyPart(files, file, 0, file.size(), copy, true));
+    // Retention may have deleted the segment meanwhile.
+    if (this.path !== path) return files.remove(copy);
+    handles.release(path);
+    files.rename(copy, path);
+    await files.syncDirectory(path.slice(0, path.lastIndexOf('/')));
   }
 
   /** Removes the batch that contains `offset`, and all later batches. */

@@ -55,6 +55,8 @@ export interface FileStat {
   readonly directory: boolean;
   readonly modifiedMs: number;
   readonly inode: number;
+  /** The number of hard links. Default: 1. */
+  readonly links?: number;
 }
 
 export interface OpenFile {

@@ -339,7 +339,9 @@ export class NodeFiles implements Files {
 
   stat(path: string): FileStat | undefined {
     const stat = attempt('stat', path, () => fs.statSync(path, { throwIfNoEntry: false }));
-    return stat && { size: stat.size, directory: stat.isDirectory(), modifiedMs: stat.mtimeMs, inode: stat.ino };
+    return (
+      stat && { size: stat.size, directory: stat.isDirectory(), modifiedMs: stat.mtimeMs, inode: stat.ino, links: stat.nlink }
+    );
   }
 
   realPath(path: string): string {

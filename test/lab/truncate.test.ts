@@ -54,6 +54,29 @@ describe('a truncated partition', function () {
     await Promise.all([member.stop(), producer.disconnect(), other.disconnect()]);
   });
 
+  it('leaves snapshots and forks as they are, although they share its closed segments', async () => {
+    await using broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    const write = async (to: Broker, letters: string): Promise<void> => {
+      const producer = client(to.bootstrapServers).producer();
+      await producer.connect();
+      for (const letter of letters) await producer.send({ topic: 'orders', messages: [{ value: letter.repeat(400_000) }] });
+      await producer.disconnect();
+    };
+    const lettersOf = async (of: Broker) => (await of.messages('orders')).map(({ value }) => value?.[0]).join('');
+    await write(broker, 'aaaa');
+    await broker.snapshot('one');
+    await using fork = await broker.fork();
+    await fork.truncate('orders', 0, 1);
+    await write(fork, 'fff');
+    expect([await lettersOf(broker), await lettersOf(fork)]).to.deep.equal(['aaaa', 'afff']);
+    await broker.truncate('orders', 0, 2);
+    await write(broker, 'bb');
+    await broker.restart();
+    expect([await lettersOf(broker), await lettersOf(fork)]).to.deep.equal(['aabb', 'afff']);
+    await broker.restore('one');
+    expect(await lettersOf(broker)).to.equal('aaaa');
+  });
+
   it('loses them on all replicas of a cluster', async () => {
     await using cluster = await Cluster.start({ brokers: 2, topics: { orders: { partitions: 1, replicas: 2 } } });
     const kafka = client(...cluster.bootstrapServers.split(','));
