@@ -65,7 +65,7 @@ async function answered(request: HttpRequest, options: ControlOptions, served: S
     return await answerTo(request, options, served);
   } catch (error) {
     const { code, message, brokers } = failureOf(error);
-    if (code === 'failed') options.log('a request to the control interface failed', { error });
+    if (code === 'failed' && !request.signal.aborted) options.log('a request to the control interface failed', { error });
     const asks = code === 'unauthorized' ? { 'www-authenticate': 'Bearer' } : {};
     return json(FAILURES[code].status, { error: { code, message }, brokers }, asks);
   }
