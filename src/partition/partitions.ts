@@ -111,6 +111,8 @@ export class Partitions {
    * the new topic, like producers that send names. Otherwise, they would wait for `retry.backoff.ms` after each reset.
    */
   newIds: ReadonlyMap<string, string> = new Map();
+  /** Produce requests that have begun, and wait for a worker thread or for another turn of the event loop. */
+  readonly delayedAppends = new Set<Promise<unknown>>();
 
   findById(topicId: string, index: number): Partition | undefined {
     return this.#byId.get(topicId)?.[index];

@@ -2,6 +2,7 @@
 import { connect } from 'node:net';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
+import { holdRequests } from '../../src/lab/snapshots/holding.ts';
 import { CODEC_NAMES, type CompressionCodec, GZIP, LZ4, prepareToCompress, ZSTD } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ProduceRequestDraft } from '../../src/wire/generated/produce.ts';
@@ -126,6 +127,18 @@ describe('large batches', () => {
     held.resume();
     expect(await producing).to.deep.equal([1, 2, 3, 3, 4]);
     expect(await stored()).to.equal('oLaLb');
+  });
+
+  it('are appended before a reset or a snapshot begins, if they have arrived before', async () => {
+    const holding = threads.holdNext();
+    const produced = produce([requestOf(expanding())]);
+    const held = await holding;
+    const { ready, release } = holdRequests((await broker.laboratory).running, false);
+    const endOffset = ready.then(() => broker.services.partitions.find(topic, 0)?.log.logEndOffset);
+    await new Promise(setImmediate);
+    held.resume();
+    expect(await endOffset.finally(release)).to.equal(1);
+    expect(await produced).to.deep.equal([0]);
   });
 
   it('keep their place in a request with small and invalid ones', async () => {

@@ -2,6 +2,7 @@
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestHead } from '../../wire/header.ts';
+import { giveWay } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { requestOf } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
@@ -19,7 +20,7 @@ export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold 
   const { layer, open } = gate(isOfFollower);
   const remove = running.intercept(layer);
   const endings = [open, remove];
-  const ready = Promise.all(Array.from(running.services.partitions.all(), written)).then(() => {
+  const ready = allWritten(running).then(() => {
     if (isReplaced) endings.push(rememberIds(running));
   });
   return {
@@ -33,6 +34,15 @@ export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold 
 /** Requests of followers are not held, because records that coordinators write during the change have to be replicated. */
 const isOfFollower = (head: RequestHead): boolean =>
   (head.served.name === 'fetch' || head.served.name === 'offsetForLeaderEpoch') && isOfBroker(head, requestOf(head));
+
+async function allWritten({ services: { partitions, clock } }: RunningBroker): Promise<void> {
+  while (partitions.delayedAppends.size > 0) {
+    await Promise.allSettled(partitions.delayedAppends);
+    // The next request of the same connection may be delayed, too.
+    await giveWay(clock);
+  }
+  await Promise.all(Array.from(partitions.all(), written));
+}
 
 /** Producers get the response to their last write before the partition is deleted. */
 const written = (partition: Partition): Promise<void> =>
