@@ -14,6 +14,8 @@ const LIMITS = {
   maxHeaderSize: 16 * 1024,
   headersTimeout: 10_000,
   requestTimeout: 60_000,
+  // Clients reuse connections after a pause, and fail if they are closed at that moment.
+  keepAliveTimeout: 60_000,
   connectionsCheckingInterval: 2000,
 };
 
@@ -21,10 +23,10 @@ export class HttpServing {
   private readonly server: Server;
   private readonly tls: HttpTls | undefined;
 
-  constructor(handle: HttpHandler, keepAliveTimeout: number, tls?: HttpTls) {
+  constructor(handle: HttpHandler, tls?: HttpTls) {
     this.tls = tls;
     const answer = (request: IncomingMessage, response: ServerResponse): void => void serve(handle, request, response, tls);
-    this.server = createServer({ ...LIMITS, keepAliveTimeout }, answer);
+    this.server = createServer(LIMITS, answer);
     // For a large body, clients wait for "100 Continue", which is sent only if the handler reads the body.
     this.server.on('checkContinue', answer);
     // This event starts the timeout checks. A server that has no listening socket of its own never emits the event itself.

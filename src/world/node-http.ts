@@ -10,16 +10,12 @@ import type { HttpServing } from './node-http-serving.ts';
 import { listenOn } from './node-listening.ts';
 
 export interface HttpOptions {
-  readonly maxConnections?: number;
-  /** How long an unused connection stays open. */
-  readonly keepAliveMs?: number;
   /** If it is set, connections use TLS. Called with the first connection. */
   readonly tls?: (() => Promise<TlsListener>) | undefined;
 }
 
-/** This is enough for people and tests. More connections indicate a mistake. */
-const MAX_CONNECTIONS = 256;
-const KEEP_ALIVE_MS = 5000;
+/** Each client may keep several connections. */
+const MAX_CONNECTIONS = 4096;
 
 /**
  * Listens on `host` and `port`, which work as in `Network.listen`. `load` runs with the first connection, so an unused interface
@@ -29,13 +25,13 @@ export async function listenHttp(
   host: string,
   port: number,
   load: () => Promise<HttpHandler>,
-  { maxConnections = MAX_CONNECTIONS, keepAliveMs = KEEP_ALIVE_MS, tls }: HttpOptions = {},
+  { tls }: HttpOptions = {},
 ): Promise<ListeningSocket> {
   const serving = async (): Promise<HttpServing> => {
     const { HttpServing: Serving } = await import('./node-http-serving.ts');
     const secured = await tls?.();
     const encrypted = secured && new (await import('./node-http-tls.ts')).HttpTls(secured);
-    return new Serving(await load(), keepAliveMs, encrypted);
+    return new Serving(await load(), encrypted);
   };
   let loading: Promise<HttpServing> | undefined;
   const accept = async (socket: Socket): Promise<void> => {
@@ -55,7 +51,7 @@ export async function listenHttp(
   };
   const open = (address: string, wanted: number): Promise<ListeningSocket> => {
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => void accept(socket));
-    server.maxConnections = maxConnections;
+    server.maxConnections = MAX_CONNECTIONS;
     return listenOn(server, address, wanted);
   };
   const addresses = isEveryAddress(host) ? EVERY_ADDRESS : await addressesOf(host);

@@ -9,6 +9,13 @@ describe('HTTP server', () => {
     await listening.close();
   });
 
+  it('keeps unused connections open for a minute', async () => {
+    const listening = await listenHttp('localhost', 0, async () => async () => ({ status: 200, headers: {}, body: '' }));
+    const { headers } = await fetch(`http://localhost:${listening.port}/`);
+    await listening.close();
+    expect(headers.get('keep-alive')).to.equal('timeout=60');
+  });
+
   it('keeps its code and its connections if one connection gets no certificate', async () => {
     let loaded = 0;
     const load = () => {

@@ -21,18 +21,13 @@ export interface RegistryServer {
   close(): Promise<void>;
 }
 
-/** Each client of the registry may keep several connections. */
-const MAX_CONNECTIONS = 4096;
-/** Clients reuse connections after a pause, and fail if they are closed at that moment. */
-const KEEP_ALIVE_MS = 60_000;
-
 /** Throws SettingsError if the port cannot be opened. */
 export async function openRegistryServer(
   { port, host, tls }: RegistryServerConfig,
   load: () => Promise<HttpHandler>,
 ): Promise<RegistryServer> {
   try {
-    const listening = await listenHttp(host, port, load, { maxConnections: MAX_CONNECTIONS, keepAliveMs: KEEP_ALIVE_MS, tls });
+    const listening = await listenHttp(host, port, load, { tls });
     const name = isEveryAddress(host) ? 'localhost' : hostInAddress(host);
     return { url: `${tls === undefined ? 'http' : 'https'}://${name}:${listening.port}`, close: () => listening.close() };
   } catch (error) {
