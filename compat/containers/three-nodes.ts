@@ -1,7 +1,11 @@
 /** Tests that the Compose files with three combined nodes survive the loss of any one node. */
-import { strictEqual } from 'node:assert/strict';
+import { deepStrictEqual, strictEqual } from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Admin } from '../quorum/admin.ts';
 import { type KillableBrokers, Ledger } from '../quorum/ledger.ts';
-import { docker, withCompose } from './docker.ts';
+import { docker, run, withCompose } from './docker.ts';
 
 /** The published port for each node id. */
 const APACHE = { 1: 29_092, 2: 39_092, 3: 49_092 };
@@ -11,9 +15,9 @@ const PORTS: Readonly<Record<string, Readonly<Record<number, number>>>> = {
   'others/bitnami-cluster.yaml': { 0: 27_100, 1: 27_101, 2: 27_102 },
 };
 
-async function survives(ports: Readonly<Record<number, number>>): Promise<void> {
+function containersOf(ports: Readonly<Record<number, number>>): KillableBrokers {
   const addressOf = (id: number) => ({ host: '127.0.0.1', port: ports[id] ?? 0 });
-  const containers: KillableBrokers = {
+  return {
     brokerIds: Object.keys(ports).map(Number),
     addressOf,
     reach: ({ nodeId }) => addressOf(nodeId),
@@ -24,6 +28,9 @@ async function survives(ports: Readonly<Record<number, number>>): Promise<void> 
       await docker('start', `kafka-${id}`);
     },
   };
+}
+
+async function survives(containers: KillableBrokers): Promise<void> {
   const ledger = new Ledger(containers);
   try {
     await ledger.open();
@@ -35,12 +42,50 @@ async function survives(ports: Readonly<Record<number, number>>): Promise<void> 
   }
 }
 
-export const threeNodes = (image: string): readonly (readonly [name: string, test: () => Promise<void>])[] =>
-  Object.entries(PORTS).map(([file, ports]) => [
-    `Compose, each of three nodes is killed, ${file}`,
+/** test/broker/clusters/stored-voters.test.ts describes these directories. */
+async function startOnApacheData(containers: KillableBrokers): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-volumes-'));
+  try {
+    await run('tar', ['xzf', 'test/fixtures/voters-apache-kafka.tar.gz', '-C', folder, '--strip-components=1']);
+    // Docker gives copied files to root.
+    await run('chmod', ['-R', 'a+rwX', folder]);
+    for (const id of containers.brokerIds) await docker('cp', `${folder}/node-${id}/.`, `kafka-${id}:/tmp/kraft-combined-logs`);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  for (const id of containers.brokerIds) await containers.start(id);
+}
+
+async function hasApacheData(containers: KillableBrokers): Promise<void> {
+  const admin = new Admin(containers);
+  try {
+    deepStrictEqual(await admin.read({ topic: 'late', index: 0 }), ['last word']);
+    for (const index of [0, 1, 2])
+      deepStrictEqual(await admin.read({ topic: 'orders', index }), [`order ${index}`, `order ${index + 3}`]);
+  } finally {
+    admin.close();
+  }
+}
+
+type Check = readonly [name: string, test: () => Promise<void>];
+
+export const threeNodes = (image: string): readonly Check[] => [
+  ...Object.entries(PORTS).map(
+    ([file, ports]): Check => [
+      `Compose, each of three nodes is killed, ${file}`,
+      () =>
+        withCompose(image, file, async (compose) => {
+          await compose('up', '--detach');
+          await survives(containersOf(ports));
+        }),
+    ],
+  ),
+  [
+    'Compose, each of three nodes is killed, on directories of Apache Kafka',
     () =>
-      withCompose(image, file, async (compose) => {
-        await compose('up', '--detach');
-        await survives(ports);
+      withCompose(image, 'compose/apache-combined.yaml', async (compose) => {
+        await compose('up', '--no-start');
+        for (const step of [startOnApacheData, survives, hasApacheData]) await step(containersOf(APACHE));
       }),
-  ]);
+  ],
+];
