@@ -62,3 +62,5 @@ input.on('close', () => {
   all.abort();
 });
 await Promise.all(roles);
+// After failures, kafkajs may keep the process alive although both of its clients have disconnected.
+process.stdout.write('', () => process.exit());
