@@ -25,6 +25,7 @@ export class BrokerSessions {
   }
 
   start(image: MetadataImage, nowMs: number): void {
+    this.#nextCheckMs = nowMs;
     for (const { id, fenced } of image.brokers.values()) if (!fenced) this.touch(id, -1, nowMs);
   }
 
