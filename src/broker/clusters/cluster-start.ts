@@ -71,6 +71,7 @@ const SESSION_MS = 1000;
 const HOST = '127.0.0.1';
 const LOOKS_AGAIN_MS = 1;
 const REPLICATION_MS = 5000;
+const NOT_IN_SYNC = `some replicas are not in sync after ${REPLICATION_MS} ms; until they are, reads may lack the newest records`;
 /** Suffix of the snapshot folder, which is next to the cluster's directory. */
 const SNAPSHOTS = '.snapshots';
 
@@ -150,11 +151,10 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
   const { certificates } = security ?? {};
   const parts = { controllers, brokers, faults, virtual, time, certificates, sources, dataDir, files, clock, remove };
   const cluster = new RunningCluster(parts);
-  const log = shared.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line));
   try {
     if (control !== undefined)
       cluster.control = await openControl(control, {
-        log,
+        log: shared.log ?? createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
         random,
         isCluster: true,
         cluster,
@@ -166,8 +166,7 @@ async function startFrom(sources: ClusterSources): Promise<RunningCluster> {
     const { topics } = shared;
     await cluster.within(createTopics(cluster.services.controller, topics));
     for (const { name } of topics) await cluster.known(name);
-    if (!(await cluster.replicated()))
-      log.warn(`some replicas are not in sync after ${REPLICATION_MS} ms; until they are, reads may lack the newest records`);
+    await cluster.replicated();
     cluster.registry = await openClusterRegistry(shared, brokers);
     await cluster.registerSchemas();
     return cluster;
@@ -382,19 +381,15 @@ export class RunningCluster implements Restorable {
     while (!this.#isKnown(topic)) await this.#pause();
   }
 
-  /**
-   * After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. Returns
-   * false if that takes too long.
-   */
-  async replicated(): Promise<boolean> {
+  /** After a restart, a leader shows its newest records and accepts new ones only when its followers are in sync again. */
+  async replicated(): Promise<void> {
     const { clock, brokers } = this.parts;
     const deadline = clock.monotonic() + REPLICATION_MS;
     const ids = brokers.map(({ id }) => id);
     while (brokers.some((broker) => isReplicating(broker, ids))) {
-      if (clock.monotonic() >= deadline) return false;
+      if (clock.monotonic() >= deadline) return this.services.loggers.of('kafka.server.BrokerServer').warn(NOT_IN_SYNC);
       await this.#pause();
     }
-    return true;
   }
 
   #pause(): Promise<unknown> {
