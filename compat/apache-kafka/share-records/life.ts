@@ -3,19 +3,22 @@ import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { type Address, PlainClient } from '../../../test/support/plain-client.ts';
+import { until } from '../../until.ts';
 import { coordinated, produce, settled } from '../graduation/calls.ts';
 import { ACCEPT, CLIENT, GAP, REJECT, RELEASE, RENEW, ShareMember, type Topic } from './member.ts';
 import { awaitCoordinators, configure, createTopic } from './requests.ts';
 
 const GROUP = 'workers';
 const RECORDS = 10;
+/** While a group still refers to a deleted topic, Apache Kafka retries reading its state with pauses of up to 30 s. */
+const PATIENCE_MS = 90_000;
 
 /**
  * Members never share a topic with several partitions, because Apache Kafka's assignment would then depend on the order of a hash
  * table.
  */
 export async function liveAndDie(to: Address): Promise<void> {
-  const client = new PlainClient(to);
+  const client = new PlainClient(to, PATIENCE_MS);
   await configure(client, ConfigResourceType.GROUP, GROUP, { 'share.auto.offset.reset': 'earliest' });
   const [orders, bills, returns] = [
     await filled(client, 'orders', 1),
@@ -87,9 +90,9 @@ async function grown(client: PlainClient, topic: Topic, partitions: number): Pro
 /** Deletes a topic, and waits until the group no longer refers to it. */
 async function deleteTopic(client: PlainClient, { name }: Topic): Promise<void> {
   await client.call('deleteTopics', { topics: [{ name }], timeoutMs: 30_000 }, 6, CLIENT);
-  await settled(`the end of ${name}`, async () => {
+  await until(`the end of ${name}`, async () => {
     const { groups } = await client.call('describeShareGroupOffsets', { groups: [{ groupId: GROUP, topics: null }] }, 1, CLIENT);
-    return groups[0]?.errorCode === 0 && !groups[0].topics.some(({ topicName }) => topicName === name) ? 0 : 1;
+    return groups[0]?.errorCode === 0 && !groups[0].topics.some(({ topicName }) => topicName === name);
   });
 }
 
