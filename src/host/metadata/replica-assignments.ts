@@ -1,20 +1,23 @@
 /** Reports the directories of replicas (KIP-858). Assignments of one turn share a request, as in Kafka's AssignmentsManager. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { counted } from '../../basics/plural.ts';
+import { mustCatchUpFirst } from '../../machine/metadata/lost-replicas.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
-import type { ErrorCode } from '../../wire/generated/errors.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import { type Controller, ControllerUnavailable, type Metadata } from './controller.ts';
 
 type Callback = (error: ErrorCode | undefined) => void;
 
-type Decider = Controller & Pick<Metadata, 'isClosed' | 'nodeId'>;
+type Decider = Controller & Pick<Metadata, 'isClosed' | 'nodeId' | 'image' | 'onChange'>;
 
 export class ReplicaAssignments {
   readonly #clock: Pick<Clock, 'endOfTurn'>;
   readonly #controller: Decider;
   readonly #warn: (message: string) => void;
   #waiting = new Map<string, { readonly assignment: ReplicaAssignment; readonly callbacks: Callback[] }>();
+  /** Assignments of replicas that have lost their directory. Apache Kafka's controller would record them too early. */
+  readonly #held = new Map<string, ReplicaAssignment>();
   #sending: Promise<void> = Promise.resolve();
   #isSending = false;
 
@@ -22,6 +25,11 @@ export class ReplicaAssignments {
     this.#clock = clock;
     this.#controller = controller;
     this.#warn = warn;
+    // A replica is assigned again after each change of its partition, but not after the other replicas have lost their brokers.
+    controller.onChange((changes) => {
+      if (this.#held.size === 0 || !changes.some(({ kind }) => kind === 'brokerChanged')) return;
+      for (const assignment of [...this.#held.values()]) void this.assign(assignment);
+    });
   }
 
   /**
@@ -30,6 +38,13 @@ export class ReplicaAssignments {
    */
   assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined> {
     const key = `${assignment.topicId}-${assignment.partitionIndex}`;
+    const { image, nodeId } = this.#controller;
+    const partition = image.topicsById.get(assignment.topicId)?.partitions.get(assignment.partitionIndex);
+    this.#held.delete(key);
+    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId)) {
+      this.#held.set(key, assignment);
+      return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
+    }
     if (!this.#isSending) this.#sending = this.#sendAll();
     return new Promise((resolve) => {
       const callbacks = this.#waiting.get(key)?.callbacks ?? [];

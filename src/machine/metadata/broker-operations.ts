@@ -1,4 +1,5 @@
 /** Registration, fencing and unfencing of brokers (KIP-631). */
+import { directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { type FeatureRange, type ListenerEndpoint, featureRanges } from './broker-image.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -6,7 +7,7 @@ import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { NO_EVENT, partitionChanges } from './partition-change.ts';
 import { isElrEnabled, recordVersions } from './record-versions.ts';
-import { NO_LEADER } from './topic-image.ts';
+import { NO_LEADER, type PartitionImage } from './topic-image.ts';
 
 export interface BrokerRegistration {
   readonly brokerId: number;
@@ -50,19 +51,24 @@ export function registerBroker(request: BrokerRegistration, around: Surroundings
   };
   return {
     records: [
-      ...(amended === undefined ? afterShutdown(brokerId, clean, around) : []),
+      ...(amended === undefined ? afterShutdown(request, clean, around) : []),
       { kind: 'RegisterBrokerRecord', value, version },
     ],
     reply: { brokerEpoch },
   };
 }
 
-function afterShutdown(brokerId: number, clean: boolean, around: Surroundings): readonly MetadataRecordDraft[] {
-  if (clean || !isElrEnabled(around.image)) {
-    return partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, ({ isr }) => isr.includes(brokerId));
-  }
-  const event = { ...NO_EVENT, uncleanlyStopped: brokerId };
-  return partitionChanges(around, event, ({ isr, elr }) => isr.includes(brokerId) || elr.includes(brokerId));
+function afterShutdown({ brokerId, logDirs }: BrokerRegistration, clean: boolean, around: Surroundings): MetadataRecordDraft[] {
+  const hasElr = isElrEnabled(around.image);
+  // A broker with several directories can stop cleanly, and come back without one of them.
+  const mayLackRecords = (partition: PartitionImage): boolean =>
+    hasElr && (!clean || (partition.replicas.length > 1 && !isDirectoryOnline(directoryOf(partition, brokerId), logDirs)));
+  const isInSync = (one: PartitionImage): boolean => one.isr.includes(brokerId);
+  const isEligible = (one: PartitionImage): boolean => isInSync(one) || one.elr.includes(brokerId);
+  return [
+    ...partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, (one) => isInSync(one) && !mayLackRecords(one)),
+    ...partitionChanges(around, { ...NO_EVENT, uncleanlyStopped: brokerId }, (one) => isEligible(one) && mayLackRecords(one)),
+  ];
 }
 
 /** Unfences a registered broker, and elects it as leader of every leaderless partition for which it is eligible. */

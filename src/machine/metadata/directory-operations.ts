@@ -5,6 +5,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Decision, Surroundings } from './decision.ts';
+import { isLostReplica, mustCatchUpFirst } from './lost-replicas.ts';
 import { NO_EVENT, partitionChange, partitionChanges } from './partition-change.ts';
 import { hasDirectories, knowsCordons } from './record-versions.ts';
 import type { PartitionImage } from './topic-image.ts';
@@ -18,7 +19,8 @@ export interface ReplicaAssignment {
 
 /**
  * AssignReplicasToDirs: records the directories of the broker's replicas. Returns one error code per assignment, in the order of
- * the request. The code is UNSUPPORTED_VERSION if metadata.version does not record directories.
+ * the request. The code is UNSUPPORTED_VERSION if metadata.version does not record directories. It is REPLICA_NOT_AVAILABLE for a
+ * replica that has lost its directory and not caught up yet; Apache Kafka's brokers then repeat the assignment.
  */
 export function assignReplicasToDirs(
   request: { readonly brokerId: number; readonly assignments: readonly ReplicaAssignment[] },
@@ -37,9 +39,12 @@ export function assignReplicasToDirs(
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const { directoryId: directory } = assignment;
-    const record = partitionChange(around, topic, partition, { directory: { brokerId, id: directory } });
+    const isOnline = isDirectoryOnline(directory, broker.logDirs);
+    if (isOnline && mustCatchUpFirst(around.image, partition, brokerId)) return ErrorCode.REPLICA_NOT_AVAILABLE;
+    const isEmpty = isOnline && isLostReplica(around.image, partition, brokerId);
+    const record = partitionChange(around, topic, partition, { directory: { brokerId, id: directory, isEmpty } });
     if (record !== undefined) records.push(record);
-    if (!isDirectoryOnline(directory, broker.logDirs)) lost.add(partition);
+    if (!isOnline) lost.add(partition);
     return ErrorCode.NONE;
   });
   if (lost.size > 0) {

@@ -3,11 +3,12 @@
  * a leader or other replicas. The rules are in partition-change-rules.ts.
  */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { DIRECTORY_MIGRATING, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
+import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isActive } from './broker-image.ts';
 import { type ConfigLayers, configLayers } from '../../config/sources.ts';
 import type { Surroundings } from './decision.ts';
+import { hasKeptDirectory } from './lost-replicas.ts';
 import {
   changeOf,
   type ChangeRules,
@@ -78,8 +79,8 @@ interface Change {
   readonly to?: Partial<PartitionTarget>;
   /** If not set, the topic's configs decide whether the change may elect an unclean leader. */
   readonly election?: Election | undefined;
-  /** The log directory of one broker's replica. */
-  readonly directory?: { readonly brokerId: number; readonly id: string };
+  /** The log directory of one broker's replica. `isEmpty`: the directory replaces a lost one. */
+  readonly directory?: { readonly brokerId: number; readonly id: string; readonly isEmpty: boolean };
 }
 
 /** Undefined if nothing changes. */
@@ -90,8 +91,22 @@ export function partitionChange(
   { to, election, directory }: Change,
 ): MetadataRecordDraft | undefined {
   const rules = rulesOf(around, topic, layersOf(around));
-  const events = changeRules(around, partition, NO_EVENT, election ?? onlineElection(rules), rules);
-  return changeRecord(around, topic, partition, changeOf(partition, { ...partition, ...to }, events), directory);
+  const moved = directory === undefined || directory.isEmpty ? partition : withRestoredDirectory(around, partition, directory);
+  const events = changeRules(around, moved, NO_EVENT, election ?? onlineElection(rules), rules);
+  const change = changeOf(partition, { ...partition, ...to }, events);
+  // An empty log is not the log of the last known leader.
+  if (directory?.isEmpty === true && partition.lastKnownElr.includes(directory.brokerId)) change.lastKnownElr = [];
+  return changeRecord(around, topic, partition, change, directory);
+}
+
+/** A replica whose directory was offline may lead as soon as it has an online one. */
+function withRestoredDirectory(
+  { image }: Surroundings,
+  partition: PartitionImage,
+  { brokerId, id }: NonNullable<Change['directory']>,
+): PartitionImage {
+  if (hasKeptDirectory(image, partition, brokerId)) return partition;
+  return { ...partition, directories: partition.directories.with(partition.replicas.indexOf(brokerId), id) };
 }
 
 /** The record of a change, with the directories that its replicas have afterwards. Undefined if nothing changes. */
@@ -142,10 +157,8 @@ function changeRules(
  */
 function acceptable({ image }: Surroundings, event: BrokerEvent, partition: PartitionImage): (broker: number) => boolean {
   return (id) => {
-    const broker = image.brokers.get(id);
-    if (broker === undefined || id === event.leaving || id === event.uncleanlyStopped) return false;
-    if (id !== event.joining && !isActive(broker)) return false;
-    return isDirectoryOnline(directoryOf(partition, id), broker.logDirs);
+    if (id === event.leaving || id === event.uncleanlyStopped) return false;
+    return (id === event.joining || isActive(image.brokers.get(id))) && hasKeptDirectory(image, partition, id);
   };
 }
 

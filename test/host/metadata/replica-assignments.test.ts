@@ -6,6 +6,7 @@ import { expect } from 'chai';
 import { ControllerUnavailable } from '../../../src/host/metadata/controller.ts';
 import { ReplicaAssignments } from '../../../src/host/metadata/replica-assignments.ts';
 import type { MetadataLog } from '../../../src/host/metadata/metadata-log.ts';
+import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 
 interface Asked {
@@ -18,6 +19,8 @@ function started(answer: (asked: Asked) => Promise<readonly number[]>) {
   const controller = {
     nodeId: 1,
     isClosed: false,
+    image: new MetadataImage(),
+    onChange: () => undefined,
     submit: (_operation: string, request: Asked) => {
       asked.push(request);
       return answer(request);
