@@ -1,5 +1,6 @@
 /** `blumfeld topic`: lists, creates, describes and deletes topics in any Kafka cluster. */
 import { describedConfigs } from '../admin/configs.ts';
+import { findLostReplicas } from '../admin/lost-replicas.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import { offsetsAt, placeOf } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
@@ -9,6 +10,7 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { type Action, clientCommand, type Session } from './client/command.ts';
+import { warn } from './client/output.ts';
 import { repeated, single, toggle, type Values, wholeNumber } from './flags.ts';
 
 const FOR_NEW = { of: 'create', otherwise: "the broker's default" };
@@ -104,6 +106,8 @@ async function describe(session: Session, names: readonly string[]): Promise<voi
   for (const topic of await topicsOf(client, names)) {
     const configs = await ownConfigs(session, topic.name);
     const rows = await partitionRows(session, topic);
+    const lost = await findLostReplicas(topic, client);
+    if (lost !== undefined) warn(`${topic.name} has partitions without a leader. ${lost.reason}. ${lost.remedy}`);
     if (isJson) {
       await out.json({ topic: topic.name, topicId: topic.topicId, internal: topic.isInternal, configs, partitions: rows });
       continue;

@@ -47,7 +47,7 @@ export interface ReplicaFetcherOptions {
   /** Whether the replication throttle currently permits fetching the partition. Undefined if there is no throttle. */
   readonly mayFetch?: (partition: Partition) => boolean;
   onBytes?(partition: Partition, bytes: number): void;
-  log(message: string): void;
+  log(message: string, level: 'info' | 'warn'): void;
 }
 
 type Request = ApiTypes['fetch']['requestDraft'];
@@ -256,7 +256,7 @@ export class ReplicaFetcher {
 
   /** Stops the replication of this partition until its next leader epoch, as Apache Kafka does. Other partitions continue. */
   #markFailed(partition: Partition, error: unknown): void {
-    this.#o.log(`${partition.name} is not replicated until its leader changes: ${messageOf(error)}`);
+    this.#o.log(`${partition.name} is not replicated until its leader changes: ${messageOf(error)}`, 'warn');
     this.forget(partition);
   }
 
@@ -300,7 +300,21 @@ export class ReplicaFetcher {
     const own = log.endOffsetForEpoch(epoch);
     const ownEndOffset = own.leaderEpoch < 0 ? log.logEndOffset : own.endOffset;
     // This is needed even at the log end offset, where it removes the epoch of a leader that has appended nothing.
-    await partition.truncate(Math.min(endOffset, ownEndOffset));
+    await this.#truncateTo(partition, Math.min(endOffset, ownEndOffset));
+  }
+
+  /** Warns above the high watermark, too: a follower learns it late, and after a crash it has only that of its checkpoint. */
+  #truncateTo(partition: Partition, offset: number): Promise<void> {
+    const { logEndOffset, highWatermark } = partition.log;
+    if (offset < logEndOffset) {
+      const loss =
+        offset < highWatermark
+          ? `the records below offset ${highWatermark} were committed, and are lost`
+          : 'they were not committed, as far as this replica knows';
+      const why = `its leader, broker ${partition.leaderId}, lacks these records`;
+      this.#o.log(`${partition.name} is truncated from offset ${logEndOffset} to ${offset}, because ${why}: ${loss}`, 'warn');
+    }
+    return partition.truncate(offset);
   }
 
   /** The replica ends above the leader's log end offset, or below the leader's log start offset. */
@@ -310,11 +324,11 @@ export class ReplicaFetcher {
     const leader = await this.#o.leader.offsets(partition);
     if (leader === undefined || partition.leaderEpoch !== followed.leaderEpoch) return;
     if (leader.endOffset < log.logEndOffset) {
-      this.#o.log(`${partition.name} ends at ${log.logEndOffset}, and its leader at ${leader.endOffset}: truncating it there`);
-      await partition.truncate(leader.endOffset);
+      await this.#truncateTo(partition, leader.endOffset);
     } else if (log.logEndOffset < leader.startOffset) {
       this.#o.log(
         `${partition.name} ends at ${log.logEndOffset}, before the leader's log start offset: restarting it at ${leader.startOffset}`,
+        'info',
       );
       await partition.truncate(leader.startOffset);
     }

@@ -2,10 +2,12 @@
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { StorageOptions } from './cluster-node.ts';
+import { logElections } from './election-log.ts';
 
 /** The tasks run whenever this node is the active controller. */
 export function runControllerTasks({ settings, world: { clock }, loggers }: StorageOptions, controller: MetadataLog): void {
   const log = loggers.of('kafka.network.SocketServer');
+  logElections(controller, log, () => controller.isActive);
   const every = (intervalMs: number, run: () => Promise<unknown>): void =>
     controller.whileActive(() => repeat(clock, intervalMs, run));
   // Checks twice per heartbeat interval, so that a broker is fenced soon after its session has expired.

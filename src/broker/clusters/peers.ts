@@ -17,6 +17,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
+import { logElections } from './election-log.ts';
 import { securityProtocolOf } from '../connections/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { waitingForController, watchReplicas } from './replica-watch.ts';
@@ -66,12 +67,13 @@ export async function peersOf(
       return peer && new RemoteLeader({ peer, clock, nodeId, versions, backoffMs: settings.int('replica.fetch.backoff.ms') });
     },
     alterPartition,
-    log: (message) => loggers.of('org.apache.kafka.storage.internals.log.LogManager').info(message),
+    log: (message, level) => loggers.of('org.apache.kafka.storage.internals.log.LogManager')[level](message),
     onStuck: (missing) => log.warn(waitingForController(missing)),
   });
   controller.onChange((changes) => {
     for (const change of changes) if (change.kind === 'brokerChanged') void replication.brokerChanged(change.brokerId);
   });
+  logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
   const endWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
   return {
     replication,

@@ -1,5 +1,6 @@
 /** Finds problems in the configs and internal topics of a cluster, which affect all of its clients. */
 import { describedConfigs } from '../../admin/configs.ts';
+import { findLostReplicas } from '../../admin/lost-replicas.ts';
 import { quotasOf } from '../../admin/quotas.ts';
 import { counted } from '../../basics/plural.ts';
 import type { Topic } from '../../client/metadata.ts';
@@ -35,13 +36,20 @@ export async function brokerConfigs(inquiry: Inquiry): Promise<Configs> {
 export const setting = (configs: Configs, name: string): string => (configs.has(name) ? `${name}=${configs.get(name)}` : name);
 
 /** Finds partitions without a leader, or with too few replicas in sync. */
-export function unavailablePartitions(
+export async function unavailablePartitions(
   { name, partitions }: Pick<Topic, 'name' | 'partitions'>,
   configs: Configs,
-): readonly Cause[] {
+  { kafka }: Inquiry,
+): Promise<readonly Cause[]> {
   const placesOf = (all: Topic['partitions']): string => some(all.map(({ partitionIndex }) => `${name}-${partitionIndex}`));
   const causes: Cause[] = [];
-  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0);
+  const lost = await findLostReplicas({ name, partitions }, kafka);
+  const waiting = new Set(lost?.partitionIndexes);
+  if (lost !== undefined) {
+    const cause = `${counted(waiting.size, 'partition')} of ${name} cannot be read or written until a leader is elected`;
+    causes.push({ basis: 'seen', cause, evidence: lost.reason, remedy: lost.remedy });
+  }
+  const leaderless = partitions.filter(({ leaderId, partitionIndex }) => leaderId < 0 && !waiting.has(partitionIndex));
   if (leaderless.length > 0) {
     const holders = leaderless.flatMap(({ isrNodes, replicaNodes }) => (isrNodes.length > 0 ? isrNodes : replicaNodes));
     causes.push({
@@ -113,7 +121,7 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
   }
   const partition = coordinatorPartition(key, partitions.length);
   const own = { name, partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition) };
-  const causes = unavailablePartitions(own, await topicConfigs(name, inquiry))
+  const causes = (await unavailablePartitions(own, await topicConfigs(name, inquiry), inquiry))
     .filter(({ basis }) => basis === 'seen')
     .map((one) => ({ ...one, cause: `The coordinator of ${key} is not available: ${one.cause}` }));
   return { exists: true, partition, causes };

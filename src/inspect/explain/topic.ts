@@ -78,7 +78,7 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
   if (topic === undefined) return { causes: [await uncreatedTopic(name, topics, inquiry)] };
   const configs = await topicConfigs(name, inquiry);
   const all = topic.partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }));
-  const unavailable = unavailablePartitions(topic, configs);
+  const unavailable = await unavailablePartitions(topic, configs, inquiry);
   const transactions = await openTransactions(await heldPartitions(all, kafka), kafka);
   const partitions = await readable(name, undefined, kafka);
   const records = partitions.reduce((sum, { log }) => sum + log.highWatermark - log.logStartOffset, 0);
@@ -113,10 +113,8 @@ export async function findingsInTopics(
 ): Promise<Findings> {
   const existing = topics.filter(({ name }) => names.includes(name));
   const missing = names.filter((name) => !existing.some((one) => one.name === name));
-  const causes = [
-    ...missing.map((name) => missingTopic(name, topics)),
-    ...existing.flatMap((topic) => unavailablePartitions(topic, new Map())),
-  ];
+  const causes = missing.map((name) => missingTopic(name, topics));
+  for (const topic of existing) causes.push(...(await unavailablePartitions(topic, new Map(), inquiry)));
   const otherwise: Cause[] = [];
   for (const { name } of hasReadAll ? existing.slice(0, MOST_TOPICS) : []) {
     const partitions = await readable(name, undefined, inquiry.kafka);

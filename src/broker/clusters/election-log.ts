@@ -1,0 +1,68 @@
+/**
+ * Warns of unclean elections, and of partitions that wait for one. The active controller logs both, and so does the broker that
+ * is concerned, because the controller may be Apache Kafka's.
+ */
+import { lostReplicasOf } from '../../admin/lost-replicas.ts';
+import { groupedBy } from '../../basics/grouped-by.ts';
+import type { Metadata } from '../../host/metadata/controller.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
+import { hasKeptDirectory, isLostReplica } from '../../machine/metadata/lost-replicas.ts';
+import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
+import { NO_LEADER, type PartitionImage } from '../../machine/metadata/topic-image.ts';
+import type { Logger } from '../logger.ts';
+
+/** Whether this node logs what concerns the broker. */
+type IsReported = (brokerId: number) => boolean;
+
+export function logElections(metadata: Pick<Metadata, 'image' | 'onChange'>, log: Logger, isReported: IsReported): void {
+  let said: readonly string[] = [];
+  metadata.onChange((changes) => {
+    for (const line of uncleanElections(changes, isReported)) log.warn(line);
+    if (!changes.some(mayBeginWait)) return;
+    const lines = waitingPartitions(metadata.image, isReported);
+    const before = new Set(said);
+    for (const line of lines) if (!before.has(line)) log.warn(line);
+    said = lines;
+  });
+}
+
+const mayBeginWait = (change: MetadataChange): boolean =>
+  change.kind === 'brokerChanged' || (change.kind === 'partitionChanged' && change.partition.leader === NO_LEADER);
+
+/** The only replica of a partition is left out: it is elected in this way after each crash, and replaces no other. */
+function uncleanElections(changes: readonly MetadataChange[], isReported: IsReported): readonly string[] {
+  const elected = changes.flatMap((change) => {
+    if (change.kind !== 'partitionChanged') return [];
+    const { topic, partition, previous } = change;
+    const { leader, replicas, recovering, index } = partition;
+    const wasEligible = leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
+    if (!recovering || wasEligible || replicas.length < 2 || !isReported(leader)) return [];
+    return [{ leader, topic: topic.name, name: `${topic.name}-${index}` }];
+  });
+  return [...groupedBy(elected, ({ leader, topic }) => `${leader} ${topic}`).values()].map(
+    (some) =>
+      `broker ${some[0]?.leader} leads ${some.map(({ name }) => name).join(', ')} after an unclean election: ` +
+      'the other replicas drop any records that it lacks',
+  );
+}
+
+function waitingPartitions(image: MetadataImage, isReported: IsReported): readonly string[] {
+  const running = [...image.brokers.values()].filter(({ fenced }) => !fenced);
+  const runs = (brokerId: number): boolean => running.some(({ id }) => id === brokerId);
+  const brokers = running.flatMap(({ id, endpoints: [first] }) => (first === undefined ? [] : [{ ...first, nodeId: id }]));
+  const waits = (partition: PartitionImage): boolean => {
+    const { leader, replicas, isr, elr, lastKnownElr } = partition;
+    if (leader !== NO_LEADER || !replicas.some((id) => isReported(id) && isLostReplica(image, partition, id))) return false;
+    const candidates = isr.length > 0 ? isr : [...elr, ...lastKnownElr];
+    return !candidates.some((id) => hasKeptDirectory(image, partition, id));
+  };
+  return [...image.topicsByName.values()].flatMap(({ name, partitions }) => {
+    const waiting = [...partitions.values()].filter(waits).map((partition) => ({
+      partitionIndex: partition.index,
+      leaderId: NO_LEADER,
+      offlineReplicas: partition.replicas.filter((id) => !runs(id) || !hasKeptDirectory(image, partition, id)),
+    }));
+    const lost = lostReplicasOf(name, waiting, brokers);
+    return lost === undefined ? [] : [`no leader can be elected. ${lost.reason}. ${lost.remedy}`];
+  });
+}
