@@ -143,6 +143,14 @@ export class Admin {
     await this.#connection.settle('electLeaders', request, 2, ({ errorCode }) => errorCode, PATIENCE_MS);
   }
 
+  /** Requests an unclean election for all partitions without a leader. Returns how many of them got one. */
+  async electUnclean(): Promise<number> {
+    const request = { electionType: 1, topicPartitions: null, timeoutMs: 10_000 };
+    const answer = await this.#connection.settle('electLeaders', request, 2, ({ errorCode }) => errorCode, PATIENCE_MS);
+    const results = answer.replicaElectionResults.flatMap(({ partitionResult }) => partitionResult);
+    return results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).length;
+  }
+
   async delete(names: readonly string[]): Promise<void> {
     const topics = names.map((name) => ({ name }));
     const gone = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

@@ -4,6 +4,7 @@
  * Runs all scenarios, or only those with the given names.
  */
 import { join } from 'node:path';
+import type { BrokerName } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { behind } from './behind.ts';
 import { beside } from './beside.ts';
@@ -12,6 +13,7 @@ import { threeControllers } from './controllers.ts';
 import { exported } from './exported.ts';
 import { features } from './features.ts';
 import { leaderless } from './leaderless.ts';
+import { lostDisks } from './lost-disks.ts';
 import { changedVoters, dynamicVoters, staticVoters, swappedNodes } from './mixed-voters.ts';
 import { replicated } from './replicated.ts';
 import { rolling } from './rolling.ts';
@@ -23,6 +25,8 @@ if (broker === undefined || toolJars === undefined)
   throw new Error("name the folders of the jars of Apache Kafka's broker and of its tools");
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
 console.log(`seed ${seed}`);
+
+const three = (kind: BrokerName): readonly BrokerName[] => [kind, kind, kind];
 
 const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise<void>>> = {
   mixed: (checks, folder) => replicated(checks, broker, folder, seed, { isQuick: true }),
@@ -63,6 +67,12 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
   'changed-voters': (checks, folder) => changedVoters(checks, broker, toolJars, folder),
   'static-swap': (checks, folder) => swappedNodes(checks, broker, folder, true),
   'dynamic-swap': (checks, folder) => swappedNodes(checks, broker, folder, false),
+  'lost-disks': (checks, folder) =>
+    lostDisks(checks, broker, folder, seed, { controllers: three('Blumfeld'), isCombined: true, brokers: [] }),
+  'lost-disks-brokers': (checks, folder) =>
+    lostDisks(checks, broker, folder, seed, { controllers: 1, brokers: three('Blumfeld') }),
+  'lost-disks-controller': (checks, folder) =>
+    lostDisks(checks, broker, folder, seed, { controllers: ['Blumfeld'], brokers: three('Apache Kafka') }),
   beside: (checks, folder) => beside(checks, broker, folder),
 };
 
