@@ -187,12 +187,7 @@ async function appendDelayed(
   };
   // A client with acks=0 may close its connection at once, which would drop the requests that have not started.
   const resume = connection.pauseReading?.();
-  const { delayedAppends } = context.partitions;
-  const appending: Promise<Answer[]> = appendEach().finally(() => {
-    delayedAppends.delete(appending);
-    resume?.();
-  });
-  delayedAppends.add(appending);
+  const appending = context.partitions.track(appendEach()).finally(resume);
   const queue = (connection.produceQueue ??= new ProduceQueue());
   const answers = await queue.hold(
     (release) => void appending.then(release, release),

@@ -15,7 +15,6 @@ import { FileHandles } from './file-handles.ts';
 import { Jobs } from './jobs.ts';
 import type { LogConfig } from './log-config.ts';
 import { DEFAULT_LIVE_SETTINGS, type LiveSettings, type LogDirectoryOptions } from './log-directory-options.ts';
-import type { LogOffsets } from './log-copy.ts';
 import { logOpener, type ReceivedLog } from './log-opener.ts';
 import type { Log } from './log.ts';
 import { type MetaProperties, settleIdentity } from './meta-properties.ts';
@@ -44,7 +43,6 @@ export class LogDirectory {
   private readonly handles: FileHandles;
   private readonly unlock: () => void;
   private readonly all: DirectoryLogs;
-  private readonly received = new Map<string, ReceivedLog>();
   private readonly checkpoints: Checkpoints;
   private live: LiveSettings;
   private readonly jobs: Jobs;
@@ -159,26 +157,9 @@ export class LogDirectory {
     });
   }
 
-  /** Returns a folder for the files of a log, which `create` then opens. Its suffix `-delete` removes it after a crash. */
-  receive(topic: string, partition: number, offsets: LogOffsets): string {
-    const folder = `${this.path}/${retiredName(topic, partition, 'delete', this.o.random)}`;
-    this.received.set(directoryName(topic, partition), { ...offsets, folder });
-    return folder;
-  }
-
-  /** Removes the folders from `receive` that `create` has not used. */
-  async refuseReceived(): Promise<void> {
-    const left = [...this.received.values()];
-    this.received.clear();
-    for (const { folder } of left) await this.o.files.removeLater(folder);
-  }
-
-  /** Creates a log, either empty or from the files of `receive`. Returns the existing log if there is one. */
-  create(topic: string, partition: number, topicId: string, config: LogConfig): Promise<Log> {
+  /** Creates a log, either empty or from the `received` files. Returns the existing log if there is one. */
+  create(topic: string, partition: number, topicId: string, config: LogConfig, received?: ReceivedLog): Promise<Log> {
     const { cleanShutdown } = this;
-    const key = directoryName(topic, partition);
-    const received = this.received.get(key);
-    this.received.delete(key);
     return this.guarded(() => this.all.open({ topic, partition, topicId, config, cleanShutdown, received }));
   }
 

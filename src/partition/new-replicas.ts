@@ -4,6 +4,7 @@
  */
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
+import type { ReceivedLog } from '../log/log-opener.ts';
 import type { Log } from '../log/log.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
 import { DIRECTORY_LOST, directoryOf } from '../wire/directory-id.ts';
@@ -23,6 +24,9 @@ export interface NewReplicasOptions {
   assignDirectory(partition: Partition, directoryId: string): void;
 }
 
+/** The copied logs with which the partitions of a restored topic begin, by index. A log is removed from the map when it is used. */
+export type ReceivedLogs = Map<number, ReceivedLog & { readonly home: LogDirectory }>;
+
 export class NewReplicas {
   readonly #o: NewReplicasOptions;
   /** By topic id and index. */
@@ -33,10 +37,16 @@ export class NewReplicas {
   }
 
   /** Creates the logs that do not exist yet. One at a time is enough, because creating a log does not wait for the disk. */
-  async make(topic: TopicImage, images: Iterable<PartitionImage>, config: LogConfig, pace: Pace): Promise<void> {
+  async make(
+    topic: TopicImage,
+    images: Iterable<PartitionImage>,
+    config: LogConfig,
+    pace: Pace,
+    received?: ReceivedLogs,
+  ): Promise<void> {
     for (const image of images) {
       if (this.#made.get(topic.id)?.has(image.index) === true) continue;
-      const partition = await this.#make(topic, image, config);
+      const partition = await this.#make(topic, image, config, received);
       // This shortens the one step in which all new partitions become visible. A later state may not be committed yet.
       if (image.partitionEpoch === 0) partition.lead(image);
       this.#made.set(topic.id, (this.#made.get(topic.id) ?? new Map<number, Partition>()).set(image.index, partition));
@@ -59,11 +69,18 @@ export class NewReplicas {
     return partitions;
   }
 
-  async #make(topic: TopicImage, image: PartitionImage, config: LogConfig): Promise<Partition> {
+  async #make(
+    topic: TopicImage,
+    image: PartitionImage,
+    config: LogConfig,
+    received: ReceivedLogs | undefined,
+  ): Promise<Partition> {
     const { nodeId, homes, control, traffic, assignDirectory } = this.#o;
     const { index } = image;
-    const home = homes.choose(topic.name, index, directoryOf(image, nodeId));
-    const log = typeof home === 'number' ? home : await openLog(home, topic, index, config);
+    const copy = received?.get(index);
+    received?.delete(index);
+    const home = copy?.home ?? homes.choose(topic.name, index, directoryOf(image, nodeId));
+    const log = typeof home === 'number' ? home : await openLog(home, topic, index, config, copy);
     const partition = new Partition({ nodeId, topic: topic.name, topicId: topic.id, index, log, control, traffic });
     if (typeof home !== 'number') homes.set(partition, home);
     // The disk failed while the log was being created.
@@ -73,11 +90,17 @@ export class NewReplicas {
   }
 }
 
-async function openLog(directory: LogDirectory, topic: TopicImage, index: number, config: LogConfig): Promise<Log | ErrorCode> {
+async function openLog(
+  directory: LogDirectory,
+  topic: TopicImage,
+  index: number,
+  config: LogConfig,
+  copy?: ReceivedLog,
+): Promise<Log | ErrorCode> {
   const log = directory.get(topic.name, index);
   if (log !== undefined) return log;
   try {
-    return await directory.create(topic.name, index, topic.id, config);
+    return await directory.create(topic.name, index, topic.id, config, copy);
   } catch (failure) {
     if (!(failure instanceof StorageFailure)) throw failure;
     return ErrorCode.KAFKA_STORAGE_ERROR;

@@ -25,7 +25,7 @@ import type { FetchedData } from './fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions } from './fetch.ts';
 import { despiteDiskFailure, type FoundCopy, foundCopies, openFoundLogs } from './found-logs.ts';
 import { LogConfigs, type ReadLogConfig } from './log-configs.ts';
-import { NewReplicas } from './new-replicas.ts';
+import { NewReplicas, type ReceivedLogs } from './new-replicas.ts';
 import type { Partition } from './partition.ts';
 import { ReplicaHomes } from './replica-homes.ts';
 import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
@@ -111,8 +111,15 @@ export class Partitions {
    * the new topic, like producers that send names. Otherwise, they would wait for `retry.backoff.ms` after each reset.
    */
   newIds: ReadonlyMap<string, string> = new Map();
-  /** Produce requests that have begun, and wait for a worker thread or for another turn of the event loop. */
-  readonly delayedAppends = new Set<Promise<unknown>>();
+  /** The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition that it gets otherwise. */
+  readonly received = new Map<string, ReceivedLogs>();
+  /** Work of requests that continues in a later turn of the event loop. Resets, snapshots and restores wait for it. */
+  readonly unfinished = new Set<Promise<unknown>>();
+
+  track<T>(work: Promise<T>): Promise<T> {
+    this.unfinished.add(work);
+    return work.finally(() => this.unfinished.delete(work));
+  }
 
   findById(topicId: string, index: number): Partition | undefined {
     return this.#byId.get(topicId)?.[index];
@@ -229,12 +236,17 @@ export class Partitions {
     const configOf = this.#configs.ofNewTopics(ahead);
     this.#applying = this.#applying.then(async () => {
       const pace = new Slices(this.#clock);
-      for (const { topic, partitions } of changes.map(newPartitionsIn)) {
+      for (const change of changes) {
+        const { topic, partitions } = newPartitionsIn(change);
         if (topic === undefined || this.#byName.get(topic.name)?.some((one) => one?.topicId !== topic.id)) continue;
-        await this.#new.make(topic, this.#ours(partitions), configOf(topic.name), pace);
+        await this.#new.make(topic, this.#ours(partitions), configOf(topic.name), pace, this.#receivedFor(change));
       }
     });
     return this.#applying;
+  }
+
+  #receivedFor(change: MetadataChange): ReceivedLogs | undefined {
+    return change.kind === 'topicCreated' ? this.received.get(change.topic.id) : undefined;
   }
 
   /**
@@ -275,7 +287,7 @@ export class Partitions {
     switch (change.kind) {
       case 'topicCreated':
       case 'partitionsAdded':
-        return this.#applyNew(change.topic, [...newPartitionsIn(change).partitions], pace);
+        return this.#applyNew(change.topic, [...newPartitionsIn(change).partitions], pace, this.#receivedFor(change));
       case 'partitionChanged':
         if (!change.partition.replicas.includes(this.nodeId)) return this.#removeReplica(change.topic, change.partition.index);
         return this.#applyPartitions(change.topic, [change.partition], pace);
@@ -286,19 +298,24 @@ export class Partitions {
     }
   }
 
-  async #applyNew(topic: TopicImage, images: readonly PartitionImage[], pace: Pace): Promise<void> {
+  async #applyNew(topic: TopicImage, images: readonly PartitionImage[], pace: Pace, received?: ReceivedLogs): Promise<void> {
     for (let at = 0; at < images.length; at += LED_AT_ONCE) {
       const some = images.slice(at, at + LED_AT_ONCE);
-      await this.#applyPartitions(topic, some, pace);
+      await this.#applyPartitions(topic, some, pace, received);
       if (pace.isDue(some.length)) await pace.rest();
     }
   }
 
-  async #applyPartitions(topic: TopicImage, images: Iterable<PartitionImage>, pace: Pace): Promise<void> {
+  async #applyPartitions(
+    topic: TopicImage,
+    images: Iterable<PartitionImage>,
+    pace: Pace,
+    received?: ReceivedLogs,
+  ): Promise<void> {
     const ours = this.#ours(images);
     const missing = ours.filter(({ index }) => this.findById(topic.id, index) === undefined);
     if (missing.length > 0) {
-      await this.#new.make(topic, missing, this.#configs.of(topic.name), pace);
+      await this.#new.make(topic, missing, this.#configs.of(topic.name), pace, received);
       this.#register(topic, this.#new.takeAll(topic.id, missing) ?? []);
     }
     const truncating = (): readonly Promise<void>[] =>

@@ -36,8 +36,8 @@ const isOfFollower = (head: RequestHead): boolean =>
   (head.served.name === 'fetch' || head.served.name === 'offsetForLeaderEpoch') && isOfBroker(head, requestOf(head));
 
 async function allWritten({ services: { partitions, clock } }: RunningBroker): Promise<void> {
-  while (partitions.delayedAppends.size > 0) {
-    await Promise.allSettled(partitions.delayedAppends);
+  while (partitions.unfinished.size > 0) {
+    await Promise.allSettled(partitions.unfinished);
     // The next request of the same connection may be delayed, too.
     await giveWay(clock);
   }

@@ -202,7 +202,10 @@ export class NodeSnapshots implements SnapshotNode {
     this.#endRemembering = undefined;
     this.#earlyCopies = new Map();
     this.#letGo();
-    for (const directory of this.#services.logDirectories) await directory.refuseReceived();
+    const { received } = this.#services.partitions;
+    const unused = [...received.values()].flatMap((logs) => [...logs.values()]);
+    received.clear();
+    for (const { folder } of unused) await this.#broker.files.removeLater(folder);
   }
 
   async copyEarly(folders: readonly string[]): Promise<void> {
@@ -260,13 +263,15 @@ export class NodeSnapshots implements SnapshotNode {
     const then = await this.#inSlices(imageOf(contents));
     const places: Places = {};
     await inLanes(contents.partitions, this.#services.clock, async (copied) => {
-      const partition = then.topicsByName.get(copied.topic)?.partitions.get(copied.index);
-      if (partition === undefined || !this.#replicasOf(partition).includes(this.id)) return;
+      const topic = then.topicsByName.get(copied.topic);
+      const partition = topic?.partitions.get(copied.index);
+      if (topic === undefined || partition === undefined || !this.#replicasOf(partition).includes(this.id)) return;
       places[`${this.id}/${directoryName(copied.topic, copied.index)}`] = await receiveLog(
         this.#broker.files,
         this.#services,
         folders,
         copied,
+        topic.id,
       );
     });
     return places;

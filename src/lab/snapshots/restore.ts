@@ -3,10 +3,12 @@
  * truncated, so that no producer id is assigned twice.
  */
 import type { Services } from '../../api/context.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { copyAgain } from '../../log/log-copy.ts';
-import { directoryName } from '../../log/partition-directory-name.ts';
+import { directoryName, retiredName } from '../../log/partition-directory-name.ts';
+import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import type { Surroundings } from '../../machine/metadata/decision.ts';
 import { differenceBetween } from '../../machine/metadata/image-difference.ts';
 import { administeredRecords } from '../../machine/metadata/image-records.ts';
@@ -17,6 +19,7 @@ import { partitionRecord, recordVersions } from '../../machine/metadata/record-v
 import { directoryFor, newPartition } from '../../machine/metadata/replica-placement.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 
@@ -26,17 +29,24 @@ export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage>
   return then;
 }
 
-/** The next replica created on this broker uses the copied log. Resolves with the id of its log directory. */
+/** Copies a log for the creation of the topic with this id. Resolves with the id of its log directory. */
 export async function receiveLog(
   files: BrokerAccess['files'],
-  { logDirectories }: Pick<Services, 'logDirectories'>,
+  { logDirectories, partitions, random }: Services,
   folders: readonly string[],
   { topic, index, place, ...offsets }: CopiedPartition,
+  topicId: string,
 ): Promise<string> {
-  const directory = logDirectories[Math.min(place, logDirectories.length - 1)] as Services['logDirectories'][number];
-  const folder = directory.receive(topic, index, offsets);
-  await copyAgain(files, `${folders[place]}/${directoryName(topic, index)}`, folder);
-  return directory.directoryId;
+  const source = `${folders[place]}/${directoryName(topic, index)}`;
+  const storedId = readPartitionMetadata(files, source) ?? topicId;
+  if (storedId !== topicId)
+    throw new Refusal('conflict', `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`);
+  const home = logDirectories[Math.min(place, logDirectories.length - 1)] as Services['logDirectories'][number];
+  // After a crash, the next startup removes a folder with this name.
+  const folder = `${home.path}/${retiredName(topic, index, 'delete', random)}`;
+  getOrAdd(partitions.received, topicId, () => new Map()).set(index, { ...offsets, folder, home });
+  await copyAgain(files, source, folder);
+  return home.directoryId;
 }
 
 type ReplicasOf = (partition: PartitionImage) => readonly number[];
