@@ -260,12 +260,15 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   const { image, nodeId, brokerEpoch } = controller;
   const authorizer = listening.authorizers?.following(metadata, directories);
   const ofNode = nodeServices(options, { clusterId: directories.clusterId, controller, authorizer });
-  const nextProducerId = producerIdsFrom(() => controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch }));
-  const createInternalTopic = internalTopics(
+  const nextProducerId = producerIdsFrom(() =>
+    partitions.track(controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch })),
+  );
+  const createInternal = internalTopics(
     controller,
     loggers.of('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
     mutationsOfBroker(ofNode.quotas, nodeId, clock),
   );
+  const createInternalTopic: typeof createInternal = (topic) => partitions.track(createInternal(topic));
   const coordinatorsLog = loggers.of(COORDINATORS);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
     coordinatorsLog.error(`the groups or transactions in ${name} cannot be loaded`, { error });
