@@ -9,7 +9,6 @@ import { inSlices, type SliceClock, Slices } from '../world/slices.ts';
 import { forEach } from '../basics/stepwise.ts';
 import { formatCheckpoint, offsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
-import { directoryName } from './partition-directory-name.ts';
 
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const LOG_START_FILE = 'log-start-offset-checkpoint';
@@ -28,15 +27,14 @@ export interface CheckpointsOptions {
   guarded<T>(run: () => Promise<T>): Promise<T>;
 }
 
-const keyOf = ({ topic, partition }: Log): string => directoryName(topic, partition);
-
 export class Checkpoints {
-  /** These three maps contain the offsets that were read on startup, by `topic-partition`. */
+  /** These four maps contain the offsets that were read on startup, by `topic-partition`. */
   readonly recoveryPoints: ReadonlyMap<string, number>;
   readonly logStarts: ReadonlyMap<string, number>;
   readonly highWatermarks: ReadonlyMap<string, number>;
-  /** The current cleaner offset of each log. */
-  private readonly cleaned: Map<string, number>;
+  readonly cleanerOffsets: ReadonlyMap<string, number>;
+  /** The current cleaner offset of each log. The key is not a name, since a new partition may get the name of a deleted one. */
+  private readonly cleaned = new WeakMap<Log, number>();
   private readonly o: CheckpointsOptions;
   private readonly written = new Map<string, string>();
   private saving: Promise<void> = Promise.resolve();
@@ -55,7 +53,7 @@ export class Checkpoints {
     this.recoveryPoints = read(RECOVERY_POINT_FILE);
     this.logStarts = read(LOG_START_FILE);
     this.highWatermarks = read(HIGH_WATERMARK_FILE);
-    this.cleaned = read(CLEANER_FILE);
+    this.cleanerOffsets = read(CLEANER_FILE);
   }
 
   saveRecoveryPoints(): Promise<void> {
@@ -73,10 +71,15 @@ export class Checkpoints {
     return this.save(HIGH_WATERMARK_FILE, (log) => log.highWatermark);
   }
 
+  private saveCleanerOffsets(): Promise<void> {
+    return this.save(CLEANER_FILE, (log) => this.cleanedOffset(log));
+  }
+
   async saveAll(): Promise<void> {
     await this.saveRecoveryPoints();
     await this.saveLogStarts();
     await this.saveHighWatermarks();
+    if (this.cleanerOffsets.size > 0 || this.written.has(CLEANER_FILE)) await this.saveCleanerOffsets();
     this.foundIsStale = false;
   }
 
@@ -86,28 +89,35 @@ export class Checkpoints {
 
   /**
    * Called before the first append to a new partition. Removes the entries of a deleted partition with the same name. Otherwise
-   * the next startup would apply them to the new partition and treat all its records as deleted.
+   * the next startup would apply them to the new partition, and treat its records as deleted or as compacted.
    */
   async forget(key: string): Promise<void> {
-    const { recoveryPoints, logStarts, highWatermarks } = this;
-    const isFound = recoveryPoints.has(key) || logStarts.has(key) || highWatermarks.has(key);
+    const isFound = [this.recoveryPoints, this.logStarts, this.highWatermarks, this.cleanerOffsets].some((found) =>
+      found.has(key),
+    );
     if (this.gone.has(key) || (this.foundIsStale && isFound)) await this.saveAll();
   }
 
   cleanedOffset(log: Log): number | undefined {
-    return this.cleaned.get(keyOf(log));
+    return this.cleaned.get(log);
+  }
+
+  /** Gives a log that was found on startup the cleaner offset of the file. */
+  noteFound(log: Log, key: string): void {
+    const offset = this.cleanerOffsets.get(key);
+    if (offset !== undefined) this.cleaned.set(log, offset);
   }
 
   async setCleanedOffset(log: Log, offset: number | undefined): Promise<void> {
-    if (this.cleaned.get(keyOf(log)) === offset) return;
-    if (offset === undefined) this.cleaned.delete(keyOf(log));
-    else this.cleaned.set(keyOf(log), offset);
-    await this.save(CLEANER_FILE, (each) => this.cleanedOffset(each));
+    if (this.cleaned.get(log) === offset) return;
+    if (offset === undefined) this.cleaned.delete(log);
+    else this.cleaned.set(log, offset);
+    await this.saveCleanerOffsets();
   }
 
   /** Writes an empty file if there is none. Apache Kafka's cleaner writes its file even if it has cleaned nothing. */
   async saveCleanerFile(): Promise<void> {
-    if (this.o.files.stat(`${this.o.path}/${CLEANER_FILE}`) === undefined) await this.save(CLEANER_FILE, () => undefined);
+    if (this.o.files.stat(`${this.o.path}/${CLEANER_FILE}`) === undefined) await this.saveCleanerOffsets();
   }
 
   settled(): Promise<void> {

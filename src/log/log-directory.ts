@@ -47,7 +47,7 @@ export class LogDirectory {
   private live: LiveSettings;
   private readonly jobs: Jobs;
   failure: StorageFailure | undefined;
-  /** True when all existing logs have been opened. See `isWhole`. */
+  /** True when all existing logs have been opened. */
   private allOpened = false;
   private stopped = false;
   /** Resolves when the logs of deleted partitions are closed and their directories are renamed. */
@@ -228,7 +228,7 @@ export class LogDirectory {
     for (const segment of log.segmentList()) segment.retire(log.directory);
     await log.close({ clean: false });
     await this.inTurn(async () => {
-      if (this.get(log.topic, log.partition) === undefined) await this.checkpoints.setCleanedOffset(log, undefined);
+      await this.checkpoints.setCleanedOffset(log, undefined);
       if (!isMade) return;
       for (let busy = this.busy(log); busy !== undefined; busy = this.busy(log)) await busy;
       await this.guarded(async () => {
@@ -387,21 +387,18 @@ export class LogDirectory {
       const logs = this.all.list();
       while (logs.length > 0) await Promise.all(logs.splice(0, CLOSED_AT_ONCE).map((log) => log.close({ clean })));
       await this.checkpoints.settled();
-      if (clean && this.isWhole()) await this.leaveCleanly(o.brokerEpoch);
+      if (clean) await this.leaveCleanly(o.brokerEpoch);
     } finally {
       this.handles.close();
       this.unlock();
     }
   }
 
-  /** Whether all logs are known to be valid, so that .kafka_cleanshutdown may be written. */
-  private isWhole(): boolean {
-    return this.allOpened || this.cleanShutdown || partitionFolders(this.o.files, this.path).length === 0;
-  }
-
+  /** If logs were not opened, their checkpoints stay, and they are known to be valid only after an earlier clean shutdown. */
   private async leaveCleanly(brokerEpoch: number): Promise<void> {
     const { files } = this.o;
-    await this.checkpoint();
+    if (this.allOpened || partitionFolders(files, this.path).length === 0) await this.checkpoint();
+    else if (!this.cleanShutdown) return;
     await this.checkpoints.saveCleanerFile();
     await writeCleanShutdown(files, this.path, brokerEpoch);
     files.remove(`${this.path}/${LOCK_FILE}`);

@@ -14,6 +14,7 @@ const PATH = '/data';
 const IDENTITY = { clusterId: '4L6g3nShT-eMCtK--X86sw', nodeId: 1, directoryId: 'U0NSzs5MRFCWG_YBqsIJvA' };
 const CONFIG = { ...DEFAULT_LOG_CONFIG, retentionMs: -1 };
 const LIVE = { producerIdExpirationMs: 86_400_000, directoryDeleteDelayMs: 100, verifiesTransactions: true };
+const NEXT_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAQQ';
 const START = Date.UTC(2026, 10, 22, 14, 25, 35);
 
 interface Fixture {
@@ -123,7 +124,7 @@ describe('LogDirectory', () => {
         next = await open(files.kill());
         await next.directory.openLogs(() => CONFIG);
       }
-      const namesake = await next.directory.create('orders', 0, 'AAAAAAAAAAAAAAAAAAAAQQ', CONFIG);
+      const namesake = await next.directory.create('orders', 0, NEXT_TOPIC_ID, CONFIG);
       put(namesake, batch());
       await turn();
       const again = await open(next.files.kill());
@@ -131,6 +132,59 @@ describe('LogDirectory', () => {
       const found = again.directory.get('orders', 0);
       expect([found?.logStartOffset, found?.logEndOffset], `${inBetween} in between`).to.deep.equal([0, 1]);
     }
+  });
+
+  it('gives a new partition no offset of a deleted one, wherever two kills interrupt the deletion and the creation', async () => {
+    /** The disks that a kill would leave before each operation of `work`, and after it. */
+    async function killsDuring(disk: FakeFiles, work: (files: FakeFiles) => Promise<void>): Promise<FakeFiles[]> {
+      const left: FakeFiles[] = [];
+      const files: FakeFiles = disk.copy({
+        beforeOperation: (operation) => void (/^(write|rename|remove|make)/.test(operation) && left.push(files.copy())),
+      });
+      await work(files);
+      return [...left, files.copy()];
+    }
+    const restarted = async (files: FakeFiles, topicId: string): Promise<LogDirectory> => {
+      const { directory } = await open(files);
+      await directory.openLogs((topic, _index, id) => (topic !== 'orders' || (id ?? topicId) === topicId ? CONFIG : undefined));
+      return directory;
+    };
+    const offsetsIn = async (directory: LogDirectory) => {
+      const log = await directory.create('orders', 0, NEXT_TOPIC_ID, CONFIG);
+      return [directory.cleanedOffset(log), log.logStartOffset, log.highWatermark, log.recoveryPoint];
+    };
+    const first = await filled();
+    for (const log of first.directory.logs()) await first.directory.setCleanedOffset(log, log.logEndOffset);
+    await first.directory.stop({ clean: true, brokerEpoch: 1 });
+    const deleting = await killsDuring(first.files, async (files) => (await restarted(files, TOPIC_ID)).delete('orders', 0));
+    for (const disk of deleting) {
+      const creating = await killsDuring(disk, async (files) => {
+        expect(await offsetsIn(await restarted(files, NEXT_TOPIC_ID)), 'after one kill').to.deep.equal([undefined, 0, 0, 0]);
+      });
+      for (const files of creating) {
+        const directory = await restarted(files, NEXT_TOPIC_ID);
+        expect(await offsetsIn(directory), 'after two kills').to.deep.equal([undefined, 0, 0, 0]);
+        expect(text(files, 'cleaner-offset-checkpoint')).to.equal('0\n1\nsome-topic 11 1\n');
+      }
+    }
+  });
+
+  it('ignores a cleaner offset that arrives after the partition was deleted and created again', async () => {
+    const { directory } = await filled();
+    const deleted = directory.get('orders', 0) ?? expect.fail('no log');
+    await directory.delete('orders', 0);
+    const namesake = await directory.create('orders', 0, NEXT_TOPIC_ID, CONFIG);
+    await directory.setCleanedOffset(deleted, 3);
+    expect(directory.cleanedOffset(namesake)).to.equal(undefined);
+  });
+
+  it('keeps the checkpoint files if it stops before it has opened its logs', async () => {
+    const { files, directory } = await filled();
+    for (const log of directory.logs()) await directory.setCleanedOffset(log, 1);
+    await directory.stop({ clean: true, brokerEpoch: 1 });
+    await (await open(files)).directory.stop({ clean: true, brokerEpoch: 1 });
+    expect(text(files, 'log-start-offset-checkpoint')).to.equal('0\n1\norders 0 1\n');
+    expect(text(files, 'cleaner-offset-checkpoint')).to.equal('0\n2\norders 0 1\nsome-topic 11 1\n');
   });
 
   it('writes a leader epoch to leader-epoch-checkpoint when its first record is appended', async () => {
