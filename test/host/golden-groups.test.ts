@@ -10,6 +10,7 @@ import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
+import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -33,6 +34,10 @@ const CLIENT = { apiVersion: 9, clientId: '', host: '' };
 async function coordinatorOver(path: string, directory: LogDirectory): Promise<GroupCoordinator> {
   const failures: unknown[] = [];
   const image = new MetadataImage();
+  for (const { topic: name, topicId } of directory.partitionLogs()) {
+    if (name === OFFSETS_TOPIC || image.topicsByName.has(name)) continue;
+    image.apply({ kind: 'TopicRecord', value: { name, topicId: topicId ?? '' } }, new MetadataChanges());
+  }
   const offsetsLogs = [...directory.logs()].filter((log) => log.topic === OFFSETS_TOPIC);
   const groups = new GroupCoordinator({
     clock: new VirtualClock(NOW),

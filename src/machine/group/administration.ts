@@ -8,6 +8,7 @@ import type { ConsumerGroup } from './consumer/consumer-group.ts';
 import { describeConsumerGroup } from './consumer/consumer-kind.ts';
 import { NOT_DESCRIBED, describedGroups } from './epochs/members.ts';
 import type { Group } from './group.ts';
+import { isOfOtherTopic } from './offsets.ts';
 import { type StoredOffset, offsetTombstone } from './record.ts';
 import { partitionsIn } from './stored-offsets.ts';
 import type { GroupState } from './transitions.ts';
@@ -91,6 +92,19 @@ export function topicsChanged(turn: Turn, requestId: number, change: TopicsChang
     }
   }
   reply(turn, requestId, { kind: 'topicsChanged' });
+}
+
+/** Deletes the offsets of topics that were deleted while no coordinator had loaded them, or just before a crash. */
+export function removeOffsetsOfDeleted({ durable, topics, records }: Turn): void {
+  for (const offsets of [durable.offsets, ...durable.openTransactions.values()]) {
+    for (const groupId of offsets.groupIds()) {
+      for (const [name, partitions] of offsets.ofGroup(groupId) ?? []) {
+        const id = topics.named(name)?.id;
+        for (const [partition, offset] of partitions)
+          if (id === undefined || isOfOtherTopic(offset, id)) records.push(offsetTombstone(groupId, name, partition));
+      }
+    }
+  }
 }
 
 /** Makes each group that subscribes to one of these topics check its topics again at the next heartbeat. */

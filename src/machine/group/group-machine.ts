@@ -6,7 +6,15 @@ import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
 import type { Instant, Machine, RecordPlace, Step } from '../machine.ts';
 import type { Topics } from '../topics.ts';
-import { deleteGroups, describe, describeConsumers, expire, list, topicsChanged } from './administration.ts';
+import {
+  deleteGroups,
+  describe,
+  describeConsumers,
+  expire,
+  list,
+  removeOffsetsOfDeleted,
+  topicsChanged,
+} from './administration.ts';
 import { type StoredClassicGroup, classicGroupOf } from './classic-group.ts';
 import { ClassicKind } from './classic-kind.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
@@ -101,8 +109,9 @@ export class GroupMachine implements Machine<GroupInput, GroupRecord, GroupReply
   /** Called after the last `apply` of a replay. Every member gets a full session timeout to send its next heartbeat. */
   loaded(now: Instant): GroupStep {
     readGroups(this.durable, (type) => protocolOf(this.protocols, type));
-    return this.#turn(now, true, (turn) => {
+    return this.#turn(now, false, (turn) => {
       expireLater(turn);
+      removeOffsetsOfDeleted(turn);
       turn.volatile.topics.lastCreated = turn.topics.version;
       for (const [groupId, stored] of this.durable.groups) {
         this.#restoreDeadlines(turn, groupId);

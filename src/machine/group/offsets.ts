@@ -95,17 +95,18 @@ export function fetch(
   const offsets = turn.durable.offsets.ofGroup(groupId);
   const unstable = requireStable ? partitionsIn(turn.durable.openTransactions.values(), groupId) : undefined;
   const topics = asked.topics ?? allTopics(offsets);
-  const response = topics.map(({ name, topicId, partitionIndexes }) => ({
-    name,
-    topicId,
-    partitions: partitionIndexes.map((partitionIndex) => {
+  const response = topics.map(({ name, topicId, partitionIndexes }) => {
+    // The offsets of a deleted topic remain if their tombstones were refused.
+    const id = topicId === ZERO_UUID ? (turn.topics.named(name)?.id ?? ZERO_UUID) : topicId;
+    const partitions = partitionIndexes.map((partitionIndex) => {
       if (unstable?.get(name)?.has(partitionIndex)) return noOffset(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT);
       const offset = offsets?.get(name)?.get(partitionIndex);
-      if (offset === undefined || isOfOtherTopic(offset, topicId)) return noOffset(partitionIndex, ErrorCode.NONE);
+      if (offset === undefined || isOfOtherTopic(offset, id)) return noOffset(partitionIndex, ErrorCode.NONE);
       const { committedOffset, leaderEpoch: committedLeaderEpoch, metadata } = offset;
       return { partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode: ErrorCode.NONE };
-    }),
-  }));
+    });
+    return { name, topicId, partitions };
+  });
   reply(turn, requestId, { kind: 'fetch', response: { groupId, topics: response, errorCode: ErrorCode.NONE } });
 }
 
@@ -118,7 +119,7 @@ function noOffset(partitionIndex: number, errorCode: ErrorCode) {
 }
 
 /** Whether the topic was deleted and recreated after the commit. */
-function isOfOtherTopic(offset: StoredOffset, topicId: string): boolean {
+export function isOfOtherTopic(offset: StoredOffset, topicId: string): boolean {
   return offset.topicId !== ZERO_UUID && topicId !== ZERO_UUID && offset.topicId !== topicId;
 }
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { Groups, TOPIC_ID } from './groups.ts';
 
 const CHECK_MS = 600_000;
@@ -180,6 +181,32 @@ describe('Expiration of offsets (KIP-211)', () => {
     groups.stable(1);
     groups.pass(CHECK_MS + 20_000);
     expect(groups.state()).to.equal('Dead');
+  });
+
+  it('removes the offsets of topics that were deleted while no coordinator had loaded the groups', () => {
+    const groups = new Groups();
+    const topics = ['kept', 'deleted', 'replaced'];
+    for (const topic of topics) {
+      groups.offset({ topic, topicId: groups.topics.put(topic, 2).id });
+      groups.offset({ topic, topicId: ZERO_UUID, partition: 1 });
+    }
+    groups.topics.remove('deleted');
+    groups.topics.put('replaced', 2, TOPIC_ID);
+    groups.restart();
+    const left = [...groups.replayed().durable.offsets.all()].map(({ topic, partition }) => `${topic}-${partition}`);
+    // An offset without a topic id may belong to the new topic.
+    expect(left).to.deep.equal(['kept-0', 'kept-1', 'replaced-1']);
+  });
+
+  it('hides the offset of a deleted topic from its successor if the tombstone was refused', () => {
+    const groups = new Groups();
+    const deleted = groups.topics.put('t', 1);
+    groups.offset({ topicId: deleted.id });
+    expect(groups.fetched({ topicId: ZERO_UUID })).to.equal(1n);
+    groups.refusing = ErrorCode.NOT_ENOUGH_REPLICAS;
+    groups.topics.put('t', 1, TOPIC_ID);
+    groups.ask({ kind: 'topicsChanged', change: { deleted: [deleted], grown: [] } });
+    expect(groups.fetched({ topicId: ZERO_UUID })).to.equal(-1n);
   });
 
   it('removes offsets of a deleted topic, but not offsets of another topic with the same name', () => {

@@ -18,6 +18,7 @@ const stored = {
 describe('OffsetCommit', () => {
   it('creates a group without a group record if no member has joined', () => {
     const groups = new Groups();
+    groups.topics.put('t', 1, TOPIC_ID);
     expect(groups.offset({ groupId: 'simple', offset: 42, metadata: 'note' })).to.equal(ErrorCode.NONE);
     expect(groups.log.map((record) => record.kind)).to.deep.equal(['OffsetCommit']);
     expect(groups.log[0]?.value).to.deep.include({
