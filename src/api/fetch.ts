@@ -108,7 +108,6 @@ function openSession(request: Request<'fetch'>, replicaId: number, context: Cont
     return topic.partitions.map((index) => ({ ...named, index }));
   });
   const { sessionId, sessionEpoch } = request;
-  if (sessionEpoch === 0) context.fetchSessions.evictAbandoned((topic) => context.image.topicsByName.has(topic));
   return context.fetchSessions.open({
     sessionId,
     sessionEpoch,

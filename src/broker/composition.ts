@@ -293,8 +293,17 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   const log = loggers.of('org.apache.kafka.storage.internals.log.LogCleaner');
   const compaction = startCompaction({ world, settings, directories: directories.all, log, configs });
   undo.push(() => compaction.stop());
+  const fetchSessions = new FetchSessions({
+    clock,
+    random,
+    image,
+    slots: sessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
+    movesEmpty: olderRelease?.behaviour.movesEmptyPartitions,
+  });
+  undo.push(() => fetchSessions.stop());
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'configsChanged')) compaction.reconfigure();
+    if (changes.some(({ kind }) => kind === 'topicDeleted')) fetchSessions.searchLater();
   });
 
   const rack = settings.optional('broker.rack');
@@ -308,12 +317,7 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     schemas: {},
     partitions,
     logDirectories: directories.all,
-    fetchSessions: new FetchSessions({
-      clock,
-      random,
-      slots: sessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
-      movesEmpty: olderRelease?.behaviour.movesEmptyPartitions,
-    }),
+    fetchSessions,
     ...coordinators,
     shareCoordinator: shareGroups.coordinator,
     shareStateTopic: () => shareSettingsOf(settings).topic,

@@ -7,12 +7,14 @@
  *   the response to the earlier one is an error;
  * - a partition that returned records moves to the end of its session, so that the limits do not starve the partitions after it;
  * - there are at most `slots` sessions. A new session replaces one that was idle for EVICTION_MS, or a smaller one that is older
- *   than EVICTION_MS.
+ *   than EVICTION_MS;
+ * - an idle session that contains a deleted topic ends within twice ABANDONED_MS.
  */
+import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import type { Clock } from '../world/clock.ts';
+import type { Clock, Timer } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
 const NO_SESSION = 0;
@@ -20,6 +22,7 @@ const INITIAL_EPOCH = 0;
 const FINAL_EPOCH = -1;
 const MAX_INT32 = 0x7fffffff;
 const EVICTION_MS = 120_000;
+const ABANDONED_MS = 30_000;
 
 /** Kafka splits its session cache into this many equal shards. */
 const SHARDS = 8;
@@ -95,6 +98,7 @@ export interface SessionAnswer {
 export interface FetchSessionsOptions {
   readonly clock: Clock;
   readonly random: Random;
+  readonly image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>;
   /** The return value of `sessionSlots`. */
   readonly slots: number;
   /** Moves partitions without records as well, as older releases do. */
@@ -104,15 +108,18 @@ export interface FetchSessionsOptions {
 export class FetchSessions {
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #image: FetchSessionsOptions['image'];
   readonly #slots: number;
   readonly #movesEmpty: boolean;
   /** By session id, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
-  #nextSearchMs = 0;
+  #search: Timer | undefined;
+  #isStopped = false;
 
   constructor(options: FetchSessionsOptions) {
     this.#clock = options.clock;
     this.#random = options.random;
+    this.#image = options.image;
     this.#slots = options.slots;
     this.#movesEmpty = options.movesEmpty === true;
   }
@@ -162,18 +169,30 @@ export class FetchSessions {
     return { error, sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION, results: [] };
   }
 
+  /** Must be called when a topic is deleted. */
+  searchLater(): void {
+    if (this.#search !== undefined || this.#isStopped || this.#sessions.size === 0) return;
+    this.#search = this.#clock.after(ABANDONED_MS, () => this.#evictAbandoned());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#search?.cancel();
+  }
+
   /**
-   * Evicts the sessions that contain a deleted topic and were idle for EVICTION_MS. Their clients have probably ended without
-   * closing them. Active sessions remain, because their clients must get the error of the deleted partition. Searches at most
-   * once in EVICTION_MS.
+   * Evicts the idle sessions that contain a deleted topic. Their clients have probably ended without closing them, and otherwise
+   * open new sessions. Active sessions remain, because their clients must get the error of the deleted partition.
    */
-  evictAbandoned(exists: (topic: string) => boolean): void {
+  #evictAbandoned(): void {
+    this.#search = undefined;
+    const { topicsByName, topicsById } = this.#image;
+    const isDeleted = ({ topic = '', topicId }: FetchedPartition): boolean =>
+      topicId === ZERO_UUID ? !topicsByName.has(topic) : !topicsById.has(topicId);
     const now = this.#clock.monotonic();
-    if (now < this.#nextSearchMs) return;
-    this.#nextSearchMs = now + EVICTION_MS;
     for (const { id, usedMs, partitions } of this.#sessions.values()) {
-      if (now - usedMs <= EVICTION_MS) return;
-      if ([...partitions.values()].some(({ topic }) => topic === undefined || !exists(topic))) this.#sessions.delete(id);
+      if (now - usedMs < ABANDONED_MS) return this.searchLater();
+      if ([...partitions.values()].some(isDeleted)) this.#sessions.delete(id);
     }
   }
 
@@ -245,6 +264,7 @@ export class FetchSessions {
     session.seasoned = now - session.createdMs > EVICTION_MS;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
+    this.searchLater();
   }
 
   /** Followers' sessions are evicted only for other followers, and only if they are old enough. */

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { TopicImage } from '../../src/machine/metadata/topic-image.ts';
 import {
   type FetchContext,
   type FetchedData,
@@ -61,12 +62,13 @@ describe('Fetch sessions', () => {
   let clock: VirtualClock;
   let sessions: FetchSessions;
   let chance: number;
+  const image = { topicsByName: new Map([['orders', {} as TopicImage]]), topicsById: new Map<string, TopicImage>() };
   const random = { bytes: (size: number) => Buffer.alloc(size), below: (bound: number) => chance++ % bound };
 
   beforeEach(() => {
     clock = new VirtualClock();
     chance = 100;
-    sessions = new FetchSessions({ clock, random, slots: 2 });
+    sessions = new FetchSessions({ clock, random, image, slots: 2 });
   });
 
   const open = (indexes: readonly number[], over: Partial<SessionRequest> = {}): number => {
@@ -99,7 +101,7 @@ describe('Fetch sessions', () => {
 
   it('move a partition without records to the end only if they do as older releases', () => {
     const orders = [false, true].map((movesEmpty) => {
-      sessions = new FetchSessions({ clock, random, slots: 2, movesEmpty });
+      sessions = new FetchSessions({ clock, random, image, slots: 2, movesEmpty });
       const id = open([0, 1, 2]);
       const context = sessions.open(requestOf(id, 1));
       sessions.answer(
@@ -247,9 +249,19 @@ describe('Fetch sessions', () => {
     });
 
     it('reject every new session if the number of slots is 0', () => {
-      sessions = new FetchSessions({ clock, random, slots: 0 });
+      sessions = new FetchSessions({ clock, random, image, slots: 0 });
       expect(open([0])).to.equal(0);
     });
+  });
+
+  it('remain while their client still fetches a deleted topic', async () => {
+    const id = open([], { partitions: [wanted(0, { topic: 'deleted' })] });
+    for (let epoch = 1; epoch < 10; epoch++) {
+      await clock.advance(29_000);
+      expect(sessions.open(requestOf(id, epoch)).kind).to.equal('incremental');
+    }
+    await clock.advance(60_000);
+    expect(sessions.size).to.equal(0);
   });
 
   it("keep the client's view correct during random requests", () => {
@@ -263,7 +275,7 @@ describe('Fetch sessions', () => {
    * partitions must stay correct.
    */
   function converse(below: (bound: number) => number, what: string): void {
-    sessions = new FetchSessions({ clock, random, slots: 2 });
+    sessions = new FetchSessions({ clock, random, image, slots: 2 });
     const highWatermarks = Array.from({ length: 8 }, () => below(3));
     const fetched = new Map<number, number>();
     const known = new Map<number, number>();

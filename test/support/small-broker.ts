@@ -55,7 +55,12 @@ export class SmallBroker {
       directories: [this.directory],
       logConfigOf: (topic) => this.topicConfigs.get(topic) ?? DEFAULT_LOG_CONFIG,
     });
-    this.fetchSessions = new FetchSessions({ clock: this.clock, random: this.random, slots: options.slots ?? 1000 });
+    this.fetchSessions = new FetchSessions({
+      clock: this.clock,
+      random: this.random,
+      image: this.image,
+      slots: options.slots ?? 1000,
+    });
   }
 
   readonly random = {

@@ -96,6 +96,11 @@ export class SharePartitions {
     if (session !== undefined) await this.#release(session);
   }
 
+  /** Must be called when topics were deleted or leaders have changed, since members may never ask for these partitions again. */
+  removeLost(): void {
+    for (const partitions of this.#groups.values()) for (const one of partitions.values()) if (!one.isCurrent) this.#remove(one);
+  }
+
   /** Must be called when `share.version` was set to 0. */
   clear(): void {
     this.sessions.clear();
