@@ -316,6 +316,7 @@ function produceTo(
       .warn(`refused records of client ${context.clientId}: ${result.message}`);
     return refused(data.index, result.error, result.message);
   }
+  if (!result.ok && DAMAGED.has(result.error) && result.message === null) logDamage(topic, data.index, result.reason, context);
   if (!result.ok) return refusedByLog(data.index, partition, result);
   const answer: Answer = {
     index: data.index,
@@ -327,6 +328,15 @@ function produceTo(
   };
   if (request.acks !== 0) appended.push({ partition, endOffset: result.lastOffset + 1, answer });
   return answer;
+}
+
+const DAMAGED: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
+
+/** The response has no message, so only the log tells why the batch was refused. */
+function logDamage(topic: Topic, index: number, reason: string | undefined, context: Context): void {
+  context.loggers
+    .of('org.apache.kafka.storage.internals.log.LogManager')
+    .warn(`refused records of client ${context.clientId} for ${nameOf(topic, context)}-${index}: ${reason}`);
 }
 
 function prevalidation({ log, leaderEpoch }: Partition, records: Buffer, recordCheck: RecordCheck | undefined): Prevalidate {
@@ -409,8 +419,11 @@ function checkAll(request: Request<'produce'>, context: Context): Checked {
     for (const data of topic.partitionData) {
       const { index: partition, records } = data;
       const rejection = checkProducedRecords(records, context.apiVersion);
-      if (rejection?.ofWholeRequest && (rejection.error !== ErrorCode.UNKNOWN_SERVER_ERROR || exists(topic, partition, context)))
+      const isDamaged = rejection?.error === ErrorCode.UNKNOWN_SERVER_ERROR;
+      if (rejection?.ofWholeRequest && (!isDamaged || exists(topic, partition, context))) {
+        if (isDamaged) logDamage(topic, partition, rejection.reason, context);
         return refuse((index) => refused(index, rejection.error, rejection.message));
+      }
       if (rejection !== undefined) {
         rejections ??= new Map();
         rejections.set(data, rejection);
