@@ -70,10 +70,14 @@ export async function actTogether(actors: readonly Actor[], operation: Operation
   return operation.merge(answers, ids);
 }
 
-/** Waits until the running brokers have all committed metadata. The timeout is for a broker whose process is suspended. */
-export async function catchUp(actors: readonly Actor[]): Promise<void> {
+/**
+ * Waits until the running brokers have all committed metadata, and returns the ids of those that have not caught up. The timeout
+ * is for a broker whose process is suspended.
+ */
+export async function catchUp(actors: readonly Actor[]): Promise<readonly number[]> {
   const input = { parameters: {}, body: undefined, signal: AbortSignal.timeout(PATIENCE_MS), accept: undefined };
-  await Promise.all(actors.map((actor) => reported(actor, CATCH_UP, input)));
+  const acted = await Promise.all(actors.map((actor) => reported(actor, CATCH_UP, input)));
+  return acted.filter(({ error }) => error !== undefined && error.code !== 'unavailable').map(({ broker }) => broker);
 }
 
 /** Runs the operation on the first available broker. */

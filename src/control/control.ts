@@ -2,6 +2,7 @@
 import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
+import { isError } from '../basics/thrown.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { type Actor, actorsOf, actTogether, catchUp } from './acting.ts';
@@ -25,8 +26,10 @@ export interface CommonOptions {
   readonly version: string;
   /** The files of the console. */
   readonly pages: PageFiles;
-  /** Logs internal errors. */
-  log(sentence: string, facts: { readonly error: unknown }): void;
+  readonly log: {
+    error(sentence: string, facts: { readonly error: unknown }): void;
+    warn(sentence: string): void;
+  };
 }
 
 export interface ControlOptions extends CommonOptions {
@@ -64,11 +67,43 @@ async function answered(request: HttpRequest, options: ControlOptions, served: S
   try {
     return await answerTo(request, options, served);
   } catch (error) {
-    const { code, message, brokers } = failureOf(error);
-    if (code === 'failed' && !request.signal.aborted) options.log('a request to the control interface failed', { error });
+    const { code, message, brokers } = loggedFailure(error, request.signal, options);
     const asks = code === 'unauthorized' ? { 'www-authenticate': 'Bearer' } : {};
     return json(FAILURES[code].status, { error: { code, message }, brokers }, asks);
   }
+}
+
+/** Logs an internal error. A Failure has been logged where it arose, and an operation may end because its client has gone. */
+function loggedFailure(error: unknown, signal: AbortSignal, { log }: CommonOptions): Failure {
+  const failure = failureOf(error);
+  const isCut = isError(error) && (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
+  const isAborted = signal.aborted && (isCut || error === signal.reason);
+  if (failure.code === 'failed' && failure !== error && !isAborted)
+    log.error('a request to the control interface failed', { error });
+  return failure;
+}
+
+/** Logs the internal errors of each broker, since the merged response of a cluster keeps at most their messages. */
+function logging(actor: Actor, options: CommonOptions): Actor {
+  async function* streamed(things: AsyncIterable<unknown>, signal: AbortSignal): AsyncGenerator {
+    try {
+      yield* things;
+    } catch (error) {
+      throw loggedFailure(error, signal, options);
+    }
+  }
+  const act: Actor['act'] = async (operation, input) => {
+    try {
+      const answer = await actor.act(operation, input);
+      // The stream of another process also fails if that process ends.
+      return operation.format === 'lines' && !actor.isElsewhere
+        ? streamed(answer as AsyncIterable<unknown>, input.signal)
+        : answer;
+    } catch (error) {
+      throw loggedFailure(error, input.signal, options);
+    }
+  };
+  return { ...actor, act };
 }
 
 async function answerTo(request: HttpRequest, options: ControlOptions, served: Served): Promise<HttpAnswer> {
@@ -136,7 +171,8 @@ async function perform(
       throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${named}`);
     return json(200, await operation.run(options.cluster, input));
   }
-  const actors = actorsOf(options.actors, named);
+  const all = options.actors.map((actor) => logging(actor, options));
+  const actors = actorsOf(all, named);
   const [first] = actors;
   const isAlone = !options.isCluster || named !== undefined;
   if (operation.format === 'lines') {
@@ -145,7 +181,11 @@ async function perform(
     return { status: 200, headers: { 'content-type': operation.contentType }, body: lines(things as AsyncIterable<unknown>) };
   }
   const answer = isAlone && first !== undefined ? await first.act(operation, input) : await actOfAll(actors, operation, input);
-  if (operation.changesMetadata === true && options.anyKafka === undefined) await catchUp(options.actors);
+  const behind = operation.changesMetadata === true && options.anyKafka === undefined ? await catchUp(all) : [];
+  for (const id of behind) {
+    const change = `${request.method} ${request.target.split('?')[0]}`;
+    options.log.warn(`broker ${id} has not caught up with ${change}; the change is stored, but its clients may not see it yet`);
+  }
   if (operation.format === 'text') return written(answer as Text);
   return json(operation.isUnavailable?.(answer) === true ? 503 : 200, answer);
 }

@@ -7,15 +7,19 @@ import type { Services } from '../context.ts';
 /** Without a controller, the broker still responds, with the metadata that it has. */
 export const PATIENCE_MS = 3000;
 
-export function caughtUp({ controller, clock }: Pick<Services, 'controller' | 'clock'>): Promise<void> | undefined {
+/** Resolves with false if the broker has not caught up in time. */
+export function caughtUp({ controller, clock }: Pick<Services, 'controller' | 'clock'>): Promise<boolean> | undefined {
   const upToDate = controller.upToDate?.();
   if (upToDate === undefined) return undefined;
   return new Promise((resolve) => {
-    const timer = (clock.steady ?? clock).after(PATIENCE_MS, resolve);
-    const end = (): void => {
+    const timer = (clock.steady ?? clock).after(PATIENCE_MS, () => resolve(false));
+    const end = (hasCaughtUp: boolean): void => {
       timer.cancel();
-      resolve();
+      resolve(hasCaughtUp);
     };
-    upToDate.then(end, end);
+    upToDate.then(
+      () => end(true),
+      () => end(false),
+    );
   });
 }

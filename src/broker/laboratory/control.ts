@@ -88,7 +88,7 @@ async function loaded(
     access: { token, isSecured, names: [...names, ...others].map((name) => name.toLowerCase()) },
     version: version(),
     pages: consoleFiles(),
-    log: (sentence, facts) => controlled.log.error(sentence, facts),
+    log: controlled.log,
   };
   if ('handlerOf' in controlled) return controlled.handlerOf(common);
   const registry = schemaRegistry === undefined ? await controlled.ownRegistry?.() : await registryAt(schemaRegistry, ca);

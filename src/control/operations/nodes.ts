@@ -8,6 +8,7 @@ import { caughtUp } from '../../api/shared/caught-up.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import type { Former, SnapshotNode, StartState } from '../../lab/snapshots/node-snapshots.ts';
 import { foldersOf } from '../../lab/snapshots/snapshot-folder.ts';
+import { Failure } from '../failure.ts';
 import { type Operation, operation } from '../operation.ts';
 
 function step<B extends TSchema, A extends TSchema>(
@@ -54,7 +55,7 @@ export const CATCH_UP = operation({
   changes: true,
   answer: Nothing,
   run: async ({ services }) => {
-    await caughtUp(services);
+    if ((await caughtUp(services)) === false) throw new Failure('timeout', 'the broker has not received the latest metadata');
     return {};
   },
 });
