@@ -184,7 +184,13 @@ export const SCENARIOS: readonly Scenario[] = [
     '--topic p --topic-partitions p',
     '--topic x --partitions a',
   ),
-  ...of('metadata-quorum')('describe --status', 'describe --replication', 'describe', 'describe --status --replication'),
+  ...of('metadata-quorum')(
+    'describe --status',
+    'describe --replication',
+    'describe',
+    'describe --status --replication',
+    'remove-controller -i 7 -d AAAAAAAAAAAAAAAAAAAAAQ --dry-run --unregister',
+  ),
   ...of('cluster')('cluster-id', 'list-endpoints', 'unregister --id 77'),
   ...of('leader-election')(
     '--election-type preferred --topic p --partition 0',

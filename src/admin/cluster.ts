@@ -22,6 +22,16 @@ export async function unregisterBroker(brokerId: number, kafka: Kafka): Promise<
   refuse(`broker ${brokerId}`, 'is still registered', errorCode, errorMessage);
 }
 
+export async function removeVoter(voterId: number, voterDirectoryId: string, kafka: Kafka): Promise<void> {
+  const { errorCode, errorMessage } = await kafka.any('removeRaftVoter', { clusterId: null, voterId, voterDirectoryId });
+  refuse(`controller ${voterId}`, 'cannot be removed from the voters', errorCode, errorMessage);
+}
+
+export async function unregisterController(controllerId: number, kafka: Kafka): Promise<void> {
+  const { errorCode, errorMessage } = await kafka.controller('unregisterController', { controllerId });
+  refuse(`controller ${controllerId}`, 'is still registered', errorCode, errorMessage);
+}
+
 /** Returns the leader, the voters and the observers of the metadata quorum. */
 export async function describedQuorum(kafka: Kafka) {
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];

@@ -1,9 +1,10 @@
 /** `kafka-metadata-quorum`: Apache Kafka's MetadataQuorumCommand. */
-import { describedCluster, describedQuorum } from '../../admin/cluster.ts';
+import { describedCluster, describedQuorum, removeVoter, unregisterController } from '../../admin/cluster.ts';
 import type { Answer } from '../../client/kafka.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { column, type Tool, type ToolCall } from './tool.ts';
+import { UsageError } from './tool-options.ts';
 
 type Quorum = Awaited<ReturnType<typeof describedQuorum>>;
 type Replica = Quorum['currentVoters'][number];
@@ -13,6 +14,7 @@ export const KAFKA_METADATA_QUORUM: Tool = {
   namesExceptions: true,
   async run(call) {
     const { options } = call;
+    if (options.words[0] === 'remove-controller') return removeController(call);
     const [hasStatus, hasReplication] = [options.has('status'), options.has('replication')];
     if (hasStatus && hasReplication)
       throw new Error('Only one of --status or --replication should be specified with describe sub-command');
@@ -27,6 +29,23 @@ export const KAFKA_METADATA_QUORUM: Tool = {
     return 0;
   },
 };
+
+async function removeController({ client, options, out }: ToolCall): Promise<number> {
+  const id = options.int('controller-id');
+  const directoryId = options.value('controller-directory-id');
+  if (id === undefined) throw new UsageError('argument --controller-id/-i is required');
+  if (directoryId === undefined) throw new UsageError('argument --controller-directory-id/-d is required');
+  if (id < 0) throw new Error(`Invalid negative --controller-id: ${id}`);
+  if (!/^[\w-]{22}$/.test(directoryId))
+    throw new Error(`Failed to parse --controller-directory-id: ${directoryId} is not 22 characters of base64url`);
+  const isDry = options.has('dry-run');
+  if (!isDry) await removeVoter(id, directoryId, client);
+  await out.line(`${isDry ? 'DRY RUN of removing' : 'Removed'} KRaft controller ${id} with directory id ${directoryId}`);
+  if (!options.has('unregister')) return 0;
+  if (!isDry) await unregisterController(id, client);
+  await out.line(`${isDry ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`);
+  return 0;
+}
 
 async function describeStatus({ client, out }: ToolCall, quorum: Quorum, leader: Replica): Promise<void> {
   const { clusterId } = await describedCluster(client);

@@ -150,8 +150,19 @@ const TOOLS = {
   },
   'kafka-metadata-quorum': {
     about: 'This tool describes kraft metadata quorum status.',
-    commands: { describe: ['status', 'replication', 'human-readable'] },
-    options: { ...LATEST_CLIENT, ...NO_CONTROLLER, ...all('flag', 'status replication human-readable') },
+    commands: {
+      describe: ['status', 'replication', 'human-readable'],
+      'remove-controller': ['controller-id', 'controller-directory-id', 'dry-run', 'unregister'],
+    },
+    options: {
+      ...LATEST_CLIENT,
+      ...NO_CONTROLLER,
+      ...all('flag', 'status replication human-readable dry-run unregister'),
+      ...all('latest', 'controller-id controller-directory-id'),
+      h: { short: 'help' },
+      i: { short: 'controller-id' },
+      d: { short: 'controller-directory-id' },
+    },
     required: ['bootstrap-server'],
   },
   'kafka-cluster': {

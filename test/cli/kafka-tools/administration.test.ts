@@ -106,6 +106,24 @@ describe('the Kafka tools for administration', function () {
     );
   });
 
+  it("accept the short flags of Apache Kafka's kafka-metadata-quorum", async () => {
+    const id = 'AAAAAAAAAAAAAAAAAAAAAQ';
+    for (const line of ['-h', 'describe -h'])
+      expect(await said(`kafka-metadata-quorum ${line}`)).to.equal(await said('kafka-metadata-quorum --help'));
+    await inOrder({
+      [`kafka-metadata-quorum remove-controller -i 7 -d ${id} --dry-run --unregister`]: `DRY RUN of removing KRaft controller 7 with directory id ${id}\nDRY RUN of unregistering KRaft controller 7\n`,
+      [`kafka-metadata-quorum remove-controller -i -7 -d ${id}`]: '1 Invalid negative --controller-id: -7',
+      'kafka-metadata-quorum remove-controller -i 7': '1 argument --controller-directory-id/-d is required',
+      'kafka-metadata-quorum describe --status -i 7': "1 unrecognized arguments: '--controller-id'",
+    });
+    expect(await said('kafka-metadata-quorum remove-controller -i 7 -d x')).to.match(
+      /^1 Failed to parse --controller-directory-id/,
+    );
+    expect(await said(`kafka-metadata-quorum remove-controller -i 7 -d ${id}`)).to.match(
+      /^1 org.apache.kafka.common.errors.\w+: /,
+    );
+  });
+
   it('describe the cluster', async () => {
     expect(await said('kafka-metadata-quorum describe --status')).to.match(/^ClusterId: {14}[\w-]{22}\nLeaderId: {15}1\n/);
     expect(await said('kafka-cluster unregister --id 5 6')).to.equal("1 unrecognized arguments: '6'");
