@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - every partition that the image assigns to this broker exists once `start`, or the `apply` of its change, has completed;
- * - changes are applied one at a time, in order;
+ * - changes are applied one at a time, in order. A failure goes to the caller, and not to later changes;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
 import { appendTo } from '../basics/map-entries.ts';
@@ -131,8 +131,10 @@ export class Partitions {
     }
   }
 
-  in(directory: LogDirectory): Iterable<Partition> {
-    return this.#homes.in(directory);
+  /** Omits partitions whose logs are only prepared, or are about to be deleted. */
+  *in(directory: LogDirectory): Iterable<Partition> {
+    for (const partition of this.#homes.in(directory))
+      if (this.findById(partition.topicId, partition.index) === partition) yield partition;
   }
 
   /** Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`. */
@@ -189,9 +191,17 @@ export class Partitions {
    * all earlier changes.
    */
   alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
-    const altered = this.#applying.then(() => this.#alterLogDir(topic, index, path));
-    this.#applying = altered.then(() => undefined);
-    return altered;
+    return this.#inTurn(() => this.#alterLogDir(topic, index, path));
+  }
+
+  /** Runs `run` after all earlier changes. Later changes also wait for `afterwards`, and the caller does not. */
+  #inTurn<T>(run: () => Promise<T>, afterwards?: (result: T) => Promise<void>): Promise<T> {
+    const done = this.#applying.then(run);
+    this.#applying = done.then(
+      (result) => afterwards?.(result),
+      () => undefined,
+    );
+    return done;
   }
 
   async #alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
@@ -234,15 +244,14 @@ export class Partitions {
    */
   prepare(changes: readonly MetadataChange[], ahead: MetadataImage): Promise<void> {
     const configOf = this.#configs.ofNewTopics(ahead);
-    this.#applying = this.#applying.then(async () => {
+    return this.#inTurn(async () => {
       const pace = new Slices(this.#clock);
       for (const change of changes) {
         const { topic, partitions } = newPartitionsIn(change);
-        if (topic === undefined || this.#byName.get(topic.name)?.some((one) => one?.topicId !== topic.id)) continue;
+        if (topic === undefined || (change.kind === 'topicCreated' && this.#byName.get(topic.name)?.some(Boolean))) continue;
         await this.#new.make(topic, this.#ours(partitions), configOf(topic.name), pace, this.#receivedFor(change));
       }
     });
-    return this.#applying;
   }
 
   #receivedFor(change: MetadataChange): ReceivedLogs | undefined {
@@ -253,30 +262,33 @@ export class Partitions {
    * Resolves once new logs exist and deleted partitions are offline. Later changes also wait until the directories of deleted
    * partitions are renamed and synced. If the broker dies before that, the next startup deletes them.
    */
-  apply(changes: readonly MetadataChange[]): Promise<void> {
-    const rest = changes.filter((change) => !this.#showNow(change));
+  async apply(changes: readonly MetadataChange[]): Promise<void> {
+    // Deleted topics go first, because a new topic may have the name of one.
+    const deleted = changes.flatMap((change) => (change.kind === 'topicDeleted' ? this.#unregister(change.topic) : []));
+    const rest = changes.filter((change) => change.kind !== 'topicDeleted' && !this.#showNow(change));
     const pace = new Slices(this.#clock);
-    const applied = this.#applying.then(() => this.#applyAll(rest, pace));
-    const renamed = applied.then((dropped) => this.#deleteLogs(dropped, pace));
-    this.#applying = renamed.then(() => this.#homes.deletionsSynced());
-    return applied.then((dropped) => (dropped.length > RENAMED_BEFORE_REPLY ? undefined : renamed));
+    await this.#inTurn(
+      () => this.#applyAll(deleted, rest, pace),
+      (left) => this.#deleteLogs(left, pace).then(() => this.#homes.deletionsSynced()),
+    );
   }
 
   /** Returns the deleted partitions that still have their logs. */
-  async #applyAll(changes: readonly MetadataChange[], pace: Pace): Promise<readonly Partition[]> {
-    const deleted = changes.flatMap((change) => (change.kind === 'topicDeleted' ? [change.topic] : []));
-    const dropped = await this.#drop(deleted, pace);
-    if (deleted.length === changes.length) return dropped;
-    // A new topic may have the name of a deleted one.
-    await this.#deleteLogs(dropped, pace);
-    for (const change of changes) await this.#applyOne(change, pace);
+  async #applyAll(deleted: readonly Partition[], rest: readonly MetadataChange[], pace: Pace): Promise<readonly Partition[]> {
+    for (const partition of deleted) {
+      await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      if (pace.isDue()) await pace.rest();
+    }
+    if (rest.length === 0 && deleted.length > RENAMED_BEFORE_REPLY) return deleted;
+    await this.#deleteLogs(deleted, pace);
+    for (const change of rest) await this.#applyOne(change, pace);
     return [];
   }
 
   /** Takes the partitions of a failed log directory offline. They then return KAFKA_STORAGE_ERROR. */
   directoryFailed(directory: LogDirectory): void {
     this.#moves.directoryFailed(directory);
-    for (const partition of this.in(directory)) {
+    for (const partition of this.#homes.in(directory)) {
       partition.fail(ErrorCode.KAFKA_STORAGE_ERROR);
       this.#replication?.drop(partition);
       this.#resign(partition);
@@ -381,24 +393,12 @@ export class Partitions {
   }
 
   /** Handlers lose all the partitions in one step. Requests that already wait for a partition then fail in slices. */
-  async #drop(topics: readonly TopicImage[], pace: Pace): Promise<readonly Partition[]> {
-    const found = topics.map(({ id, name }) => {
-      const partitions = this.#byId.get(id) ?? [];
-      this.#configs.forget(name);
-      this.#byId.delete(id);
-      this.#byName.delete(name);
-      return partitions;
-    });
-    const dropped: Partition[] = [];
-    for (const partitions of found) {
-      for (const partition of partitions) {
-        if (partition === undefined) continue;
-        dropped.push(partition);
-        await this.#takeOffline(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-        if (pace.isDue()) await pace.rest();
-      }
-    }
-    return dropped;
+  #unregister({ id, name }: TopicImage): readonly Partition[] {
+    const partitions = this.#byId.get(id) ?? [];
+    this.#configs.forget(name);
+    this.#byId.delete(id);
+    this.#byName.delete(name);
+    return partitions.filter((partition) => partition !== undefined);
   }
 
   async #deleteLogs(partitions: readonly Partition[], pace: Pace): Promise<void> {

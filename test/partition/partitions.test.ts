@@ -67,6 +67,36 @@ describe('Partitions', () => {
     expect(broker.partitions.findById(idOf('orders'), 0)).to.equal(undefined);
   });
 
+  for (const [what, before] of [
+    ['never had a replica', [[2]]],
+    ['had lost its replica', [[1], [2]]],
+  ] as const)
+    it(`accept records after one change has deleted and recreated a topic of which this broker ${what}`, async () => {
+      const ahead = new MetadataImage();
+      const publish = async (records: readonly MetadataRecordDraft[]): Promise<void> => {
+        await broker.partitions.prepare(changesOf(ahead, records).list, ahead);
+        await broker.applyRecords(records);
+      };
+      await publish([{ kind: 'TopicRecord', value: { name: 'orders', topicId: idOf('orders') } }]);
+      for (const replicas of before) await publish([partitionRecord('orders', 0, replicas, replicas[0])]);
+      await publish([
+        { kind: 'RemoveTopicRecord', value: { topicId: idOf('orders') } },
+        { kind: 'TopicRecord', value: { name: 'orders', topicId: idOf('second') } },
+        partitionRecord('second', 0, [1]),
+      ]);
+      expect(await broker.append('orders', ['of the second'])).to.equal(0);
+      expect([...broker.partitions.all()].map(({ topicId }) => topicId)).to.deep.equal([idOf('second')]);
+    });
+
+  it('apply later changes after a move between directories has thrown', async () => {
+    await broker.createTopic('orders');
+    Object.defineProperty(broker.directory, 'isCordoned', { get: () => expect.fail('a defect') });
+    const failure = await broker.partitions.alterLogDir('orders', 0, '/data').catch((error: Error) => error.message);
+    expect(failure).to.equal('a defect');
+    await broker.applyRecords([{ kind: 'RemoveTopicRecord', value: { topicId: idOf('orders') } }]);
+    expect(broker.deleted).to.deep.equal(['orders-0']);
+  });
+
   it('exist only on brokers that have a replica', async () => {
     await broker.applyRecords([
       { kind: 'TopicRecord', value: { name: 'away', topicId: idOf('away') } },
