@@ -19,6 +19,7 @@ import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
+import { StorageFailure } from '../world/files.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { nodeTurnMeter } from '../world/node-turn-meter.ts';
 import { forgetTemporary, isTemporary, temporaryPath } from '../world/node-temporary.ts';
@@ -190,6 +191,10 @@ export class Broker {
             actorsHere(new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]])),
           circumstances: () => circumstancesOf(settings),
         });
+      // The log has the reason, and the program gets a failure of the shutdown from its own call of `stop`.
+      const stopAfter = (reason: Error): void => {
+        if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
+      };
       const turnMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
       const assemble: Assemble = (more = []) =>
         compose({
@@ -201,7 +206,7 @@ export class Broker {
           olderRelease,
           clusterId: options.clusterId,
           formatting,
-          onFatal: (reason) => options.onFatal?.(reason),
+          onFatal: options.onFatal ?? stopAfter,
           onTransactionStep: options.onTransactionStep,
           turnMeter,
         });

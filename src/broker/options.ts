@@ -83,7 +83,10 @@ export interface BrokerOptions {
   readonly logLevel?: LogLevel;
   /** Cluster id for data directories that are not formatted yet. Default: random. */
   readonly clusterId?: string;
-  /** Called when a storage failure leaves the broker unable to serve. The program should then stop the broker. */
+  /**
+   * Called when a storage failure, or a change of metadata that cannot be applied, leaves the broker unable to serve. The program
+   * should then stop the broker. Without this option, the broker stops by itself after such a change.
+   */
   readonly onFatal?: (reason: Error) => void;
   /** Called at each step of the transaction coordinator, for tests that stop a broker in the middle of a transaction. */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;

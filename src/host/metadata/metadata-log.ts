@@ -24,6 +24,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { Clock } from '../../world/clock.ts';
+import { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { QuorumProgress } from '../quorum/quorum-service.ts';
@@ -61,7 +62,10 @@ export interface MetadataLogOptions extends LoadingOptions {
   readonly diskNames?: DiskNames;
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
-  /** Called once, when this node can no longer follow the log. The only voter rejects its operations instead. */
+  /**
+   * Called once, when this node can no longer follow the log. If it is the only voter, `open` rejects instead, and its directory
+   * reports a StorageFailure.
+   */
   onFailure?(error: Error): void;
   /** Receives lines for the node's log. */
   report?(level: 'info' | 'warn', message: string): void;
@@ -82,6 +86,7 @@ export class MetadataLog implements Controller, Metadata {
   #endsOfTasks: (() => void)[] = [];
   #controller: ActiveController | undefined;
   #brokerEpoch = -1;
+  #isOpen = false;
   #stopping: Promise<void> | undefined;
 
   private constructor(o: MetadataLogOptions, { log, state, bytesSinceSnapshot, membership }: LoadedMetadata) {
@@ -98,7 +103,7 @@ export class MetadataLog implements Controller, Metadata {
           if (this.isOnlyVoter || this.isActive) this.#publisher.addControls(batch);
         },
         onFailure: (error) => {
-          if (!this.isOnlyVoter) o.onFailure?.(error);
+          if (!this.isOnlyVoter || (this.#isOpen && !(error instanceof StorageFailure))) o.onFailure?.(error);
         },
       },
     );
@@ -119,6 +124,7 @@ export class MetadataLog implements Controller, Metadata {
   static async open(o: MetadataLogOptions): Promise<MetadataLog> {
     const metadata = new MetadataLog(o, await loadMetadata(o));
     if (metadata.isOnlyVoter) await metadata.#leadAlone();
+    metadata.#isOpen = true;
     metadata.#publisher.startSnapshots();
     return metadata;
   }
