@@ -26,7 +26,7 @@ export function withInternalTopics(
   const begun = creations.begin(topics, nowMs);
   // The next heartbeat returns the failure. After that, the creation is retried.
   const untilMs = nowMs + 2 * response.heartbeatIntervalMs;
-  if (begun.length > 0) void create(begun, creations, untilMs, context);
+  if (begun.length > 0) void context.partitions.track(create(begun, creations, untilMs, context));
   const failures = [...creations.failures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
   if (failures.length === 0) return response;
   return explained(response, `Creation failed: ${firstNames(failures, MOST_EXPLAINED)}.`);

@@ -46,7 +46,7 @@ export function dispatchTo(handlers: HandlerTable, services: Services, forward?:
     if (apiVersion < served.minVersion || apiVersion > served.maxVersion) return unsupportedVersion(head, services.olderRelease);
     const handler = (isLate ? stoppingHandlers(handlers) : handlers)[served.name] as Handler<ApiName> | null;
     if (handler === null) throw new ProtocolViolation(`${served.api.name} is not served`);
-    if (forward !== undefined && FORWARDABLE.has(served.api.key)) return forward(head, connection);
+    if (forward !== undefined && FORWARDABLE.has(served.api.key)) return services.partitions.track(forward(head, connection));
     // Clients that are not authenticated yet are not charged.
     if (quotas.areSet && connection.authentication === undefined) return charged(head, connection, handler);
     const request = served.api.readRequest(head.body, apiVersion);

@@ -10,7 +10,7 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
  * disk.
  */
 export function createTopicsLater(names: readonly string[], context: Context): void {
-  createTopics(names, context).catch(() => undefined);
+  context.partitions.track(createTopics(names, context)).catch(() => undefined);
 }
 
 async function createTopics(names: readonly string[], context: Context): Promise<void> {

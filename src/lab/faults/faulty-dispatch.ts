@@ -6,6 +6,7 @@ import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
 import { noteErrorSource } from '../requests/error-sources.ts';
+import { replacementIn } from '../snapshots/replacing.ts';
 import { answerWithError, pretend } from './error-answers.ts';
 import type { ActiveFault, FaultScope } from './fault.ts';
 import { fetchedBy, isOfBroker } from './fetches.ts';
@@ -116,13 +117,19 @@ export class FaultyDispatch {
 
   #heldBack(
     fault: ActiveFault,
-    { served }: RequestHead,
+    head: RequestHead,
     connection: MutableConnection,
     go: () => Answer | Promise<Answer>,
   ): Promise<Answer> {
-    const queue = served.name === 'produce' ? this.#queues.of(connection) : new ProduceQueue();
+    const queue = head.served.name === 'produce' ? this.#queues.of(connection) : new ProduceQueue();
     const release = this.#source.hold();
-    return queue.hold((start) => this.#wait(fault, connection, start, release), go);
+    // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
+    const startAfterReplacement = (start: () => void) => () => {
+      const replacement = replacementIn(this.#services);
+      if (replacement === undefined || isOfBroker(head, requestOf(head))) start();
+      else void replacement.then(start);
+    };
+    return queue.hold((start) => this.#wait(fault, connection, startAfterReplacement(start), release), go);
   }
 
   /** Calls `run` after the delay, or when the fault releases the request, unless the connection closes first. */

@@ -1,4 +1,5 @@
 /** Holds the requests of clients while the state of a broker changes: each request sees the old state or the new one. */
+import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestHead } from '../../wire/header.ts';
@@ -9,7 +10,7 @@ import { isOfBroker } from '../faults/fetches.ts';
 import { gate } from '../gate.ts';
 
 export interface Hold {
-  /** Resolves when all accepted records are on disk. Producers then have the response to their last write. */
+  /** Resolves when earlier requests have changed the metadata, and all accepted records are on disk. */
   readonly ready: Promise<unknown>;
   /** Lets the held requests continue. May be called repeatedly. */
   readonly release: () => void;
@@ -35,12 +36,14 @@ export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold 
 const isOfFollower = (head: RequestHead): boolean =>
   (head.served.name === 'fetch' || head.served.name === 'offsetForLeaderEpoch') && isOfBroker(head, requestOf(head));
 
-async function allWritten({ services: { partitions, clock } }: RunningBroker): Promise<void> {
+async function allWritten({ services: { partitions, clock, controller } }: RunningBroker): Promise<void> {
   while (partitions.unfinished.size > 0) {
     await Promise.allSettled(partitions.unfinished);
     // The next request of the same connection may be delayed, too.
     await giveWay(clock);
   }
+  // The reply to a decision waits for all earlier ones.
+  if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));
   await Promise.all(Array.from(partitions.all(), written));
 }
 

@@ -107,6 +107,8 @@ export class Snapshots implements SnapshotStore {
           const only = nodes.brokers.length === 1 ? nodes.brokers.find((broker) => broker === nodes.controller) : undefined;
           await only?.copyEarly?.(folders);
           await each(nodes.brokers, (broker) => broker.hold(false));
+          // A broker that lags may still have the logs of an earlier topic with the same name.
+          await settled(nodes);
           for (const part of PARTS) await each(nodes.brokers, (broker) => broker.copy(folders, part));
           await Promise.all([nodes.controller.finish(folders), only?.release()]);
         });
