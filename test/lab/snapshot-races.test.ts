@@ -140,11 +140,12 @@ describe('a cluster', () => {
   let cluster: Cluster;
   let client: PlainClient;
   let whenSent: (() => Promise<void>) | undefined;
+  let isDelayed = false;
   before(async () => {
     for (const method of ['submit', 'forward'] as const) {
       const original = RemoteController.prototype[method] as (...given: unknown[]) => Promise<unknown>;
       mock.method(RemoteController.prototype, method, async function (this: RemoteController, ...given: unknown[]) {
-        if (method === 'forward' || given[0] === 'createTopics') await whenSent?.();
+        if (method === 'forward' || given[0] === 'createTopics' || given[0] === 'allocateProducerIds') await whenSent?.();
         return original.apply(this, given);
       });
     }
@@ -164,7 +165,8 @@ describe('a cluster', () => {
     const reset = new Promise<unknown>((resolve) => {
       whenSent = () => {
         whenSent = undefined;
-        const delay = patiently();
+        isDelayed = true;
+        const delay = patiently().then(() => void (isDelayed = false));
         resolve(Promise.all([cluster.reset(), delay.then(patiently)]));
         return delay;
       };
@@ -181,6 +183,17 @@ describe('a cluster', () => {
   it('is reset only after a request that is on its way to the controller', async () => {
     expect(await topicsAfterReset(() => client.call('createTopics', creation('late', 1), 7, 'test'))).to.deep.equal([]);
   });
+
+  for (const [what, ask] of Object.entries({
+    'an internal topic': () => client.call('findCoordinator', { key: 'readers', keyType: 0 }, 3, 'test'),
+    'a producer id': () => client.call('initProducerId', { transactionalId: null, transactionTimeoutMs: 1000 }, 2, 'test'),
+  }))
+    it(`is reset only after a request that waits for ${what}`, async () => {
+      let wasDelayed: boolean | undefined;
+      afterStep('former', async () => (wasDelayed = isDelayed));
+      await topicsAfterReset(ask);
+      expect(wasDelayed).to.equal(false);
+    });
 
   it('saves no log of a deleted topic that a lagging broker still has', async () => {
     const other = cluster.brokers[1] as Node;
