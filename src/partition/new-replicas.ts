@@ -24,7 +24,7 @@ export interface NewReplicasOptions {
   assignDirectory(partition: Partition, directoryId: string): void;
 }
 
-/** The copied logs with which the partitions of a restored topic begin, by index. A log is removed from the map when it is used. */
+/** The copied logs with which the partitions of a restored topic begin, by index. A log leaves the map when it is used. */
 export type ReceivedLogs = Map<number, ReceivedLog & { readonly home: LogDirectory }>;
 
 export class NewReplicas {
