@@ -14,6 +14,7 @@ import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
+import type { Files } from '../../src/world/files.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import { KillableWorld } from '../../src/world/killable-world.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
@@ -31,6 +32,8 @@ export interface Layout {
   readonly roles: Readonly<Record<number, string>>;
   /** Variables of a node, besides its id, roles and listeners. Default: all controllers as static voters. */
   readonly variables?: (nodeId: number, cluster: VotingCluster) => Variables;
+  /** Default: files without syncs. */
+  readonly files?: (nodeId: number) => Files;
 }
 
 export const COMBINED = { 1: 'broker,controller', 2: 'broker,controller', 3: 'broker,controller' };
@@ -128,7 +131,7 @@ export class VotingCluster {
       ...(this.#layout.variables?.(id, this) ?? this.staticVoters()),
     });
     const clock = new NodeClock();
-    const files = new NodeUnsyncedFiles();
+    const files = this.#layout.files?.(id) ?? new NodeUnsyncedFiles();
     const threads = inlineThreads(clock, (parent) => serveThread(parent, files));
     const world = new KillableWorld(
       { clock, files, threads, network: new LoopbackNetwork(), random: new NodeRandom() },

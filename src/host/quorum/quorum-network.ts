@@ -9,6 +9,7 @@ import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
 import { currentLeader } from '../../machine/quorum/quorum.ts';
+import { checkQuorumMs } from '../../machine/quorum/roles.ts';
 import { step } from '../../machine/quorum/step.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
@@ -22,6 +23,8 @@ export interface QuorumConnections extends Omit<PeerOptions, 'address'> {
 }
 
 const NO_BYTES = Buffer.alloc(0);
+/** Replies wait for the sync of `quorum-state`. If that hangs, further requests are refused, so that memory stays bounded. */
+const MOST_HELD = 1000;
 
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INCONSISTENT_CLUSTER_ID, 'give all nodes the same cluster id'],
@@ -49,6 +52,7 @@ export class QuorumNetwork implements QuorumRemote {
   #wakeAtMs = Infinity;
   #isLeaving = false;
   #reportedLeader = { id: -1, epoch: -1 };
+  #wasStalled = false;
 
   private constructor(driver: QuorumDriver) {
     this.#driver = driver;
@@ -79,7 +83,7 @@ export class QuorumNetwork implements QuorumRemote {
   async answer(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
     if (driver.isNew) await driver.conditions.until(() => !driver.isNew || this.#isLeaving);
-    if (driver.isStopped || this.#isLeaving) return this.#unavailable();
+    if (driver.isStopped || this.#isLeaving || driver.state.held.length >= MOST_HELD) return this.#unavailable();
     const refusal = driver.isOnlyVoter ? REFUSALS_OF_ONLY_VOTER[request.kind] : undefined;
     if (refusal !== undefined) return { errorCode: refusal, leader: currentLeader(driver.state) };
     return new Promise((resolve) => {
@@ -98,6 +102,7 @@ export class QuorumNetwork implements QuorumRemote {
     );
     if (driver.isStopped) return;
     this.#setTimer();
+    this.#reportStall();
     this.#reportLeader();
   }
 
@@ -186,6 +191,16 @@ export class QuorumNetwork implements QuorumRemote {
       this.#wakeAtMs = Infinity;
       this.pass({ kind: 'wake' });
     });
+  }
+
+  #reportStall(): void {
+    const { state, options, log } = this.#driver;
+    if (state.isStalled === this.#wasStalled) return;
+    this.#wasStalled = state.isStalled;
+    const what = state.isStalled
+      ? `has not returned for ${checkQuorumMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
+      : 'has returned: this node takes part in the quorum again';
+    options.report?.('warn', `a sync in ${log.log.directory} ${what}`);
   }
 
   #reportLeader(): void {

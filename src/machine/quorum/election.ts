@@ -12,7 +12,7 @@ import type {
   VoteRequest,
 } from './messages.ts';
 import { isVoter, type Lane, lead, matches, type Quorum, voteForSelf, votersOf } from './quorum.ts';
-import { become, electionBackoffMs, electionTimeoutMs, logEndOf, observe, roundTripMs } from './roles.ts';
+import { become, electionBackoffMs, electionTimeoutMs, isLogSynced, logEndOf, observe, roundTripMs } from './roles.ts';
 
 const compare = (a: EpochEnd, b: EpochEnd): number => a.epoch - b.epoch || a.endOffset - b.endOffset;
 
@@ -61,7 +61,7 @@ function grantsVote(q: Quorum, request: VoteRequest): boolean {
 
 /** As prospective or candidate: moves on with a majority, and else asks the voters that have not answered. */
 export function campaign(q: Quorum): void {
-  if (q.role === 'prospective' && hasMajority(q) && mayStand(q) && q.writing === undefined) {
+  if (q.role === 'prospective' && hasMajority(q) && mayStand(q) && isLogSynced(q) && !q.isStalled) {
     voteForSelf(q);
     q.rounds++;
     become(q, 'candidate', electionTimeoutMs(q));

@@ -6,7 +6,7 @@ import { releaseIfJoined } from './founder.ts';
 import { addressIn, backOff, isSameAddress, otherVoters, send } from './lanes.ts';
 import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
 import { currentLeader, isOutdated, isVoter, type Lane, type Quorum } from './quorum.ts';
-import { become, jittered, logEndOf, QuorumFailure, roundTripMs } from './roles.ts';
+import { become, isLogSynced, jittered, logEndOf, QuorumFailure, roundTripMs } from './roles.ts';
 
 const MAX_WAIT_MS = 500;
 
@@ -15,7 +15,7 @@ const leaderAddress = (q: Quorum): Address | undefined => q.leaderAddress ?? add
 /** The work of every step, unless the node is a candidate, a leader or resigned. */
 export function keepFetching(q: Quorum): void {
   // The leader takes the fetch offset as a promise that everything before it is on disk.
-  if (q.writing !== undefined || q.log.syncedOffset < q.log.endOffset) return;
+  if (!isLogSynced(q)) return;
   const leader = leaderAddress(q);
   const isFollowing = q.role === 'follower' && q.contact !== 'lost' && leader !== undefined;
   if (isFollowing) {

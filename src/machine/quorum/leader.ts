@@ -18,10 +18,7 @@ import {
   votersOf,
   withVoter,
 } from './quorum.ts';
-import { become, electionTimeoutMs, leaderError, lookForLeader } from './roles.ts';
-
-/** A leader resigns if no majority has fetched for this multiple of the fetch timeout. */
-const CHECK_QUORUM_FACTOR = 1.5;
+import { become, checkQuorumMs, electionTimeoutMs, leaderError, lookForLeader } from './roles.ts';
 
 /** A voter gets BeginQuorumEpoch whenever it has been silent for this time. */
 export const announceIntervalMs = (q: Quorum): number => Math.max(1, q.options.timeouts.fetchTimeoutMs / 2);
@@ -125,8 +122,8 @@ export function keepLeading(q: Quorum, leadership: Leadership): void {
   const contactMs = reachedByMajority(q, (voter) =>
     voter.id === q.leaderId ? Infinity : (progressOf(leadership, voter)?.contactMs ?? leadership.sinceMs),
   );
-  const resignAtMs = contactMs + CHECK_QUORUM_FACTOR * q.options.timeouts.fetchTimeoutMs;
-  if (q.nowMs >= resignAtMs) return resign(q);
+  const resignAtMs = contactMs + checkQuorumMs(q);
+  if (q.nowMs >= resignAtMs || q.isStalled) return resign(q);
   wakeAt(q, resignAtMs);
   releaseParked(q, leadership);
   for (const voter of otherVoters(q)) {

@@ -44,7 +44,7 @@ export interface Lane {
   retries: number;
 }
 
-/** The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs` and `founderId`, and changes nothing. */
+/** The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `founderId` and `isStalled`, and changes nothing. */
 export interface Quorum {
   readonly options: QuorumOptions;
   readonly log: QuorumLog;
@@ -68,6 +68,11 @@ export interface Quorum {
   /** `urgent`: messages wait for the change. */
   unstored: 'nothing' | 'lazy' | 'urgent';
   storing: 'nothing' | 'lazy' | 'urgent';
+  storingSinceMs: number;
+  /** Since when the log has waited for the disk at this synced offset. */
+  syncing: { readonly sinceMs: number; readonly syncedOffset: number } | undefined;
+  /** A sync has taken so long that the other voters should go on without this node. */
+  isStalled: boolean;
 
   nowMs: number;
   /** When the role times out. */
@@ -113,6 +118,9 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
     // The records with this epoch may not be synced yet.
     unstored: log.lastEpoch > (stored?.epoch ?? 0) ? 'urgent' : 'nothing',
     storing: 'nothing',
+    storingSinceMs: 0,
+    syncing: undefined,
+    isStalled: false,
     nowMs: 0,
     deadlineMs: Infinity,
     isStopping: false,
@@ -247,6 +255,7 @@ export function takeEffects(q: Quorum): readonly QuorumEffect[] {
     const voterIds = q.founderId >= 0 ? [q.founderId] : votersOf(q).map(({ id }) => id);
     effects.push({ kind: 'store', state: { epoch: q.epoch, leaderId: q.leaderId, votedFor: q.votedFor, voterIds } });
     q.storing = q.unstored;
+    q.storingSinceMs = q.nowMs;
     q.unstored = 'nothing';
   }
   if (q.held.length > 0 && q.unstored !== 'urgent' && q.storing !== 'urgent') effects.push(...q.held.splice(0));

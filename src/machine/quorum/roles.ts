@@ -14,6 +14,11 @@ export const mayCampaign = (q: Quorum): boolean => !q.isStopping && isVoter(q);
 export const logEndOf = ({ writing, log }: Quorum): EpochEnd =>
   writing?.logEnd ?? { epoch: log.lastEpoch, endOffset: log.endOffset };
 
+export const isLogSynced = ({ writing, log }: Quorum): boolean => writing === undefined && log.syncedOffset >= log.endOffset;
+
+/** A leader resigns if it could not commit for this time: because no majority has fetched, or because its own sync hangs. */
+export const checkQuorumMs = (q: Quorum): number => 1.5 * q.options.timeouts.fetchTimeoutMs;
+
 /** A random time from `ms` to twice as much. */
 export const jittered = (q: Quorum, ms: number): number => ms + q.options.below(Math.max(1, ms));
 

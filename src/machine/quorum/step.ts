@@ -23,8 +23,8 @@ import {
   resign,
 } from './leader.ts';
 import type { QuorumRequest, QuorumResponse } from './messages.ts';
-import { advanceHighWatermark, type Lane, type Quorum, takeEffects } from './quorum.ts';
-import { lookForLeader, mayCampaign, observe, QuorumFailure } from './roles.ts';
+import { advanceHighWatermark, isOnlyVoter, type Lane, type Quorum, takeEffects } from './quorum.ts';
+import { checkQuorumMs, isLogSynced, lookForLeader, mayCampaign, observe, QuorumFailure } from './roles.ts';
 
 export function step(q: Quorum, input: QuorumInput, now: Instant): readonly QuorumEffect[] {
   q.nowMs = now.monotonicMs;
@@ -35,8 +35,20 @@ export function step(q: Quorum, input: QuorumInput, now: Instant): readonly Quor
     if (!(error instanceof QuorumFailure)) throw error;
     return [{ kind: 'fail', message: error.message }];
   }
+  watchDisk(q);
   act(q);
   return takeEffects(q);
+}
+
+/** The only voter waits for its disk as long as it takes, since no other node can replace it. */
+function watchDisk(q: Quorum): void {
+  const { syncedOffset } = q.log;
+  if (isLogSynced(q)) q.syncing = undefined;
+  else if (q.syncing?.syncedOffset !== syncedOffset) q.syncing = { sinceMs: q.nowMs, syncedOffset };
+  const sinceMs = Math.min(q.syncing?.sinceMs ?? Infinity, q.storing === 'nothing' ? Infinity : q.storingSinceMs);
+  const stalledAtMs = isOnlyVoter(q) ? Infinity : sinceMs + checkQuorumMs(q);
+  q.isStalled = q.nowMs >= stalledAtMs;
+  if (!q.isStalled) wakeAt(q, stalledAtMs);
 }
 
 function handle(q: Quorum, input: QuorumInput, now: Instant): void {

@@ -99,6 +99,70 @@ describe('a quorum with the default timeouts', () => {
     });
   }
 
+  for (const what of ['disk', 'log'] as const) {
+    it(`replaces a leader whose ${what} hangs, which follows once its sync returns`, () => {
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const nodes = running(seed);
+        const { world, leader: sick } = nodes;
+        sick.hang(20_000, what);
+        sick.append();
+        expect(nodes.msUntilCommit(), `SEED=${seed}`).to.be.within(3000, 3050);
+        const { leader } = nodes;
+        const epoch = leader.quorum?.epoch;
+        leader.append();
+        world.run(20_000);
+        expect([leader.isLeader, leader.quorum?.epoch, sick.quorum?.role]).to.deep.equal([true, epoch, 'follower']);
+        expect(sick.quorum?.highWatermark).to.equal(leader.log.endOffset);
+      }
+    });
+  }
+
+  it('does not elect a voter again while its log hangs', () => {
+    const { world, leader: sick, followers } = running(1);
+    sick.hang(20_000, 'log');
+    sick.append();
+    world.run(100);
+    // The others cannot campaign, but they would vote.
+    for (const { quorum } of followers) Object.assign(quorum ?? {}, { isStopping: true });
+    const epoch = sick.quorum?.epoch ?? 0;
+    world.run(15_000);
+    expect([sick.isLeader, sick.quorum?.epoch]).to.deep.equal([false, epoch]);
+    world.run(5000);
+    expect([sick.isLeader, sick.quorum?.epoch]).to.deep.equal([true, epoch + 1]);
+  });
+
+  it('keeps a leader whose syncs are slow, although it always has records to sync', () => {
+    const { world, leader } = running(1);
+    const epoch = leader.quorum?.epoch;
+    for (let count = 0; count < 10; count++) {
+      leader.hang(1500);
+      leader.append();
+      world.run(1000);
+      leader.append();
+      world.run(500);
+    }
+    expect([leader.isLeader, leader.quorum?.epoch]).to.deep.equal([true, epoch]);
+  });
+
+  it('keeps its only voter as leader while its disk hangs', () => {
+    const { world, leader } = running(1, [1]);
+    leader.hang(20_000);
+    leader.append();
+    expect(world.runUntil(() => !leader.isLeader, 30_000)).to.equal(false);
+    expect(leader.quorum?.highWatermark).to.equal(leader.log.endOffset);
+  });
+
+  it('elects a leader although the disk of one of five voters hangs', () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const nodes = running(seed, [1, 2, 3, 4, 5]);
+      const { leader, followers } = nodes;
+      followers[0]?.hang(20_000);
+      leader.resign(true);
+      leader.pause(20_000);
+      expect(nodes.msUntilCommit(), `SEED=${seed}`).to.be.below(500);
+    }
+  });
+
   it('keeps its leader while a follower restarts, pauses, or cannot reach the leader', () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { world, leader, followers } = running(seed);

@@ -44,6 +44,8 @@ export class SimulatedVoter {
   #checkedOffset = 0;
   #isSyncing = false;
   #diskFreeAtMs = 0;
+  #hangs: 'disk' | 'log' | undefined;
+  #hanging: (() => void)[] = [];
   /** Writes in progress. A crash completes the first few of them. */
   #unfinished: (() => void)[] = [];
   #download: Entry[] = [];
@@ -77,6 +79,8 @@ export class SimulatedVoter {
     this.#wakeAtMs = Infinity;
     this.#checkedOffset = 0;
     this.#isSyncing = false;
+    this.#hangs = undefined;
+    this.#hanging = [];
     this.#step({ kind: 'start' });
     this.#sync();
   }
@@ -100,6 +104,20 @@ export class SimulatedVoter {
   pause(ms: number): void {
     this.#world.trace?.(`${this.id} pauses for ${ms} ms`);
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.#world.nowMs + ms);
+  }
+
+  /** No write ends during this time, or until `endHang`. With `log`, `quorum-state` is still stored. */
+  hang(ms: number, what: 'disk' | 'log' = 'disk'): void {
+    this.#world.trace?.(`the ${what} of ${this.id} hangs for ${ms} ms`);
+    this.#hangs = what;
+    this.#world.after(ms, () => this.endHang());
+  }
+
+  endHang(): void {
+    this.soon(() => {
+      this.#hangs = undefined;
+      for (const end of this.#hanging.splice(0)) if (this.quorum !== undefined) end();
+    });
   }
 
   /** Runs `run` as the node's process would: later if it is paused, and never if it has crashed. */
@@ -138,11 +156,15 @@ export class SimulatedVoter {
     const world = this.#world;
     this.#unfinished.push(finish);
     this.#diskFreeAtMs = Math.max(this.#diskFreeAtMs, world.nowMs + world.syncMs());
-    this.#later(this.#diskFreeAtMs - world.nowMs, () => {
+    const end = (): void => {
       this.#unfinished.splice(this.#unfinished.indexOf(finish), 1);
       finish();
       this.#step(input);
       if (input.kind === 'logChanged') this.#sync();
+    };
+    this.#later(this.#diskFreeAtMs - world.nowMs, () => {
+      if (this.#hangs === 'disk' || (this.#hangs === 'log' && input.kind !== 'stored')) this.#hanging.push(end);
+      else end();
     });
   }
 

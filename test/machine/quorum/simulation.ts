@@ -143,6 +143,7 @@ function fault(scene: Scene): void {
     () => restart(node),
     () => (random.oneIn(3) ? nodes : [node, random.pick(others)]).forEach(restart),
     () => node.pause(random.below(500)),
+    () => node.hang(random.below(800), random.oneIn(2) ? 'disk' : 'log'),
     () => world.cut(node.id, random.pick(others).id, what),
     () => others.forEach(({ id }) => world.cut(node.id, id, what)),
     () => others.forEach(({ id }) => world.cut(id, node.id, what)),
@@ -197,7 +198,7 @@ function changeVoters(leader: SimulatedVoter, node: SimulatedVoter): void {
   else if (others.length > 1) leader.append(others);
 }
 
-/** The other nodes stay as the faults have left them, or go down. */
+/** The other nodes stay as the faults have left them, go down, or their disks hang. */
 function runMajority(scene: Scene): void {
   const { world, controllers } = scene;
   const majority = majorityOf(scene);
@@ -207,6 +208,7 @@ function runMajority(scene: Scene): void {
   for (const node of controllers) {
     if (majority.includes(node)) startUpgraded(scene, node);
     else if (world.random.oneIn(2)) node.crash(world.random.oneIn(2) ? 'kill' : 'power');
+    else if (world.random.oneIn(2)) node.hang(2 * RECOVERY_MS);
   }
   if (commitsNewRecord(scene)) return;
   demand(waitsForMoreVoters(scene, majority), () => `Q8: the majority ${majority.map(({ id }) => id).join()} commits nothing`);
@@ -229,6 +231,7 @@ function startAll(scene: Scene): void {
 function startUpgraded(scene: Scene, node: SimulatedVoter): void {
   upgrade(scene, node);
   if (node.quorum?.isStopping === true) node.crash('kill');
+  node.endHang();
   start(scene, node);
 }
 
