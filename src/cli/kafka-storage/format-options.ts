@@ -1,11 +1,12 @@
 /** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
-import { addressOf, listedVoters } from '../../broker/roles.ts';
+import { isWildcard, listenerConfigs } from '../../broker/connections/listener-config.ts';
+import { addressOf, listedVoters, namesSeveralControllers } from '../../broker/roles.ts';
 import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
 import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
-import { stringOfUuid, ZERO_UUID } from '../../wire/uuid.ts';
+import { randomUuid, stringOfUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../kafka-tools/tool-options.ts';
@@ -63,8 +64,21 @@ function votersOf(options: ToolOptions, settings: BrokerConfigs, warn: (sentence
     return undefined;
   }
   if (text !== undefined) return initialVoters(text);
+  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter anyway.
+  if (options.has('standalone') && namesSeveralControllers(settings)) return [ownVoter(settings)];
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
+}
+
+function ownVoter(settings: BrokerConfigs): InitialVoter {
+  const { controller, advertised } = listenerConfigs(settings);
+  const [listener] = controller;
+  if (listener === undefined)
+    throw new Error('--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093');
+  const named = advertised.get(listener.name);
+  const host = named?.host || listener.host;
+  const address = { host: isWildcard(host) ? 'localhost' : host, port: named?.port || listener.port };
+  return { id: settings.int('node.id'), ...address, directoryId: randomUuid(new NodeRandom()) };
 }
 
 /** Parses a list such as `1@one:9093:JEXY6aqzQY-32P5TStzaFg,2@two:9093:MvDxzVmcRsaTz33bUuRU6A`. */

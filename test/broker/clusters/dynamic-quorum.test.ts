@@ -74,6 +74,31 @@ describe('A dynamic quorum', () => {
     }
   });
 
+  for (const way of ['kafka-storage', 'STORAGE_FORMAT_ARGS']) {
+    it(`is led by the node that ${way} has formatted with --standalone, although three bootstrap servers are listed`, async () => {
+      const formatting = (id: number): Variables => {
+        if (id > 1) return { STORAGE_FORMAT_ARGS: '--no-initial-controllers' };
+        return way === 'kafka-storage' ? {} : { STORAGE_FORMAT_ARGS: '--standalone' };
+      };
+      cluster = await VotingCluster.of({ roles: COMBINED, variables: (id) => ({ ...servers(1, 2, 3), ...formatting(id) }) });
+      if (way === 'kafka-storage') {
+        const config = join(cluster.folder, '1.properties');
+        const addresses = cluster.ids.map((id) => cluster.controllerAddress(id));
+        const listeners = `PLAINTEXT://127.0.0.1:${cluster.port('broker', 1)},CONTROLLER://${addresses[0]}`;
+        const settings = `log.dirs=${cluster.dataDir(1)}\nlisteners=${listeners}\ncontroller.quorum.bootstrap.servers=${addresses.join()}`;
+        writeFileSync(config, settings);
+        const { stdout } = await runCommand(['kafka-storage', 'format', '-t', 'one', '-c', config, '--standalone']).ended;
+        expect(stdout).to.contain('Formatting dynamic metadata voter directory');
+      }
+      await cluster.start(1);
+      await cluster.start(2, 3);
+      const [voter, ...others] = cluster.running.get(3)?.services.controller.voters() ?? [];
+      expect([voter?.voterId, voter?.endpoints[0]?.port, others]).to.deep.equal([1, cluster.port('controller', 1), []]);
+      expect(await cluster.createTopic('orders', 1, 3)).to.equal(ErrorCode.NONE);
+      expect(await cluster.produce('orders', 0, 'a')).to.equal(0);
+    });
+  }
+
   it('starts from the directories of export-quorum', async () => {
     const roles = { 1: 'broker', 2: 'controller', 3: 'controller', 4: 'controller' };
     cluster = await VotingCluster.of({ roles, variables: () => servers(2, 3, 4) });
