@@ -108,4 +108,15 @@ describe('environment variables', () => {
       expect(stderr).to.contain(said).and.not.contain('hunter2');
     });
   }
+
+  it('of a node of a cluster end it with the reason if the name in its listeners does not resolve', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'blumfeld-variables-'));
+    const { code, stderr } = await runCommand(['start', '--no-control', '--data-dir', folder], {
+      KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one.invalid:9093,2@two.invalid:9093,3@three.invalid:9093',
+      KAFKA_LISTENERS: 'PLAINTEXT://one.invalid:0,CONTROLLER://one.invalid:0',
+    }).ended;
+    rmSync(folder, { recursive: true, force: true });
+    expect(code).to.be.above(0);
+    expect(stderr).to.match(/Address one\.invalid \(listener \w+\) cannot be resolved/);
+  });
 });

@@ -58,6 +58,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'may not be opened by this user; choose a port above 1023',
   EADDRNOTAVAIL: 'is not an address of this machine; see listeners',
   ENOTFOUND: 'cannot be resolved; see listeners',
+  EAI_AGAIN: 'cannot be resolved, since no name server answers; start again later, or see listeners',
 };
 
 export class Listeners {

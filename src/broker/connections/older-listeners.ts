@@ -2,7 +2,9 @@
  * Derives `listeners` when it is not set: container images use the ports of `advertised.listeners` from environment variables,
  * and releases before 3.0 had `host.name`, `port`, `advertised.host.name` and `advertised.port`.
  */
-import type { SettingsSource } from '../settings/settings.ts';
+import { controllerAddresses, listedVoters, namesSeveralControllers } from '../roles.ts';
+import { Settings, type SettingsSource } from '../settings/settings.ts';
+import { isLoopback } from './listener-config.ts';
 
 const DEFAULT_PORT = '9092';
 const OLDER = ['host.name', 'port', 'advertised.host.name', 'advertised.port'] as const;
@@ -47,7 +49,17 @@ function withOlderAddresses(sources: readonly SettingsSource[], asked?: number):
 
 const NAMED_HOST = /:\/\/([A-Za-z][\w.-]*):/g;
 
-/** Compose files bind listeners to the container's host name. Outside the container, the broker listens on loopback. */
+/** Whether the settings show that other nodes have to reach this one, whose listeners have these hosts. */
+function isAmongOthers(settings: Settings, ownHosts: ReadonlySet<string>): boolean {
+  if (settings.list('process.roles').length === 1 || namesSeveralControllers(settings)) return true;
+  const isOther = ({ host }: { readonly host: string }): boolean => !ownHosts.has(host) && !isLoopback(host);
+  return listedVoters(settings).length === 0 && controllerAddresses(settings).some(isOther);
+}
+
+/**
+ * Compose files bind listeners to the container's host name. Outside the container, a single broker listens on loopback. A node
+ * of a cluster keeps the name, and fails to start unless it resolves.
+ */
 export async function withKnownHosts(
   sources: readonly SettingsSource[],
   addressOf: (host: string) => Promise<string>,
@@ -59,7 +71,7 @@ export async function withKnownHosts(
   hosts.delete('localhost');
   const unknown = new Set<string>();
   for (const host of hosts) await addressOf(host).catch(() => unknown.add(host));
-  if (unknown.size === 0) return sources;
+  if (unknown.size === 0 || isAmongOthers(new Settings(sources), hosts)) return sources;
   const values = new Map(last.values).set(
     'listeners',
     listeners.replaceAll(NAMED_HOST, (all, host: string) => (unknown.has(host) ? '://127.0.0.1:' : all)),

@@ -48,4 +48,25 @@ describe('Default listeners', () => {
     const typed = [file({ listeners: 'A://broker:1' })];
     expect(await withKnownHosts(typed, addressOf)).to.equal(typed);
   });
+
+  it('keep an unknown host name on a node of a cluster, since other nodes cannot reach loopback', async () => {
+    const listenersWith = async (variables: Record<string, string>): Promise<string | undefined> => {
+      const source = sourceOfEnvironment({ KAFKA_LISTENERS: 'A://one:1', ...variables });
+      return inForce(await withKnownHosts([source], (host) => Promise.reject(new Error(host))), 'listeners');
+    };
+    for (const variables of [
+      { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one:2,2@two:2' },
+      { KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'one:2,two:2' },
+      { KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'two:2' },
+      { KAFKA_PROCESS_ROLES: 'broker', KAFKA_CONTROLLER_QUORUM_VOTERS: '2@two:2' },
+      { KAFKA_PROCESS_ROLES: 'controller', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@one:2' },
+    ])
+      expect(await listenersWith(variables), JSON.stringify(variables)).to.equal('A://one:1');
+    for (const variables of [
+      { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@alias:2' },
+      { KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'one:2' },
+      { KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: 'localhost:2' },
+    ])
+      expect(await listenersWith(variables), JSON.stringify(variables)).to.equal('A://127.0.0.1:1');
+  });
 });
