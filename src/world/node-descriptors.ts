@@ -122,11 +122,15 @@ export function relieve(code: string | undefined): boolean {
   return newest !== undefined;
 }
 
+/** Elections and commits of metadata do not queue behind the work of partitions. They run only a few jobs at once. */
+export const isUrgent = (path: string): boolean => path.includes('__cluster_metadata-0');
+
 let runningJobs = 0;
 const waitingJobs = new Set<() => void>();
 
 /** Runs a job that needs a descriptor until it ends. A single request may start thousands of them. */
-export async function diskJob<T>(run: () => Promise<T>): Promise<T> {
+export async function diskJob<T>(path: string, run: () => Promise<T>): Promise<T> {
+  if (isUrgent(path)) return run();
   if (runningJobs < DISK_JOBS) runningJobs++;
   else await new Promise<void>((resolve) => waitingJobs.add(resolve));
   try {

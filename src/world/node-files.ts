@@ -8,7 +8,7 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { Arrivals } from './arrivals.ts';
 import { type FileStat, type Files, type OpenFile, type OpenMode, StorageFailure } from './files.ts';
-import { countFile, diskJob, forgetFile, type Suspendable } from './node-descriptors.ts';
+import { countFile, diskJob, forgetFile, isUrgent, type Suspendable } from './node-descriptors.ts';
 import { attempt, codeOf, failure, later } from './node-failures.ts';
 import { checkOwner, isRemovedWhenUnlocked, lockFile } from './node-lock.ts';
 import { systemCalls } from './node-system-calls.ts';
@@ -132,7 +132,7 @@ export class NodeFile implements OpenFile, Suspendable {
     operation: string,
     start: (descriptor: number, then: (error: Error | null, value: T) => void) => void,
   ): Promise<T> {
-    return diskJob(async () => {
+    return diskJob(this.path, async () => {
       const { descriptor } = this;
       this.needs++;
       try {
@@ -362,10 +362,12 @@ export class NodeFiles implements Files {
   }
 
   async replaceFile(path: string, content: Buffer | string, readers?: 'owner'): Promise<void> {
+    const mode = readers === 'owner' ? 0o600 : 0o644;
+    if (isUrgent(path)) return this.replaceNow(path, content, mode);
     while (this.replacing >= REPLACED_AT_ONCE) await new Promise<void>((resolve) => this.waiting.push(resolve));
     this.replacing++;
     try {
-      await this.replaceNow(path, content, readers === 'owner' ? 0o600 : 0o644);
+      await this.replaceNow(path, content, mode);
     } finally {
       this.replacing--;
       this.waiting.shift()?.();
@@ -443,7 +445,7 @@ export class NodeFiles implements Files {
   }
 
   private startDirectorySync(path: string): Promise<void> {
-    const sync: DirectorySync = { running: diskJob(() => syncDirectoryNow(path)), next: undefined };
+    const sync: DirectorySync = { running: diskJob(path, () => syncDirectoryNow(path)), next: undefined };
     this.directorySyncs.set(path, sync);
     const ended = (): void => {
       if (sync.next === undefined) this.directorySyncs.delete(path);

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import fs, { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StorageFailure } from '../../src/world/files.ts';
@@ -24,6 +25,33 @@ describe('NodeFiles', () => {
     }
     throw new Error('nothing failed');
   }
+
+  it('syncs the metadata log and quorum-state before the waiting syncs of other logs', async () => {
+    const metadata = `${directory}/__cluster_metadata-0`;
+    files.makeDirectory(metadata);
+    const log = files.open(`${metadata}/0.log`, 'create');
+    const other = files.open(`${directory}/0.log`, 'create');
+    // The syncs of the other files begin, but do not end.
+    const { fdatasync } = fs;
+    const hanging: (() => void)[] = [];
+    const hang = (_descriptor: number, then: (error: null) => void): void => void hanging.push(() => then(null));
+    const use = (sync: unknown): void => {
+      Object.assign(fs, { fdatasync: sync });
+      syncBuiltinESMExports();
+    };
+    use(hang);
+    const others = Array.from({ length: 20 }, (_, i) => [other.sync(), files.replaceFile(`${directory}/${i}`, '')]).flat();
+    use(fdatasync);
+    try {
+      await Promise.all([log.sync(), files.replaceFile(`${metadata}/quorum-state`, '{}')]);
+      expect(hanging.length).to.be.above(16);
+    } finally {
+      for (const end of hanging) end();
+      await Promise.all(others);
+      log.close();
+      other.close();
+    }
+  });
 
   it('writes many chunks at a position, and reads them synchronously and asynchronously', async () => {
     const file = files.open(`${directory}/f`, 'create');
