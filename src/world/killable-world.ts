@@ -176,10 +176,12 @@ export class KillableWorld implements World {
       if (this.#isKilled) connection.destroy();
       return this.#connectionOver(connection, this.#wires.join(connection, isCaller));
     };
+    const lookUp = network.lookUp?.bind(network);
     return {
       addressOf: (host) => this.#tracked(network.addressOf(host)),
-      connectTo: (host, port, tls) => {
-        const connecting = network.connectTo?.(host, port, tls);
+      ...(lookUp && { lookUp: (host: string) => this.#tracked(lookUp(host)) }),
+      connectTo: (...to) => {
+        const connecting = network.connectTo?.(...to);
         if (connecting === undefined) throw new Error('this network cannot open connections');
         return this.#tracked(connecting.then((connection) => joined(connection, true)));
       },

@@ -9,8 +9,19 @@ export interface Network {
    * handshake, which begins when `start` is called.
    */
   listen(host: string, port: number, accept: (connection: Connection) => void, tls?: TlsListener): Promise<ListeningSocket>;
-  /** Connects to a node. Rejects with the error of the operating system or of TLS. `signal` may end the attempt early. */
-  connectTo?(host: string, port: number, tls?: TlsCaller, signal?: AbortSignal): Promise<Connection>;
+  /**
+   * Connects to a node. Rejects with the error of the operating system or of TLS. `signal` may end the attempt early. `addresses`
+   * are a result of `lookUp` for `host`, which then needs no look-up.
+   */
+  connectTo?(
+    host: string,
+    port: number,
+    tls?: TlsCaller,
+    signal?: AbortSignal,
+    addresses?: readonly string[],
+  ): Promise<Connection>;
+  /** Asks the resolver for all addresses of a node's host, in the order in which to try them. Rejects if it finds none. */
+  lookUp?(host: string): Promise<readonly string[]>;
   /** Resolves a name to an address in the format of `remoteHost`; an empty name to the address of this machine. */
   addressOf(host: string): Promise<string>;
 }

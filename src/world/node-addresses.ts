@@ -32,6 +32,14 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
   return [4, 6].flatMap((wanted) => found.find(({ family }) => family === wanted)?.address ?? []);
 }
 
+/** Returns the addresses that node:net would try. Rejects if the name is unknown. */
+export async function addressesToCall(host: string): Promise<readonly string[]> {
+  if (isIP(host) !== 0) return [host];
+  const { ADDRCONFIG, promises } = await import('node:dns');
+  const found = await promises.lookup(host || 'localhost', { all: true, hints: process.platform === 'win32' ? 0 : ADDRCONFIG });
+  return found.map(({ address }) => address);
+}
+
 /** Returns the first address of a name, IPv4 before IPv6. For an empty name, returns the address of this machine. */
 export async function addressOf(host: string): Promise<string> {
   const inBrackets = /^\[(.*)\]$/.exec(host)?.[1] ?? '';

@@ -1,8 +1,16 @@
 /** TCP through node:net. IPv4 addresses never appear in their IPv6-mapped form, since clients receive these addresses. */
-import { createServer, Socket } from 'node:net';
+import { createServer, isIP, type LookupFunction, Socket } from 'node:net';
 import { listenTogether, requireFree } from './joint-listening.ts';
 import type { Connection, ListeningSocket, Network, TlsCaller, TlsListener } from './network.ts';
-import { addressesOf, addressOf, isEveryAddress, EVERY_ADDRESS, LOOPBACK, type PublishedAddress } from './node-addresses.ts';
+import {
+  addressesOf,
+  addressesToCall,
+  addressOf,
+  isEveryAddress,
+  EVERY_ADDRESS,
+  LOOPBACK,
+  type PublishedAddress,
+} from './node-addresses.ts';
 import { type Ends, endsOf, NodeConnection } from './node-connection.ts';
 import { admit, countSocket } from './node-descriptors.ts';
 import { listenOn } from './node-listening.ts';
@@ -11,6 +19,13 @@ import { listenOn } from './node-listening.ts';
 const SHARES_PORTS = process.platform !== 'linux';
 
 const plain = (socket: Socket, ends: Ends): Connection => new NodeConnection(socket, ends);
+
+/** Gives node:net addresses that are known already. It still tries both families, unless that is switched off. */
+function lookupOf(addresses: readonly string[]): LookupFunction {
+  const all = addresses.map((address) => ({ address, family: isIP(address) }));
+  return (_host, options, found) =>
+    process.nextTick(() => (options.all === true ? found(null, all) : found(null, addresses[0] ?? '', all[0]?.family)));
+}
 
 export interface NodeNetworkOptions {
   /** Length of the operating system's queue of connections (`socket.listen.backlog.size`). */
@@ -49,7 +64,13 @@ export class NodeNetwork implements Network {
     }
   }
 
-  async connectTo(host: string, port: number, tls?: TlsCaller, signal?: AbortSignal): Promise<Connection> {
+  async connectTo(
+    host: string,
+    port: number,
+    tls?: TlsCaller,
+    signal?: AbortSignal,
+    addresses?: readonly string[],
+  ): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
     countSocket(socket);
     await new Promise<void>((resolve, reject) => {
@@ -58,7 +79,7 @@ export class NodeNetwork implements Network {
         reject(signal.reason as Error);
       });
       socket.once('error', reject);
-      socket.connect({ host, port }, () => {
+      socket.connect({ host, port, lookup: addresses && lookupOf(addresses) }, () => {
         socket.removeListener('error', reject);
         resolve();
       });
@@ -75,6 +96,10 @@ export class NodeNetwork implements Network {
       if (admit(socket)) accept(socket, endsOf(socket, isOnEveryAddress, this.published));
     });
     return listenOn(server, address, port, this.backlog);
+  }
+
+  lookUp(host: string): Promise<readonly string[]> {
+    return addressesToCall(host);
   }
 
   addressOf(host: string): Promise<string> {

@@ -150,6 +150,17 @@ describe('NodeNetwork', () => {
     expect(told).to.equal(false);
   });
 
+  it('connects to the addresses that it is given, without a look-up', async () => {
+    const network = new NodeNetwork();
+    listening = await network.listen('127.0.0.1', 0, (connection) => connection.destroy());
+    expect(await network.lookUp('localhost')).to.include('127.0.0.1');
+    for (const addresses of [['127.0.0.1'], ['::1', '127.0.0.1']]) {
+      const connection = await network.connectTo('node.invalid', listening.port, undefined, undefined, addresses);
+      connection.destroy();
+      expect(connection.remotePort).to.equal(listening.port);
+    }
+  });
+
   it('reports once that a connection has closed, no matter which side closes it', async () => {
     const closed: string[] = [];
     listening = await new NodeNetwork().listen('127.0.0.1', 0, (connection) => {

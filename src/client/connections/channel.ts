@@ -13,11 +13,12 @@ import type { Answer, Draft } from '../kafka.ts';
 import { abortable } from './abortable.ts';
 import { type Address, BrokerConnection } from './broker-connection.ts';
 import { ConnectionFailure, REJECTED } from './connection-failure.ts';
+import { addressesOfHost } from './host-names.ts';
 import { type Login, logIn } from './login.ts';
 import { askVersions, commonVersion, type Versions } from './versions.ts';
 
 export interface ChannelOptions {
-  readonly network: Pick<Network, 'connectTo'>;
+  readonly network: Pick<Network, 'connectTo' | 'lookUp'>;
   readonly clock: Clock;
   readonly address: Address;
   /** The client id that appears in the other side's logs. */
@@ -220,16 +221,20 @@ export class Channel<Names extends ApiName> {
     const { network, clock, address, clientId, tls } = this.#o;
     const { name } = this;
     if (this.#isStopped) throw new ConnectionFailure(name, CLOSED, STOPPED);
-    if (network.connectTo === undefined)
-      throw new Error('this network cannot open connections: give world.network a method connectTo');
+    const connectTo = network.connectTo?.bind(network);
+    if (connectTo === undefined) throw new Error('this network cannot open connections: give world.network a method connectTo');
     let tlsFailure: string | undefined;
     const failed: TlsCaller['failed'] = (to, reason, isRejection) => {
       if (isRejection) tlsFailure = reason;
       tls?.failed(to, reason, isRejection);
     };
     const attempt = new AbortController();
+    const connect = (addresses?: readonly string[]): Promise<Connection> => {
+      attempt.signal.throwIfAborted();
+      return connectTo(address.host, address.port, tls && { ...tls, failed }, attempt.signal, addresses);
+    };
     try {
-      const connecting = network.connectTo(address.host, address.port, tls && { ...tls, failed }, attempt.signal);
+      const connecting = network.lookUp === undefined ? connect() : addressesOfHost(network, clock, address.host).then(connect);
       const connected = await this.#inTime(connecting, attempt);
       return new BrokerConnection(connected, { clock, clientId, name, tlsFailure: () => tlsFailure });
     } catch (error) {
