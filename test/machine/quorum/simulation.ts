@@ -208,7 +208,7 @@ function runMajority(scene: Scene): void {
   for (const node of controllers) {
     if (majority.includes(node)) startUpgraded(scene, node);
     else if (world.random.oneIn(2)) node.crash(world.random.oneIn(2) ? 'kill' : 'power');
-    else if (world.random.oneIn(2)) node.hang(2 * RECOVERY_MS);
+    else if (node.isLeader || world.random.oneIn(2)) node.hang(2 * RECOVERY_MS);
   }
   if (commitsNewRecord(scene)) return;
   demand(waitsForMoreVoters(scene, majority), () => `Q8: the majority ${majority.map(({ id }) => id).join()} commits nothing`);
