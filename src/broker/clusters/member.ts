@@ -44,6 +44,7 @@ export function lifecycleOf(
     logDirIds: () => online(directories),
     offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
     cordonedLogDirIds: () => (knowsCordons(metadata.image) ? cordoned(directories) : null),
+    isStalled: () => metadata.quorum.state.isStalled,
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),

@@ -25,6 +25,8 @@ export interface BrokerLifecycleOptions {
   readonly previousBrokerEpoch: number;
   /** The last offset of the metadata log that this broker has applied. */
   metadataOffset(): number;
+  /** Whether a sync of this node's metadata log hangs. */
+  isStalled?(): boolean;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
   /** How long the controllers may need to replace their leader. Default: 0, for a single controller. */
@@ -187,6 +189,8 @@ export class BrokerLifecycle {
   }
 
   async #heartbeat(): Promise<void> {
+    // This broker would not learn of the partitions that it gets, so it lets its session expire.
+    if (this.#phase === 'serving' && this.#o.isStalled?.() === true) return;
     const { channel, brokerId, heartbeatIntervalMs, electionMs = 0 } = this.#o;
     const request = {
       brokerId,

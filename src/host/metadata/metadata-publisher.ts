@@ -202,9 +202,15 @@ export class MetadataPublisher {
       if (!this.#wantsSnapshot || quorum.isStopped) continue;
       this.#wantsSnapshot = false;
       if (state.isCommittedInTransaction) continue;
-      const id = await this.#snapshots.take();
-      if (id !== undefined) quorum.log.noteSnapshot(id);
+      if (quorum.isOnlyVoter) await this.#takeSnapshot();
+      // A sync that hangs must not stop the controller of a cluster.
+      else await new Promise<void>((goOn) => quorum.track(this.#takeSnapshot(goOn).finally(goOn)));
     }
+  }
+
+  async #takeSnapshot(onWritten?: () => void): Promise<void> {
+    const id = await this.#snapshots.take(onWritten);
+    if (id !== undefined) this.#o.quorum.log.noteSnapshot(id);
   }
 
   #considerSnapshot(): void {

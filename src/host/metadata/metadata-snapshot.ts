@@ -98,13 +98,14 @@ export interface SnapshotContents {
   readonly records: Iterable<MetadataRecordDraft>;
 }
 
-/** The file is durable when the promise resolves. Rejects with StorageFailure. */
+/** The file is durable when the promise resolves. `onWritten` is called before its sync. Rejects with StorageFailure. */
 export async function writeSnapshot(
   files: Files,
   directory: string,
   contents: SnapshotContents,
   nowMs: number,
   pace?: Pace,
+  onWritten?: () => void,
 ): Promise<void> {
   const path = `${directory}/${snapshotName(contents.id)}`;
   files.remove(path + PART_SUFFIX);
@@ -116,6 +117,7 @@ export async function writeSnapshot(
       position += batch.length;
       if (pace?.isDue() === true) await pace.rest();
     }
+    onWritten?.();
     await file.sync();
   } finally {
     file.close();

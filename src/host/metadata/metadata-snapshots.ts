@@ -60,6 +60,7 @@ export class MetadataSnapshots {
   #bytesSince: number;
   /** Time of the last snapshot; before the first snapshot, time of startup. */
   #lastMs: number;
+  #isTaking = false;
 
   /** `bytesSince`: bytes in the log after the newest snapshot. */
   constructor(o: MetadataSnapshotsOptions, bytesSince = 0) {
@@ -88,15 +89,17 @@ export class MetadataSnapshots {
 
   get isDue(): boolean {
     const { maxBytesBetween, maxIntervalMs } = this.#o.rules;
-    if (this.#bytesSince === 0) return false;
+    // A new cluster has no metadata.version, in which records could be written, until its bootstrap records are committed.
+    if (this.#bytesSince === 0 || this.#isTaking || this.#o.state.committed.features.size === 0) return false;
     const isOld = maxIntervalMs > 0 && this.#o.clock.monotonic() - this.#lastMs >= maxIntervalMs;
     return isOld || this.#bytesSince >= maxBytesBetween;
   }
 
   /**
-   * Nothing may be committed before the promise resolves. Undefined if no new snapshot is needed. Rejects with StorageFailure.
+   * Nothing may be committed until `onWritten` is called or the promise resolves. Undefined if no new snapshot is needed. Rejects
+   * with StorageFailure.
    */
-  async take(): Promise<SnapshotId | undefined> {
+  async take(onWritten?: () => void): Promise<SnapshotId | undefined> {
     const { files, clock, log, state } = this.#o;
     const { committed, committedTimestampMs, kraftVersion, voters } = state;
     const id: SnapshotId = { endOffset: committed.offset + 1, epoch: committed.epoch };
@@ -105,7 +108,9 @@ export class MetadataSnapshots {
     const newest = snapshotsIn(files, log.directory).at(-1);
     if (newest !== undefined && newest.endOffset >= id.endOffset) return undefined;
     const contents = { id, lastTimestampMs: committedTimestampMs, kraftVersion, voters, records: imageRecords(committed) };
-    await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }));
+    this.#isTaking = true;
+    await writeSnapshot(files, log.directory, contents, clock.now(), new Slices(clock, { areItemsLarge: true }), onWritten);
+    this.#isTaking = false;
     return id;
   }
 

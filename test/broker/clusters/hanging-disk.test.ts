@@ -78,6 +78,33 @@ describe('A node whose disk hangs', () => {
     await create(sick, 'payments');
   });
 
+  it('has its broker fenced while it gets no metadata, and unfenced afterwards', async () => {
+    await start({ KAFKA_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS: '600' });
+    const healthy = await cluster.leader();
+    const sick = (healthy % 3) + 1;
+    const isFenced = (): boolean | undefined => servicesOf(healthy).image.brokers.get(sick)?.fenced;
+    diskOf(sick).hangs = /./;
+    await create(healthy, 'orders');
+    await found(() => isFenced() === true);
+    diskOf(sick).release();
+    await found(() => isFenced() === false && servicesOf(sick).image.topicsByName.has('orders'));
+  });
+
+  it('goes on as controller and broker while only the sync of a snapshot hangs', async () => {
+    await start({ KAFKA_METADATA_LOG_MAX_RECORD_BYTES_BETWEEN_SNAPSHOTS: '1' });
+    const sick = await cluster.leader();
+    const { quorum } = (servicesOf(sick).controller as RemoteController).metadata;
+    const disk = diskOf(sick);
+    disk.hangs = /\.checkpoint\.part$/;
+    for (let count = 0; disk.hanging.length === 0; count++) await create(sick, `topic-${count}`);
+    const { snapshot } = quorum.log;
+    await create(sick, 'orders');
+    await create(sick, 'payments');
+    expect([disk.hanging.length, quorum.log.snapshot]).to.deep.equal([1, snapshot]);
+    disk.release();
+    await found(() => quorum.log.snapshot !== snapshot);
+  });
+
   it('keeps a bounded number of replies while quorum-state hangs', async () => {
     await start({});
     const sick = ((await cluster.leader()) % 3) + 1;
