@@ -1,10 +1,14 @@
-/** Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. */
+/**
+ * Logs when partitions lose or regain their leader or in-sync replicas. One delayed message covers all partitions. Also warns of
+ * internal topics with one replica.
+ */
 import { counted, plural } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
 import { NO_LEADER, type PartitionImage, type TopicImage } from '../../machine/metadata/topic-image.ts';
+import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Logger } from '../logger.ts';
@@ -28,6 +32,8 @@ const KINDS = Object.keys(TROUBLES) as Trouble[];
 
 const PAUSE_MS = 1000;
 const NAMED = 3;
+/** A cluster with this many brokers is meant to survive the loss of one. */
+const SAFE_BROKERS = 3;
 
 export interface ReplicaWatchOptions {
   readonly clock: Clock;
@@ -75,7 +81,20 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     }
   };
 
+  /** The number of replicas rarely changes, so each topic is checked once. */
+  const unchecked = new Set(INTERNAL_TOPICS);
+  const checkInternalTopics = (): void => {
+    if (image.brokers.size < SAFE_BROKERS) return;
+    for (const name of unchecked) {
+      const partitions = [...(image.topicsByName.get(name)?.partitions.values() ?? [])];
+      if (partitions.length > 0) unchecked.delete(name);
+      if (partitions.some(({ replicas }) => replicas.length === 1)) log.warn(withOneReplica(name, image.brokers.size));
+    }
+  };
+
+  checkInternalTopics();
   metadata.onChange((changes) => {
+    checkInternalTopics();
     for (const change of changes) {
       if (!('topic' in change)) continue;
       const partitions = 'partition' in change ? [change.partition] : change.topic.partitions.values();
@@ -89,6 +108,9 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
     timer?.cancel();
   };
 }
+
+const withOneReplica = (topic: string, brokers: number): string =>
+  `${topic} has partitions with one replica in a cluster of ${brokers} brokers: their groups or transactions stop while one broker is down, and are lost with its disk; give them three replicas with Apache Kafka's kafka-reassign-partitions.sh`;
 
 function sameNames(partitions: ReadonlyMap<string, unknown>, said: ReadonlySet<string> = new Set()): boolean {
   return partitions.size === said.size && [...partitions.keys()].every((name) => said.has(name));

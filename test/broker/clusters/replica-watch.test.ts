@@ -37,6 +37,36 @@ describe('A broker that is still fenced', () => {
   });
 });
 
+describe('Topics of groups and transactions with one replica', () => {
+  for (const topic of ['__consumer_offsets', '__transaction_state', '__share_group_state']) {
+    it(`cause one warning for ${topic} when the third broker joins, and one at each start`, async () => {
+      const controller = new Controlled();
+      for (const name of [topic, 'orders']) controller.create(name, { partitions: 2, replicationFactor: 1 });
+      const said: string[] = [];
+      const take = (sentence: string): void => void said.push(sentence);
+      let tell: MetadataListener = () => undefined;
+      const watch = () =>
+        watchReplicas({
+          clock: new VirtualClock(),
+          metadata: { image: controller.image, nodeId: 1, onChange: (listener) => void (tell = listener) },
+          configs: new Settings([]),
+          log: { error: take, warn: take, info: take, debug: take },
+        });
+      watch();
+      const counts: number[] = [];
+      for (const brokerId of [2, 3, 4]) {
+        controller.register(brokerId, -1);
+        controller.perform('unfenceBroker', { brokerId });
+        await tell(controller.changes);
+        counts.push(said.length);
+      }
+      watch();
+      expect([...counts, said.length]).to.deep.equal([0, 1, 1, 2]);
+      expect(said[0]).to.match(new RegExp(`^${topic} has partitions with one replica.*kafka-reassign-partitions`));
+    });
+  }
+});
+
 /** Appends a record to a partition of `orders` that the broker leads. */
 async function write(node: Cluster['brokers'][number] | undefined): Promise<void> {
   if (node === undefined) throw new Error('there is no such broker');
