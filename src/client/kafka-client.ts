@@ -11,6 +11,7 @@ import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
 import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
 import type { Versions } from './connections/versions.ts';
+import { unlessOutage } from './controller-outage.ts';
 import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
@@ -318,11 +319,9 @@ export class KafkaClient implements Kafka {
     const { waitsMs = 0, signal } = o;
     const timeout = waitsMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + waitsMs } : {};
     try {
-      const answer = await channel.request(name, draft, {
-        highestVersion: versionOf(name, APIS[name].maxVersion),
-        signal,
-        ...timeout,
-      });
+      const highestVersion = versionOf(name, APIS[name].maxVersion);
+      const asking = channel.request(name, draft, { highestVersion, signal, ...timeout });
+      const answer = await unlessOutage(name, asking, () => this.#channel(channel.address, 'quorum'), this.clock);
       if (name !== 'apiVersions') this.#isAdmitted = true;
       return answer;
     } catch (error) {

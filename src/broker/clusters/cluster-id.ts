@@ -46,7 +46,7 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
   };
   const reminder = (): string => {
     const silent = voters.filter(({ id }) => !withoutId.has(id));
-    return `this node has no data, and waits for the cluster id from ${shownVoters(silent)}: start these controllers, or set the same CLUSTER_ID on all nodes`;
+    return `this node has no data, and waits for the cluster id from ${shownVoters(silent)}: the quorum needs a majority of its ${voters.length} controllers; start these controllers, or set the same CLUSTER_ID on all nodes`;
   };
   return withOtherVoters(options, voters, async (others) => {
     try {

@@ -11,6 +11,8 @@ import { caughtUp } from '../../api/shared/caught-up.ts';
 import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
+import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
+import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER } from '../../wire/controller-outage.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -18,6 +20,7 @@ import { FORWARDABLE } from '../../wire/generated/release.ts';
 import { failedResponseOf, readHead, type RequestHead, responseFrame, type ServedApis, withErrors } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { Reader } from '../../wire/reader.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Chunk } from '../../world/files.ts';
@@ -44,15 +47,34 @@ export function forwardTo(services: Services, settings: BrokerConfigs, stores?: 
       requester.isNode === true
         ? ownRequest(head)
         : { principal: principalBytes(requester), address: addressBytes(requester.host) };
+    // Other requests of clients outlast an outage, as in Apache Kafka.
+    const isQuestion = head.served.name === 'describeQuorum';
+    const isImpatient = (): boolean => isQuestion || requester.isNode === true || connection.closed;
     try {
-      const answer = await forwarded(head, connection, { services, settings, stores }, (requestData) => forward(requestData, by));
+      const send = (requestData: Buffer): Promise<Buffer> => forward(requestData, by, isImpatient);
+      const answer = await forwarded(head, connection, { services, settings, stores }, send);
       if (services.olderRelease?.hasZooKeeper === true) await caughtUp(services);
       return answer;
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
-      return refused(head, error.error);
+      const errorMessage = error.error === ErrorCode.REQUEST_TIMED_OUT ? outageFor(requester, services) : null;
+      if (errorMessage === null || requester.isNode !== true || isQuestion) return refused(head, error.error, errorMessage);
+      // Not all responses have an error message, and the caller is in this process.
+      throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT}`, {
+        what: head.served.api.name,
+        errorCode: error.error,
+        errorMessage,
+      });
     }
   };
+}
+
+/** The addresses of the voters need the same permission as in DescribeQuorum. */
+function outageFor(requester: Requester, { controller: { outage }, authorizer }: Services): string | null {
+  if (outage === undefined) return null;
+  if (requester.isNode === true || authorizer === undefined || authorizer.allowsAll) return outage;
+  const isAllowed = authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_NAME]).size > 0;
+  return isAllowed ? outage : `${NO_ACTIVE_CONTROLLER}: its log says why`;
 }
 
 function ownRequest(head: RequestHead): OwnRequest {
@@ -100,9 +122,12 @@ async function forwarded(
 }
 
 /** Returns the response for the case that no controller has answered. */
-function refused({ served, apiVersion, correlationId, body }: RequestHead, error: ErrorCode): Answer {
+function refused(head: RequestHead, error: ErrorCode, errorMessage: string | null): Answer {
+  const { served, apiVersion, correlationId, body } = head;
   const request = served.api.readRequest(body, apiVersion);
-  return responseFrame(served.api, apiVersion, correlationId, refusalOf(served.name, request, error, apiVersion));
+  const refusal = refusalOf(served.name, request, error, apiVersion, errorMessage);
+  // The refusal of DescribeQuorum otherwise has the default text of its error.
+  return responseFrame(served.api, apiVersion, correlationId, errorMessage === null ? refusal : { ...refusal, errorMessage });
 }
 
 /** Returns the response, or the error of the Envelope. */

@@ -14,7 +14,7 @@ import type { PeerSecurity } from '../security/peer-security.ts';
 import { controllerAddresses, isMember, namesSeveralControllers } from '../roles.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { DESCRIBE_CONTROLLERS } from './cluster-id.ts';
-import { remindWhile } from './other-voters.ts';
+import { configuredVoters, electionMsOf, lostMajority, remindWhile, silentAmong, withOtherVoters } from './other-voters.ts';
 import { controllerConnectionOptions } from './peers.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import type { Listening } from './listening.ts';
@@ -54,18 +54,14 @@ export function lifecycleOf(
   });
 }
 
-/** The voters first wait for their silent leader, and then for up to twice the election timeout. */
-const electionMsOf = (settings: StorageOptions['settings']): number =>
-  settings.int('controller.quorum.fetch.timeout.ms') + 2 * settings.int('controller.quorum.election.timeout.ms');
-
 /** Gets the cluster id from the controller, for a broker that has no data yet. Rejects with an error message for the operator. */
 export async function clusterIdFor(options: StorageOptions): Promise<string> {
   const { settings } = options;
-  const described = describedCluster(options);
   const reminder = (): string =>
     `this controller has no data and is no voter, so it waits for the cluster id from ${controllerAddresses(settings).map(hostAndPort).join()}: ` +
     'start the voters, or list this node in controller.quorum.voters, or format a new cluster with --initial-controllers';
-  const { errorCode, clusterId } = (await (isMember(settings) ? described : remindWhile(options, described, reminder))).answer;
+  const describing = isMember(settings) ? describedToMember(options) : remindWhile(options, describedCluster(options), reminder);
+  const { errorCode, clusterId } = (await describing).answer;
   if (errorCode === ErrorCode.NONE) return clusterId;
   throw new Error(`the controller did not return the cluster id (${ERROR_NAMES.get(errorCode) ?? errorCode}): set CLUSTER_ID`);
 }
@@ -73,7 +69,7 @@ export async function clusterIdFor(options: StorageOptions): Promise<string> {
 /** Rejects if a controller has this node.id. Resolves with the address at which the controller reaches this node. */
 export async function localHostOfMember(options: StorageOptions): Promise<string> {
   const nodeId = options.settings.int('node.id');
-  const { answer, localHost } = await describedCluster(options);
+  const { answer, localHost } = await describedToMember(options);
   if (answer.brokers.every(({ brokerId }) => brokerId !== nodeId)) return localHost;
   throw new Error(`node.id=${nodeId} is the id of a controller; give this broker another`);
 }
@@ -89,6 +85,16 @@ export async function localHostOfVoter(channel: ControllerChannel): Promise<stri
 interface Described {
   readonly answer: DescribeClusterResponse;
   readonly localHost: string;
+}
+
+function describedToMember(options: StorageOptions): Promise<Described> {
+  const voters = configuredVoters(options.settings);
+  return withOtherVoters(options, voters, (others) =>
+    remindWhile(options, describedCluster(options), async () => {
+      const lost = lostMajority(voters, await silentAmong(others));
+      return `this broker waits for its controllers: ${lost ?? 'they have no cluster id yet, and their logs say why'}`;
+    }),
+  );
 }
 
 async function describedCluster(options: StorageOptions): Promise<Described> {

@@ -1,11 +1,11 @@
-/** Finds out which voters of the quorum run, while this node starts or stops. */
+/** Finds out which voters of the quorum run, while this node starts, stops, or has no leader. */
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { pause } from '../../world/pause.ts';
 import { listenerConfigs } from '../connections/listener-config.ts';
-import { listedVoters } from '../roles.ts';
+import { controllerAddresses, listedVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { controllerConnectionOptions, unlessGone } from './peers.ts';
 
@@ -22,7 +22,23 @@ const CHECK_MS = 100;
 export const isMajority = (count: number, voters: readonly unknown[]): boolean => 2 * count > voters.length;
 
 export const shownVoters = (voters: readonly ListedVoter[]): string =>
-  voters.map((voter) => `${voter.id}@${hostAndPort(voter)}`).join(', ');
+  voters.map((voter) => `${voter.id < 0 ? '' : `${voter.id}@`}${hostAndPort(voter)}`).join(', ');
+
+/** The voters first wait for their silent leader, and then for up to twice the election timeout. */
+export const electionMsOf = (settings: StorageOptions['settings']): number =>
+  settings.int('controller.quorum.fetch.timeout.ms') + 2 * settings.int('controller.quorum.election.timeout.ms');
+
+/** The controllers in the settings. Bootstrap servers have the id -1. */
+export const configuredVoters = (settings: StorageOptions['settings']): readonly ListedVoter[] =>
+  controllerAddresses(settings).map((address) => ({ id: -1, ...address }));
+
+/** Names the missing voters and the remedy. Undefined if the others are a majority. */
+export function lostMajority(voters: readonly ListedVoter[], missing: readonly ListedVoter[]): string | undefined {
+  const needed = (voters.length >> 1) + 1 - (voters.length - missing.length);
+  if (needed <= 0) return undefined;
+  if (voters.length === 1) return `the controller ${shownVoters(missing)} does not answer; start it, or check the network`;
+  return `no majority of the ${voters.length} controllers answers; missing: ${shownVoters(missing)}; start ${needed} of them, or check the network`;
+}
 
 export function votersOf(metadata: MetadataLog): readonly ListedVoter[] {
   return metadata
@@ -53,7 +69,7 @@ export async function withOtherVoters<T>(
   }
 }
 
-async function silentAmong(others: readonly OtherVoter[]): Promise<readonly OtherVoter[]> {
+export async function silentAmong(others: readonly OtherVoter[]): Promise<readonly OtherVoter[]> {
   const request = { clientSoftwareName: '', clientSoftwareVersion: '' };
   const answers = await Promise.all(others.map(({ peer }) => unlessGone(peer.request('apiVersions', request, { version: 0 }))));
   return others.filter((_voter, index) => answers[index] === undefined);

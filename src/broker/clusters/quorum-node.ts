@@ -25,6 +25,7 @@ import { runControllerTasks } from './controller-tasks.ts';
 import { lifecycleOf, localHostOfMember, localHostOfVoter } from './member.ts';
 import { votersOf, waitForLeader, whileMajorityRuns } from './other-voters.ts';
 import { controllerConnectionOptions, peersOf } from './peers.ts';
+import { watchQuorum } from './quorum-watch.ts';
 import { undoAll, type Undo } from '../undo.ts';
 
 export async function openQuorumNode(
@@ -41,6 +42,7 @@ export async function openQuorumNode(
     const memberHost = isMember(settings) ? await localHostOfMember(options) : undefined;
     const channel = joinQuorum(metadata, await controllerConnectionOptions(options));
     if (!isMember(settings)) undo.push(await joinAsController(options, listening, directories, metadata, channel));
+    const outage = watchQuorum(options, metadata);
     const joining = async () => ({ metadata, channel, directories, localHost: memberHost ?? (await localHostOfVoter(channel)) });
     const broker = isBroker(settings) ? lifecycleOf(options, listening, await joining()) : undefined;
     const controller = new RemoteController({
@@ -49,6 +51,7 @@ export async function openQuorumNode(
       clock: world.clock,
       brokerEpoch: () => broker?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
+      outage,
     });
     undo.push(async () => {
       await listening.controller?.stop();

@@ -74,8 +74,9 @@ function notCreated(topic: string, errorCode: number, errorMessage?: string | nu
 /** Metadata has the same error for a topic that is being created and for one that never will be. */
 async function requireCreation(kafka: Kafka, topic: string, { brokers }: Answer<'metadata'>, waitedMs: number): Promise<void> {
   const absent = (why: string): Refusal => new Refusal('missing', `Topic ${topic} does not exist, and ${why}; create it first`);
-  const creates = await createsTopics(kafka, brokers[0]?.nodeId).catch(unknownUnlessTransient);
-  const trial = await trialCreation(kafka, topic).catch(unknownUnlessTransient);
+  // The trial comes first: without a controller, the list of brokers may begin with a dead one.
+  const trial = await trialCreation(kafka, topic).catch(unknownIfRefused);
+  const creates = await createsTopics(kafka, brokers[0]?.nodeId).catch(unknownIfRefused);
   // Somebody has just created the topic, and this broker does not know it yet.
   if (trial?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return;
   if (creates === false) throw absent(`the brokers create no topics (${AUTO_CREATE}=false)`);
@@ -84,8 +85,8 @@ async function requireCreation(kafka: Kafka, topic: string, { brokers }: Answer<
     throw absent(`the brokers have not created it, so ${AUTO_CREATE} is probably false`);
 }
 
-function unknownUnlessTransient(thrown: unknown): undefined {
-  if (isTransient(thrown) || !(thrown instanceof Refusal)) throw thrown;
+function unknownIfRefused(thrown: unknown): undefined {
+  if (!(thrown instanceof Refusal) || thrown.kind === 'unavailable' || isTransient(thrown)) throw thrown;
   return undefined;
 }
 

@@ -8,7 +8,7 @@ export const HEALTH_OPERATIONS = [
     path: '/health',
     summary: 'Check whether the broker is ready',
     description:
-      'The broker is ready when its logs are recovered, its metadata is loaded, its listeners accept requests, and no log directory is offline. In a cluster, the controller must also have unfenced it.',
+      'The broker is ready when its logs are recovered, its metadata is loaded, its listeners accept requests, and no log directory is offline. In a cluster, the controller must also have unfenced it, and a controller must be active, except during an election.',
     changes: false,
     answer: Type.Object({
       isReady: Type.Boolean(),

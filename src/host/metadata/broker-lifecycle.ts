@@ -42,7 +42,7 @@ const TRANSITION_HEARTBEAT_MS = 10;
 /** This many heartbeats may fail without a warning. */
 const LATE_HEARTBEATS = 2;
 const NO_CONTROLLER =
-  'no controller accepts heartbeats: existing leaders keep serving, but no topic is created and no leader elected, and producers with acks=all wait for lost replicas; start the controllers';
+  'no controller accepts heartbeats: existing leaders keep serving, but no topic is created and no leader elected, and producers with acks=all wait for lost replicas';
 
 /** Errors that a retry cannot resolve. */
 const FINAL: ReadonlySet<ErrorCode> = new Set([ErrorCode.INCONSISTENT_CLUSTER_ID, ErrorCode.INVALID_REGISTRATION]);

@@ -50,9 +50,9 @@ export interface Controller {
   ): Promise<ControllerOperations[K]['reply']>;
   /**
    * Set only if the controller is another node: forwards a whole request. Requests of this node itself use its own principal.
-   * Rejects with ControllerUnavailable.
+   * Rejects with ControllerUnavailable: after request.timeout.ms, or during an outage once `isImpatient` returns true.
    */
-  forward?(requestData: Buffer, by: ForwardedBy | OwnRequest): Promise<Buffer>;
+  forward?(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;
@@ -77,6 +77,8 @@ export interface Metadata {
   readonly leaderEpoch: number;
   /** Whether this node is the active controller. */
   readonly isActive: boolean;
+  /** Why there is no active controller, for the operator. Undefined if there is one, and during an ordinary election. */
+  readonly outage?: string | undefined;
   /** Undefined unless this node leads the quorum. */
   quorumProgress(): QuorumProgress | undefined;
   /**

@@ -9,6 +9,7 @@ import type { ControllerOperation, ControllerOperations } from '../../machine/me
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { AlterPartitionResponse } from '../../wire/generated/alter-partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { abortable } from '../../client/connections/abortable.ts';
 import type { Peer } from '../../client/connections/peer.ts';
 import type { Log } from '../../log/log.ts';
 import type { DescribedConfigs } from '../../machine/metadata/config-description.ts';
@@ -37,7 +38,12 @@ export interface RemoteControllerOptions {
   readonly clock: Clock;
   brokerEpoch(): number;
   readonly timeoutMs: number;
+  outage(): string | undefined;
 }
+
+/** Even during an outage a request waits for this time, since the missing controllers may have just started. */
+const LEAST_WAIT_MS = 2000;
+const OUTAGE_CHECK_MS = 100;
 
 type Requests = {
   readonly [K in ControllerOperation]?: (
@@ -89,14 +95,29 @@ export class RemoteController implements Controller, Metadata {
   }
 
   /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
-  async forward(requestData: Buffer, by: ForwardedBy | OwnRequest): Promise<Buffer> {
+  async forward(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer> {
+    const clock = this.#o.clock.steady ?? this.#o.clock;
+    const givingUp = new AbortController();
+    const check = (): void => {
+      if (this.outage !== undefined && isImpatient()) givingUp.abort(new ControllerUnavailable(this.outage));
+      else timer = clock.after(OUTAGE_CHECK_MS, check);
+    };
+    let timer = clock.after(LEAST_WAIT_MS, check);
+    try {
+      return await this.#forward(requestData, by, givingUp.signal);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  async #forward(requestData: Buffer, by: ForwardedBy | OwnRequest, signal: AbortSignal): Promise<Buffer> {
     if ('isNotController' in by) {
       const errorOf = async (response: Buffer) =>
         (await by.isNotController(response)) ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
-      return this.#request((peer) => peer.pass(requestData), errorOf);
+      return this.#request((peer) => peer.pass(requestData), errorOf, signal);
     }
     const draft = { requestData, requestPrincipal: by.principal, clientHostAddress: by.address };
-    const answer = await this.#request((peer) => peer.request('envelope', draft));
+    const answer = await this.#request((peer) => peer.request('envelope', draft, { signal }), codeOf, signal);
     if (answer.errorCode !== ErrorCode.NONE || answer.responseData === null) {
       throw new ControllerUnavailable(`the controller refuses a forwarded request`, answer.errorCode as ErrorCode);
     }
@@ -166,6 +187,10 @@ export class RemoteController implements Controller, Metadata {
     return this.metadata.isActive;
   }
 
+  get outage(): string | undefined {
+    return this.#o.outage();
+  }
+
   quorumProgress(): QuorumProgress | undefined {
     return this.metadata.quorumProgress();
   }
@@ -205,15 +230,18 @@ export class RemoteController implements Controller, Metadata {
   async #request<T extends object>(
     send: (peer: Peer) => Promise<T>,
     errorOf: (answer: T) => number | Promise<number> = codeOf,
+    signal?: AbortSignal,
   ): Promise<T> {
     const { channel, timeoutMs } = this.#o;
     const deadline = this.#monotonic() + timeoutMs;
     for (;;) {
-      const answer = await channel.requestFromLeader(send);
+      signal?.throwIfAborted();
+      const answer = await abortable(channel.requestFromLeader(send), signal);
       if (answer !== undefined && (await errorOf(answer)) !== ErrorCode.NOT_CONTROLLER) return answer;
       // A stopped channel returns immediately, so further attempts would block the event loop.
       if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
-      if (this.#monotonic() >= deadline) throw new ControllerUnavailable(`no controller has responded for ${timeoutMs} ms`);
+      if (this.#monotonic() >= deadline)
+        throw new ControllerUnavailable(this.outage ?? `no controller has responded for ${timeoutMs} ms`);
       if (answer !== undefined) await channel.refused();
     }
   }
