@@ -9,9 +9,9 @@ import { pause } from '../world/pause.ts';
 import { abortable } from './connections/abortable.ts';
 import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
-import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
+import { CLOSED_BY_PEER, ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
 import type { Versions } from './connections/versions.ts';
-import { unlessOutage } from './controller-outage.ts';
+import { unlessOutage, whyTurnedAway } from './controller-outage.ts';
 import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
@@ -34,6 +34,8 @@ export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
 /** Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes of a cluster. */
 export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld-client', clientSoftwareVersion: '1' };
 const CLIENT = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
+/** Does not begin its connections with ApiVersions. */
+const ASKER = { ...CLIENT, isClient: false };
 
 const GROUP_KEY = 0;
 /** The coordinator has moved, or is being elected. */
@@ -206,12 +208,12 @@ export class KafkaClient implements Kafka {
     for (const channel of this.#channels.values()) channel.close();
   }
 
-  #channel({ host, port }: Address, lane = ''): ClientChannel {
+  #channel({ host, port }: Address, lane = '', role = CLIENT): ClientChannel {
     const key = `${host}:${port} ${lane}`;
     const known = this.#channels.get(key);
     if (known !== undefined) return known;
     const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs: RECONNECT_BACKOFF_MS };
-    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, CLIENT);
+    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, role);
     if (this.#closing.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
@@ -240,8 +242,13 @@ export class KafkaClient implements Kafka {
           failures.set(channel, error);
         }
       }
-      const causes = brokers.flatMap((address) => failures.get(this.#channel(address)) ?? []);
-      if (patience.isOver || ![...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) throw unavailable(causes);
+      if (!patience.isOver && [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) continue;
+      const causes = brokers.map(async (address) => {
+        const failure = failures.get(this.#channel(address));
+        const mayAsk = failure?.reason === CLOSED_BY_PEER && this.config.login === undefined;
+        return (mayAsk ? await whyTurnedAway(this.#channel(address, 'starting', ASKER)) : undefined) ?? failure ?? [];
+      });
+      throw unavailable((await Promise.all(causes)).flat());
     }
   }
 

@@ -21,6 +21,8 @@ export interface StorageOptions {
   readonly olderRelease?: OlderRelease | undefined;
   /** Called when the broker cannot continue, because its metadata or all of its data has become unavailable. */
   onFatal(reason: Error): void;
+  /** Called with the reason while this node waits for its controllers, and with undefined afterwards. */
+  onWaiting?(reason: string | undefined): void;
 }
 
 /** This node in its cluster: the only voter of its quorum, one of several controllers, or a broker with remote controllers. */

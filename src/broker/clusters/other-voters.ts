@@ -14,8 +14,9 @@ export interface OtherVoter extends ListedVoter {
 }
 
 /** Nodes that start together have found each other within this time. */
-const FIRST_REMINDER_MS = 3000;
-const REMINDER_MS = 30_000;
+const REMINDER_CHECK_MS = 3000;
+/** An unchanged reminder is logged again after this many checks. */
+const CHECKS_PER_REMINDER = 10;
 /** The time between two checks of a node that stops. */
 const CHECK_MS = 100;
 
@@ -79,7 +80,7 @@ export async function silentAmong(others: readonly OtherVoter[]): Promise<readon
 async function checkWhile(
   { world: { clock } }: StorageOptions,
   work: Promise<unknown>,
-  pauseMs: (count: number) => number,
+  pauseMs: number,
   check: (isOver: () => boolean) => Promise<boolean>,
 ): Promise<void> {
   let isOver = false;
@@ -87,8 +88,8 @@ async function checkWhile(
     () => (isOver = true),
     () => (isOver = true),
   );
-  for (let count = 0; ; count++) {
-    const pausing = pause(clock.steady ?? clock, pauseMs(count));
+  for (;;) {
+    const pausing = pause(clock.steady ?? clock, pauseMs);
     await Promise.race([over, pausing.over]);
     pausing.end();
     if (isOver || (await Promise.race([over, check(() => isOver)]))) return;
@@ -101,12 +102,17 @@ export async function remindWhile<T>(
   work: Promise<T>,
   reminder: () => string | Promise<string>,
 ): Promise<T> {
-  const pauseMs = (count: number): number => (count === 0 ? FIRST_REMINDER_MS : REMINDER_MS);
-  await checkWhile(options, work, pauseMs, async (isOver) => {
+  let said: string | undefined;
+  let checks = 0;
+  await checkWhile(options, work, REMINDER_CHECK_MS, async (isOver) => {
     const sentence = [await reminder(), ...wrongOwnPort(options)].join('. ');
-    if (!isOver()) options.loggers.of('kafka.server.BrokerServer').warn(sentence);
+    if (isOver()) return true;
+    options.onWaiting?.(sentence);
+    if (checks++ % CHECKS_PER_REMINDER === 0 || sentence !== said) options.loggers.of('kafka.server.BrokerServer').warn(sentence);
+    said = sentence;
     return false;
   });
+  if (said !== undefined) options.onWaiting?.(undefined);
   return work;
 }
 
@@ -145,6 +151,6 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
 export function whileMajorityRuns(options: StorageOptions, voters: readonly ListedVoter[], work: Promise<void>): Promise<void> {
   return withOtherVoters(options, voters, (others) => {
     const isLost = async (): Promise<boolean> => !isMajority(voters.length - (await silentAmong(others)).length, voters);
-    return checkWhile(options, work, () => CHECK_MS, isLost);
+    return checkWhile(options, work, CHECK_MS, isLost);
   });
 }

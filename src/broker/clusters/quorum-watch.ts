@@ -54,10 +54,12 @@ export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () 
         const why = await Promise.race([over, describeOutage(voters, others, sinceMs)]);
         if (why === true) return;
         outage = why ? `${NO_ACTIVE_CONTROLLER}: ${why}` : undefined;
+        options.onWaiting?.(outage);
         if (outage !== undefined && outage !== said) log.warn((said = outage));
       } while (!(await Promise.race([over, conditions.until(isFine, CHECK_MS)])));
     });
     outage = undefined;
+    options.onWaiting?.(undefined);
     if (said === undefined || quorum.isStopped || state.isStopping) return;
     log.warn(`a controller is active again, after ${((clock.monotonic() - sinceMs) / 1000).toFixed(1)} s`);
   };

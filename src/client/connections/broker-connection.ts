@@ -13,7 +13,7 @@ import { Writer } from '../../wire/writer.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Connection } from '../../world/network.ts';
 import type { Answer, Draft } from '../kafka.ts';
-import { ConnectionFailure, REJECTED } from './connection-failure.ts';
+import { CLOSED_BY_PEER, ConnectionFailure, REJECTED } from './connection-failure.ts';
 
 export interface Address {
   readonly host: string;
@@ -75,7 +75,7 @@ export class BrokerConnection {
       drain: () => undefined,
       closed: () => {
         const reason = o.tlsFailure();
-        if (reason === undefined) this.#end('it closed the connection');
+        if (reason === undefined) this.#end(CLOSED_BY_PEER);
         else this.#end(reason, REJECTED);
       },
     });

@@ -4,6 +4,8 @@ import { Refusal } from '../../wire/refusal.ts';
 /** The code of every failed authentication, by SASL or by TLS. It is not retriable. */
 export const REJECTED = ErrorCode.SASL_AUTHENTICATION_FAILED;
 
+export const CLOSED_BY_PEER = 'it closed the connection';
+
 /**
  * A node is unreachable, has closed the connection, has not responded in time, or has rejected the authentication. It may have
  * processed the request.
