@@ -153,6 +153,7 @@ export class Broker {
     };
     const servers: { -readonly [K in keyof Servers]: Servers[K] } = {};
     let broker: Broker | undefined;
+    let waitsFor: string | undefined;
     let onFailure: (error: unknown) => void = () => undefined;
     try {
       const olderRelease =
@@ -188,7 +189,10 @@ export class Broker {
           isCluster: false,
           ownRegistry: async () => servers.registry?.client(),
           actors: () =>
-            actorsHere(new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]])),
+            actorsHere(
+              new Map([[settings.int('node.id'), () => (broker?.isRunning ? broker.laboratory : undefined)]]),
+              () => waitsFor,
+            ),
           circumstances: () => circumstancesOf(settings),
         });
       // The log has the reason, and the program gets a failure of the shutdown from its own call of `stop`.
@@ -207,6 +211,7 @@ export class Broker {
           clusterId: options.clusterId,
           formatting,
           onFatal: options.onFatal ?? stopAfter,
+          onWaiting: (reason) => void (waitsFor = reason),
           onTransactionStep: options.onTransactionStep,
           turnMeter,
         });

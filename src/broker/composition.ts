@@ -27,7 +27,7 @@ import { checkCompaction, startCompaction } from './storage/compaction.ts';
 import { limitsConnections } from './connections/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
 import { dispatchTo } from './dispatch.ts';
-import { forwardTo } from './clusters/forwarding.ts';
+import { forwardTo, whileWaiting } from './clusters/forwarding.ts';
 import { endpointLookup } from './connections/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
@@ -109,7 +109,14 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const quorum = await openControllerListener(options, configured, securities, undo);
     const addresses = quorum === undefined ? configured : { ...configured, controller: [quorum.bound] };
     const listening = { addresses, bound, controller: quorum, authorizers, turnAwayClients: () => listeners.turnAway() };
-    const { services, metadata, telemetry, leave, elsewhere } = await openServices(options, listening, undo);
+    // Until the node has its metadata, it knows no users and no ACLs.
+    let tellsClients = authorizers === undefined && bound.every(({ name }) => !securities.has(name));
+    const onWaiting = (reason: string | undefined): void => {
+      options.onWaiting?.(reason);
+      if (tellsClients) listeners.serve(whileWaiting(reason));
+    };
+    const { services, metadata, telemetry, leave, elsewhere } = await openServices({ ...options, onWaiting }, listening, undo);
+    tellsClients = false;
     const { controller } = services;
     if (metadata.isOnlyVoter) quorum?.serveAlone(services, metadata, undo);
     if (!isMember(settings) && settings.optional('delegation.token.secret.key')) {

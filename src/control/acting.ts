@@ -21,14 +21,18 @@ export interface Acted {
 }
 
 /** A broker in this process. `laboratory` returns undefined while the broker is not running. */
-export function actorWith(id: number, laboratory: () => Promise<Laboratory> | undefined): Actor {
+export function actorWith(
+  id: number,
+  laboratory: () => Promise<Laboratory> | undefined,
+  waitsFor?: () => string | undefined,
+): Actor {
   return {
     id,
     isElsewhere: false,
     act: async (operation, input) => {
       const found = await laboratory();
       if (found !== undefined) return runOnBroker(operation, found, input);
-      if (operation.whileDown !== undefined) return operation.whileDown;
+      if (operation.whileDown !== undefined) return operation.whileDown(waitsFor?.());
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
   };

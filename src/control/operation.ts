@@ -97,8 +97,8 @@ interface Answered<P extends TProperties, B extends TSchema, A extends TSchema> 
   merge?(answers: readonly Static<A>[], brokers: readonly number[]): Sent<Static<A>>;
   /** Coordinates the brokers of a cluster, for operations that need more than one response from each broker. */
   together?(brokers: readonly Act<Static<TObject<P>>>[], input: Input<P, B>): Promise<Sent<Static<A>>>;
-  /** The response for a broker that is not running. Default: an error. */
-  readonly whileDown?: Sent<Static<A>>;
+  /** The response for a broker that is not running. `waitsFor`: why it cannot start, if that is known. Default: an error. */
+  readonly whileDown?: (waitsFor?: string) => Sent<Static<A>>;
   /** True: respond with status 503. */
   isUnavailable?(answer: Static<A>): boolean;
 }
@@ -154,7 +154,7 @@ interface Responding extends Described<TProperties, TSchema> {
    */
   readonly format: 'json' | 'lines' | 'text';
   readonly contentType: string;
-  readonly whileDown?: unknown;
+  readonly whileDown?: (waitsFor?: string) => unknown;
   merge?(answers: readonly unknown[], brokers: readonly number[]): unknown;
   together?(brokers: readonly Act[], input: Checked): Promise<unknown>;
   isUnavailable?(answer: unknown): boolean;

@@ -21,7 +21,7 @@ export function actorElsewhere(id: number, find: () => RemoteInterface | undefin
       const remote = find();
       const answer = remote === undefined ? undefined : await send(remote, operation, input, call);
       if (answer !== undefined) return read(answer, operation);
-      if (operation.whileDown !== undefined) return operation.whileDown;
+      if (operation.whileDown !== undefined) return operation.whileDown();
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
   };

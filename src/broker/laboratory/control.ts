@@ -110,9 +110,10 @@ export async function registryAt(url: string, ca: string | undefined): Promise<S
 /** Returns the brokers of this process, by id. Each function returns undefined while its broker does not run. */
 export async function actorsHere(
   laboratories: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
+  waitsFor?: () => string | undefined,
 ): Promise<readonly Actor[]> {
   const { actorWith } = await import('../../control/acting.ts');
-  return [...laboratories].map(([id, laboratory]) => actorWith(id, laboratory));
+  return [...laboratories].map(([id, laboratory]) => actorWith(id, laboratory, waitsFor));
 }
 
 export function circumstancesOf(settings: Settings): ReturnType<Controlled['circumstances']> {

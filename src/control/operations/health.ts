@@ -19,7 +19,10 @@ export const HEALTH_OPERATIONS = [
       isReady: answers.every(({ isReady }) => isReady),
       reasons: answers.flatMap(({ reasons }, at) => reasons.map((reason) => `broker ${brokers[at]}: ${reason}`)),
     }),
-    whileDown: { isReady: false, reasons: ['the broker is not running, or still starting: it may be recovering its logs'] },
+    whileDown: (waitsFor) => ({
+      isReady: false,
+      reasons: [waitsFor ?? 'the broker is not running, or still starting: it may be recovering its logs'],
+    }),
     isUnavailable: ({ isReady }) => !isReady,
   }),
 ];

@@ -2,9 +2,11 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { freePort } from '../../../compat/free-port.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import type { ClusterOptions } from '../../../src/broker/clusters/cluster-options.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { runCommand } from '../../support/child-broker.ts';
 import { runClient } from '../../support/client-command.ts';
 import { controlOf } from '../../support/control.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
@@ -80,6 +82,41 @@ describe('Three combined nodes', function () {
   });
 });
 
+describe('A node that is started alone', function () {
+  this.timeout(120_000);
+
+  for (const [what, roles, clusterId] of [
+    ['a formatted voter', 'broker,controller', 'one'],
+    ['a voter without a cluster id', 'broker,controller', undefined],
+    ['a broker', 'broker', undefined],
+  ] as const) {
+    it(`names the missing voters in its log, in /health and in commands, as ${what}`, async () => {
+      const [port, control, ...ports] = await Promise.all([0, 1, 2, 3, 4].map(() => freePort()));
+      const voters = ports.map((one, index) => `${index + 1}@127.0.0.1:${one}`);
+      const isVoter = roles !== 'broker';
+      const child = runCommand(['start', '--temporary', '--control', String(control)], {
+        KAFKA_NODE_ID: isVoter ? '1' : '4',
+        KAFKA_PROCESS_ROLES: roles,
+        KAFKA_LISTENERS: `PLAINTEXT://127.0.0.1:${port}${isVoter ? `,CONTROLLER://127.0.0.1:${ports[0]}` : ''}`,
+        KAFKA_CONTROLLER_QUORUM_VOTERS: voters.join(),
+        ...(clusterId === undefined ? {} : { CLUSTER_ID: clusterId }),
+      });
+      child.ready.catch(() => undefined);
+      const health = () => fetch(`http://localhost:${control}/health`).then((response) => response.text(), String);
+      const missing = voters.slice(1).join(', ');
+      try {
+        expect(await found(() => health().then((text) => text.includes(missing) && text))).to.contain('majority');
+        const { code, stderr } = await runClient(`127.0.0.1:${port}`, ['topic', 'list']);
+        expect(stderr).to.contain('majority').and.contain(missing);
+        expect(code).to.equal(3);
+      } finally {
+        child.process.kill('SIGTERM');
+      }
+      expect((await child.ended).stderr).to.contain(missing);
+    });
+  }
+});
+
 describe('A broker of dedicated controllers', function () {
   this.timeout(120_000);
   let cluster: Cluster;
@@ -136,6 +173,16 @@ describe('A broker of dedicated controllers', function () {
     expect(cluster.time.now() - sentMs).to.be.at.least(8000);
     expect(topic?.errorCode).to.equal(ErrorCode.REQUEST_TIMED_OUT);
     expect(topic?.errorMessage).to.match(sentence);
+  });
+
+  it('hides the voters from a client that may not describe the cluster', async () => {
+    const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+    await started({ controllers: 1, settings: { 'authorizer.class.name': authorizer } });
+    await cluster.controller.kill();
+    const client = new PlainClient(address(cluster.bootstrapServers));
+    const { errorMessage } = await advancing(client.call('describeQuorum', METADATA_LOG, 2, 'test'));
+    client.close();
+    expect(errorMessage).to.equal('no active controller: its log says why');
   });
 
   it('waits for a slow election without a warning', async () => {
