@@ -8,6 +8,7 @@ import { ConnectionFailure } from '../../client/connections/connection-failure.t
 import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
+import { hasVotedEmpty } from '../../machine/quorum/empty-voter.ts';
 import { currentLeader } from '../../machine/quorum/quorum.ts';
 import { checkQuorumMs } from '../../machine/quorum/roles.ts';
 import { step } from '../../machine/quorum/step.ts';
@@ -53,6 +54,7 @@ export class QuorumNetwork implements QuorumRemote {
   #isLeaving = false;
   #reportedLeader = { id: -1, epoch: -1 };
   #wasStalled = false;
+  #hasVotedEmpty = false;
 
   private constructor(driver: QuorumDriver) {
     this.#driver = driver;
@@ -103,6 +105,7 @@ export class QuorumNetwork implements QuorumRemote {
     if (driver.isStopped) return;
     this.#setTimer();
     this.#reportStall();
+    this.#reportEmptyVote();
     this.#reportLeader();
   }
 
@@ -201,6 +204,17 @@ export class QuorumNetwork implements QuorumRemote {
       ? `has not returned for ${checkQuorumMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
       : 'has returned: this node takes part in the quorum again';
     options.report?.('warn', `a sync in ${log.log.directory} ${what}`);
+  }
+
+  #reportEmptyVote(): void {
+    const { state, options } = this.#driver;
+    if (this.#hasVotedEmpty || !hasVotedEmpty(state)) return;
+    this.#hasVotedEmpty = true;
+    options.report?.(
+      'warn',
+      `this node started without metadata, and votes for node ${state.votedFor?.id}, since the other voters have elected no leader: ` +
+        'if its disk was replaced, changes of the metadata that this candidate lacks are lost',
+    );
   }
 
   #reportLeader(): void {

@@ -1,5 +1,6 @@
 /** Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start and end. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { abstains, endAbstention } from './empty-voter.ts';
 import { lacksLeaderChange, mayStand, maySupport, releaseIfFounder } from './founder.ts';
 import { ACCEPTED, addressIn, type Answer, backOff, laneTo, otherVoters, send } from './lanes.ts';
 import type {
@@ -31,7 +32,11 @@ export function answerVote(q: Quorum, request: VoteRequest): Answer {
   observe(q, { id: -1, epoch, endpoints: [] });
   if (!isForThisNode(q, request.voter)) return { errorCode: ErrorCode.INVALID_VOTER_KEY, isGranted: false };
   if (candidate.id === q.options.self.id) return { errorCode, isGranted: false };
-  if (logEnd.endOffset === 0) releaseIfFounder(q, candidate.id);
+  if (logEnd.endOffset === 0) {
+    releaseIfFounder(q, candidate.id);
+    endAbstention(q);
+  }
+  if (abstains(q)) return { errorCode, isGranted: false };
   return { errorCode, isGranted: isPreVote ? grantsPreVote(q, request) : grantsVote(q, request) };
 }
 
@@ -61,7 +66,9 @@ function grantsVote(q: Quorum, request: VoteRequest): boolean {
 
 /** As prospective or candidate: moves on with a majority, and else asks the voters that have not answered. */
 export function campaign(q: Quorum): void {
-  if (q.role === 'prospective' && hasMajority(q) && mayStand(q) && isLogSynced(q) && !q.isStalled) {
+  const isReady = mayStand(q) && isLogSynced(q) && !q.isStalled && (!abstains(q) || q.log.endOffset === 0);
+  if (q.role === 'prospective' && hasMajority(q) && isReady) {
+    endAbstention(q);
     voteForSelf(q);
     q.rounds++;
     become(q, 'candidate', electionTimeoutMs(q));

@@ -2,6 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Address, WriteEffect } from './contract.ts';
 import { ownEntry } from './description.ts';
+import { endAbstention } from './empty-voter.ts';
 import { releaseIfJoined } from './founder.ts';
 import { addressIn, backOff, isSameAddress, otherVoters, send } from './lanes.ts';
 import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
@@ -127,5 +128,6 @@ export function finishWrite(q: Quorum): void {
 
 function agreeWithLeader(q: Quorum, highWatermark: number): void {
   q.highWatermark = Math.max(q.highWatermark, Math.min(highWatermark, q.log.endOffset));
+  if (highWatermark > 0 && q.highWatermark >= highWatermark) endAbstention(q);
   releaseIfJoined(q);
 }

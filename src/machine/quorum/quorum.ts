@@ -60,6 +60,8 @@ export interface Quorum {
   votedFor: ReplicaKey | undefined;
   /** The voter that may hold the log of an earlier release, which this node may lack. -1 once that is ruled out. */
   founderId: number;
+  /** Until this time, a voter that has started with an empty log helps to elect no leader with records. */
+  abstainsUntilMs: number;
   leadership: Leadership | undefined;
 
   effects: QuorumEffect[];
@@ -112,6 +114,7 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
     leaderEndpoints: [],
     votedFor: current?.votedFor,
     founderId: founderOf(options, log, stored?.voterIds ?? []),
+    abstainsUntilMs: -Infinity,
     leadership: undefined,
     effects: [],
     held: [],

@@ -11,6 +11,7 @@ import {
   countVote,
   probeLeader,
 } from './election.ts';
+import { abstainIfEmpty } from './empty-voter.ts';
 import { fetchFailed, finishWrite, keepFetching, takeFetched } from './follower.ts';
 import { addressIn, type Answer, backOff, isSameAddress, otherVoters, reply, wakeAt } from './lanes.ts';
 import {
@@ -55,6 +56,7 @@ function handle(q: Quorum, input: QuorumInput, now: Instant): void {
   switch (input.kind) {
     case 'start':
       q.contactMs = q.nowMs;
+      abstainIfEmpty(q);
       return lookForLeader(q);
     case 'stored':
       q.storing = 'nothing';

@@ -5,6 +5,7 @@ import { SimulatedQuorum } from './simulated-quorum.ts';
 import { SimulatedVoter, staticVoters, voterOf } from './simulated-voter.ts';
 
 const TIMEOUTS = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000, retryBackoffMs: 20 };
+const ABSTENTION_MS = 10_000;
 const SEEDS = Number(process.env['SEEDS'] ?? 5);
 
 class Nodes {
@@ -63,6 +64,39 @@ describe('a quorum with the default timeouts', () => {
       nodes.world.run(1000 + seed);
       expect(nodes.world.auditor.leaders.size).to.equal(0);
       nodes.all[0]?.start();
+      return nodes.msUntilCommit();
+    });
+  });
+
+  /** One voter misses an election and a record. The other two die, and one of them loses its disk. */
+  function withEmptyVoter(seed: number) {
+    const nodes = running(seed);
+    const behind = nodes.leader;
+    behind.crash('kill');
+    nodes.msUntilCommit();
+    const [intact, lost] = [nodes.leader, nodes.followers.find((node) => node !== behind) as SimulatedVoter];
+    for (const node of [intact, lost]) node.crash('kill');
+    return { nodes, behind, intact, empty: new SimulatedVoter(nodes.world, lost.settings) };
+  }
+
+  it('does not let a voter with an empty disk elect one that lacks committed records, if the third starts soon', () => {
+    expectWithin(2500, (seed) => {
+      const { nodes, behind, intact, empty } = withEmptyVoter(seed);
+      for (const node of [behind, empty]) node.start();
+      expect(nodes.msUntilCommit()).to.equal(Infinity);
+      intact.start();
+      const ms = nodes.msUntilCommit();
+      expect(intact.isLeader).to.equal(true);
+      return ms;
+    });
+  });
+
+  it('lets a voter with an empty disk vote after ten election timeouts', () => {
+    expectWithin(3000, (seed) => {
+      const { nodes, intact, empty } = withEmptyVoter(seed);
+      for (const node of [intact, empty]) node.start();
+      nodes.world.run(ABSTENTION_MS - 1);
+      expect(intact.isLeader).to.equal(false);
       return nodes.msUntilCommit();
     });
   });
@@ -208,7 +242,8 @@ describe('a quorum with the default timeouts', () => {
     nodes.world.run(500);
     nodes.all[0]?.crash('kill');
     nodes.all[2]?.start();
-    expect(nodes.msUntilCommit()).to.be.below(500);
+    nodes.world.run(ABSTENTION_MS - 1);
+    expect(nodes.msUntilCommit()).to.be.below(2500);
   });
 });
 
@@ -240,7 +275,7 @@ describe('voters whose first listed voter ran an earlier release', () => {
           world.run(3000);
           Object.assign(all[index] ?? {}, { settings: upgraded[index] });
           all[index]?.start();
-          world.run(500);
+          world.run(ABSTENTION_MS + 2500);
           const isFirstUpgraded = order.slice(0, count + 1).includes(0);
           expect(first.isLeader, `order ${order.join()}, step ${count}`).to.equal(!isFirstUpgraded || count > 0);
         }
