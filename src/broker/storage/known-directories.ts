@@ -4,9 +4,15 @@
  */
 import { appendTo } from '../../basics/map-entries.ts';
 import { firstNames } from '../../basics/shortened.ts';
+import { RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
+import type { LogDirectory } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
+import { partitionFolders } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { directoryOf, isAssigned } from '../../wire/directory-id.ts';
+import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
+import { DIRECTORY_LOST, directoryOf, isAssigned } from '../../wire/directory-id.ts';
+import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
+import type { Files } from '../../world/files.ts';
 
 const SHOWN_PARTITIONS = 3;
 
@@ -32,10 +38,34 @@ export function shownPartitions(names: readonly string[]): string {
 /** Reads no folder, since one outside log.dirs may be unreadable, a backup, or on a disk that does not respond. */
 export function missingDirectories(image: MetadataImage, nodeId: number, present: ReadonlySet<string>): readonly string[] {
   const missing = [...knownDirectories(image, nodeId)].filter(([id]) => !present.has(id));
+  const effect = image.brokers.size > 1 ? 'those that no other directory or broker has start empty' : 'they start empty';
   return missing.map(([id, partitions]) => {
     const what = `the data directory with directory.id=${id} in its ${META_PROPERTIES_FILE} is missing from log.dirs, and has ${shownPartitions(partitions)}`;
     return partitions.length === 0
       ? what
-      : `${what}: they start empty; to keep their records, stop this broker and add the directory to log.dirs`;
+      : `${what}: ${effect}; to keep their records, stop this broker and add the directory to log.dirs`;
   });
+}
+
+/**
+ * The assignments that report the replicas in unused directories as lost. An empty disk may get the id of the directory that it
+ * replaces, as with `--initial-controllers`, and the controller cannot see that loss.
+ */
+export function emptiedReplicas(
+  files: Files,
+  all: readonly LogDirectory[],
+  image: MetadataImage,
+  nodeId: number,
+): ReplicaAssignment[] {
+  const isUnused = ({ path, failure }: LogDirectory): boolean =>
+    failure === undefined &&
+    files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined &&
+    partitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
+  const unusedIds = all.filter(isUnused).map(({ directoryId }) => directoryId);
+  if (unusedIds.length === 0) return [];
+  return [...image.topicsById].flatMap(([topicId, { partitions }]) =>
+    [...partitions.values()]
+      .filter((partition) => partition.replicas.length > 1 && unusedIds.includes(directoryOf(partition, nodeId)))
+      .map(({ index }) => ({ topicId, partitionIndex: index, directoryId: DIRECTORY_LOST })),
+  );
 }

@@ -21,7 +21,7 @@ import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
 import { applyCordons, concernsCordons } from './cordons.ts';
 import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
 import { registeredEndpoints } from '../connections/endpoints.ts';
-import { missingDirectories } from './known-directories.ts';
+import { emptiedReplicas, missingDirectories } from './known-directories.ts';
 import { isWildcard } from '../connections/listener-config.ts';
 import type { Logger } from '../logger.ts';
 import { isBroker, isMember, listedVoters, namesSeveralControllers } from '../roles.ts';
@@ -79,6 +79,11 @@ export async function openStorage(options: StorageOptions, listening: Listening,
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
   const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.all, controller);
   for (const sentence of removedTopics) directoriesLog(options).warn(sentence);
+  if (!node.metadata.isOnlyVoter) {
+    // Once the empty logs exist, nothing shows that they replace others.
+    for (const lost of emptiedReplicas(world.files, directories.all, image, nodeId)) void assignments.assign(lost);
+    await assignments.settled();
+  }
   await node.hold(async () => {
     if (!node.metadata.isOnlyVoter) warnOfMissing(options, directories, controller.image);
     await partitions.start(controller.image, controller.log);
