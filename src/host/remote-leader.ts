@@ -1,5 +1,4 @@
 /** Sends a follower's requests to its leader. The cluster's metadata.version determines their versions (KIP-584). */
-import { sleep } from '../basics/sleep.ts';
 import type { Peer } from '../client/connections/peer.ts';
 import { ConnectionFailure } from '../client/connections/connection-failure.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -8,6 +7,7 @@ import type { ApiTypes } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse } from '../wire/generated/fetch.ts';
 import type { Clock } from '../world/clock.ts';
+import { type Pause, pause } from '../world/pause.ts';
 
 const LATEST = -1;
 /** The log start offset of the leader's local log, which excludes remote storage. */
@@ -25,6 +25,7 @@ export interface RemoteLeaderOptions {
 export class RemoteLeader implements LeaderEndPoint {
   readonly #o: RemoteLeaderOptions;
   #isInterrupted = false;
+  #backoff: Pause | undefined;
 
   constructor(o: RemoteLeaderOptions) {
     this.#o = o;
@@ -37,6 +38,7 @@ export class RemoteLeader implements LeaderEndPoint {
 
   interrupt(): void {
     this.#isInterrupted = true;
+    this.#backoff?.end();
     this.#o.peer.hangUp();
   }
 
@@ -61,7 +63,8 @@ export class RemoteLeader implements LeaderEndPoint {
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       if (this.#isInterrupted) return undefined;
-      await sleep(this.#o.clock, this.#o.backoffMs);
+      this.#backoff = pause(this.#o.clock, this.#o.backoffMs);
+      await this.#backoff.over;
       return undefined;
     }
   }
