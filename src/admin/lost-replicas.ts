@@ -1,60 +1,10 @@
-/** Says why partitions have no leader after a broker has lost a log directory, and how to elect one. */
-import { hostAndPort } from '../basics/host-and-port.ts';
-import { plural } from '../basics/plural.ts';
+/** Finds partitions that wait for an election after a lost log directory, in any Kafka cluster. */
 import { firstNames } from '../basics/shortened.ts';
-import type { Topic } from '../client/metadata.ts';
 import type { Kafka } from '../client/kafka.ts';
-
-type Described = Pick<Topic['partitions'][number], 'partitionIndex' | 'leaderId' | 'offlineReplicas'>;
-
-interface RunningBroker {
-  readonly nodeId: number;
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Each part is a sentence without a full stop. */
-export interface LostReplicas {
-  readonly partitionIndexes: readonly number[];
-  readonly reason: string;
-  readonly remedy: string;
-}
-
-const NAMED = 5;
-
-/** A replica that is offline although its broker runs has lost its directory. */
-export function lostReplicasOf(
-  topic: string,
-  partitions: readonly Described[],
-  brokers: readonly RunningBroker[],
-): LostReplicas | undefined {
-  const runs = (id: number): boolean => brokers.some(({ nodeId }) => nodeId === id);
-  const waiting = partitions.filter(({ leaderId, offlineReplicas }) => leaderId < 0 && offlineReplicas.some(runs));
-  const partitionIndexes = waiting.map(({ partitionIndex }) => partitionIndex);
-  const [broker] = brokers;
-  if (waiting.length === 0 || broker === undefined) return undefined;
-  const offline = [...new Set(waiting.flatMap(({ offlineReplicas }) => offlineReplicas))].sort((a, b) => a - b);
-  const lost = offline.filter(runs);
-  const down = offline.filter((id) => !runs(id));
-  const names = partitionIndexes.map((index) => `${topic}-${index}`);
-  const command =
-    `blumfeld kafka-leader-election --bootstrap-server ${hostAndPort(broker)} --election-type unclean ` +
-    `--topic ${topic} --partition ${partitionIndexes[0]}`;
-  const first = down.length > 0 ? `Start ${brokersNamed('broker', down)}. If there is still no leader, bring` : 'Bring';
-  const steps = [
-    `${first} the directory back, or elect an intact replica, which may lack the newest records: \`${command}\``,
-    ...(waiting.length > 1 ? ['Repeat this for each partition, or use --all-topic-partitions for all without a leader'] : []),
-  ];
-  return {
-    partitionIndexes,
-    reason:
-      `${brokersNamed('Broker', lost)} ${plural(lost.length, 'has', 'have')} lost the log directory of ` +
-      `${firstNames(names, NAMED)}, and no running replica is known to have all records`,
-    remedy: steps.join('. '),
-  };
-}
-
-const brokersNamed = (word: string, ids: readonly number[]): string => `${plural(ids.length, word)} ${ids.join(', ')}`;
+import type { Topic } from '../client/metadata.ts';
+import { placeOf } from '../client/partition-offsets.ts';
+import { brokersNamed, type LostReplicas, lostReplicasOf, NAMED } from '../wire/lost-replicas.ts';
+import { replicaSizes } from './replica-sizes.ts';
 
 /** The only replica of a partition is left out, because no election can replace it. */
 export async function findLostReplicas(
@@ -64,5 +14,34 @@ export async function findLostReplicas(
   const leaderless = partitions.filter(({ leaderId, replicaNodes }) => leaderId < 0 && replicaNodes.length > 1);
   if (leaderless.length === 0) return undefined;
   const { brokers } = await kafka.any('metadata', { topics: [], allowAutoTopicCreation: false });
-  return lostReplicasOf(name, leaderless, brokers);
+  const lost = lostReplicasOf(name, leaderless, brokers, '');
+  if (lost === undefined) return undefined;
+  const waiting = leaderless.filter(({ partitionIndex }) => lost.partitionIndexes.includes(partitionIndex));
+  return lostReplicasOf(
+    name,
+    waiting,
+    brokers,
+    precautionFor(name, waiting, await replicaSizes(kafka, [{ name, partitions: waiting }])),
+  );
+}
+
+/** An unclean election takes the first intact replica, even if another one has more records. */
+function precautionFor(
+  topic: string,
+  waiting: Topic['partitions'],
+  sizes: ReadonlyMap<number, ReadonlyMap<string, number>>,
+): string {
+  const shorter = new Map<string, number>();
+  for (const { partitionIndex: partition, replicaNodes, offlineReplicas } of waiting) {
+    const intact = replicaNodes.filter((id) => !offlineReplicas.includes(id));
+    const bytes = intact.map((id) => sizes.get(id)?.get(placeOf({ topic, partition })) ?? Number.NaN);
+    if (bytes.some(Number.isNaN)) return 'The sizes of the replicas cannot be read: stop the brokers that were out of sync first';
+    if (Math.max(...bytes) > (bytes[0] ?? 0)) shorter.set(`${topic}-${partition}`, intact[0] ?? -1);
+  }
+  if (shorter.size === 0) return '';
+  const ids = [...new Set(shorter.values())].sort((a, b) => a - b);
+  return (
+    `First stop ${brokersNamed('broker', ids)} until the election is over, or records are lost: it would lead ` +
+    `${firstNames([...shorter.keys()], NAMED)} with a shorter log than another replica has`
+  );
 }

@@ -310,7 +310,7 @@ export class ReplicaFetcher {
       const loss =
         offset < highWatermark
           ? `the records below offset ${highWatermark} were committed, and are lost`
-          : 'they were not committed, as far as this replica knows';
+          : `they are above its high watermark ${highWatermark}, and were not committed, unless the leader's election was unclean`;
       const why = `its leader, broker ${partition.leaderId}, lacks these records`;
       this.#o.log(`${partition.name} is truncated from offset ${logEndOffset} to ${offset}, because ${why}: ${loss}`, 'warn');
     }

@@ -2,13 +2,13 @@
  * Warns of unclean elections, and of partitions that wait for one. The active controller logs both, and so does the broker that
  * is concerned, because the controller may be Apache Kafka's.
  */
-import { lostReplicasOf } from '../../admin/lost-replicas.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { hasKeptDirectory, isLostReplica } from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { NO_LEADER, type PartitionImage } from '../../machine/metadata/topic-image.ts';
+import { lostReplicasOf } from '../../wire/lost-replicas.ts';
 import type { Logger } from '../logger.ts';
 
 /** Whether this node logs what concerns the broker. */
@@ -37,13 +37,14 @@ function uncleanElections(changes: readonly MetadataChange[], isReported: IsRepo
     const { leader, replicas, recovering, index } = partition;
     const wasEligible = leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !isReported(leader)) return [];
-    return [{ leader, topic: topic.name, name: `${topic.name}-${index}` }];
+    return [{ leader, topic: topic.name, name: `${topic.name}-${index}`, wasLast: previous.lastKnownElr.includes(leader) }];
   });
-  return [...groupedBy(elected, ({ leader, topic }) => `${leader} ${topic}`).values()].map(
-    (some) =>
-      `broker ${some[0]?.leader} leads ${some.map(({ name }) => name).join(', ')} after an unclean election: ` +
-      'the other replicas drop any records that it lacks',
-  );
+  return [...groupedBy(elected, ({ leader, topic, wasLast }) => `${leader} ${topic} ${wasLast}`).values()].map((some) => {
+    const effect = some[0]?.wasLast
+      ? 'it was the last leader, so records are lost only if its own disk has lost them'
+      : 'it was not in sync, and the other replicas drop the records that it lacks';
+    return `broker ${some[0]?.leader} leads ${some.map(({ name }) => name).join(', ')} after an unclean election: ${effect}`;
+  });
 }
 
 function waitingPartitions(image: MetadataImage, isReported: IsReported): readonly string[] {
@@ -62,7 +63,12 @@ function waitingPartitions(image: MetadataImage, isReported: IsReported): readon
       leaderId: NO_LEADER,
       offlineReplicas: partition.replicas.filter((id) => !runs(id) || !hasKeptDirectory(image, partition, id)),
     }));
-    const lost = lostReplicasOf(name, waiting, brokers);
+    const lost = lostReplicasOf(
+      name,
+      waiting,
+      brokers,
+      `First run \`blumfeld topic describe ${name}\`, which compares the replicas`,
+    );
     return lost === undefined ? [] : [`no leader can be elected. ${lost.reason}. ${lost.remedy}`];
   });
 }

@@ -15,7 +15,8 @@ import type { Logger } from '../logger.ts';
 
 const TROUBLES = {
   offline: {
-    begins: (what: string) => `${what} without a leader: start the brokers that host their replicas`,
+    begins: (what: string) =>
+      `${what} without a leader: start the brokers that host their replicas, or see blumfeld topic describe`,
     ends: 'every partition with a replica here has a leader again',
   },
   underMinIsr: {
@@ -61,7 +62,8 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
   };
 
   const troubleOf = (topic: string, { leader, replicas, isr }: PartitionImage): Partial<Record<Trouble, readonly number[]>> => {
-    if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: replicas.filter((id) => id !== nodeId) } : {};
+    // Which brokers are missing changes without a change of the partition.
+    if (leader === NO_LEADER) return replicas.includes(nodeId) ? { offline: [] } : {};
     if (leader !== nodeId || isr.length >= replicas.length) return {};
     const missing = replicas.filter((id) => !isr.includes(id));
     const least = Math.min(logConfigOf(image, nodeId, configs, topic).minInsyncReplicas, replicas.length);

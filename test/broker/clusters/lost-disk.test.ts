@@ -54,7 +54,7 @@ describe('A cluster in which a broker has lost its disk', () => {
     expect(explained.stdout.toString()).to.include(reason).and.include('kafka-leader-election');
     const { stderr } = await runClient(servers(), ['topic', 'describe', 'orders']);
     expect(stderr).to.include(reason);
-    const [, command = ''] = /`blumfeld (.+?)`/.exec(stderr) ?? [];
+    const [, command = ''] = /`blumfeld (kafka-.+?)`/.exec(stderr) ?? [];
     expect((await runClient(servers(), command.split(' '))).code).to.equal(0);
 
     expect(await cluster.values('orders', 0)).to.deep.equal(VALUES);
@@ -64,21 +64,56 @@ describe('A cluster in which a broker has lost its disk', () => {
     expect(endOffsetAt(empty)).to.equal(VALUES.length);
   });
 
-  it('warns of the committed records that an unclean election removes', async () => {
-    const [, ahead = -1, behind = -1] = replicas;
+  it('names the shorter replica before an unclean election, and the committed records that it removes', async () => {
+    const [, behind = -1, ahead = -1] = replicas;
     await cluster.stop(behind);
     await cluster.produce('orders', 0, 'd');
     await found(() => cluster.running.get(ahead)?.services.partitions.find('orders', 0)?.highWatermark === 4);
-    await cluster.stop(ahead);
+    await cluster.running.get(ahead)?.services.logDirectories[0]?.checkpoint();
+    await cluster.kill(ahead);
     const empty = await killAllAndEmptyLeader();
     await cluster.start(empty, behind);
+    await cluster.everywhere(({ brokers }) => [empty, behind].every((id) => brokers.get(id)?.fenced === false));
     const { stderr } = await runClient(servers(), ['topic', 'describe', 'orders']);
     expect(stderr).to.include(`Start broker ${ahead}`);
+    await cluster.start(ahead);
+    await cluster.everywhere(({ brokers }) => brokers.get(ahead)?.fenced === false);
+    const compared = await runClient(servers(), ['topic', 'describe', 'orders']);
+    expect(compared.stderr).to.include(`First stop broker ${behind} until the election is over`);
     const election = { electionType: 1, topicPartitions: null, timeoutMs: 30_000 };
     await cluster.ask('broker', behind, 'electLeaders', election, 2);
-    await cluster.start(ahead);
     expect(await logged(ahead, 'orders-0 is truncated'))
       .to.include('from offset 4 to 3')
       .and.include('below offset 4 were committed');
+  });
+});
+
+describe('A node that formats its empty disk with the id of the lost directory', () => {
+  const DIRECTORIES = ['b25lb25lb25lb25lb25lMQ', 'dHdvdHdvdHdvdHdvdHdvMg', 'dGhyZWV0aHJlZXRocmVlMw'];
+  let cluster: VotingCluster;
+  afterEach(() => cluster.end());
+
+  it('is not elected with its empty log', async () => {
+    const variables = () => ({
+      KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: cluster.ids.map((id) => cluster.controllerAddress(id)).join(),
+      KAFKA_INITIAL_CONTROLLERS: DIRECTORIES.map((uuid, i) => `${i + 1}@${cluster.controllerAddress(i + 1)}:${uuid}`).join(),
+    });
+    cluster = await VotingCluster.of({
+      roles: { 1: 'broker,controller', 2: 'controller', 3: 'controller', 4: 'broker' },
+      variables,
+    });
+    await cluster.start(...cluster.ids);
+    await cluster.createTopic('orders', 1, 2);
+    for (const value of VALUES) await cluster.produce('orders', 0, value);
+    await cluster.kill(4);
+    await cluster.everywhere((image) => image.partition('orders', 0)?.isr.join() === '1');
+    await cluster.kill(1);
+    rmSync(cluster.dataDir(1), { recursive: true });
+    await cluster.start(1);
+    expect(cluster.running.get(1)?.services.image.partition('orders', 0)?.leader).to.equal(-1);
+    await cluster.start(4);
+    await cluster.ask('broker', 4, 'electLeaders', { electionType: 1, topicPartitions: null, timeoutMs: 30_000 }, 2);
+    expect(await cluster.values('orders', 0)).to.deep.equal(VALUES);
+    await cluster.everywhere((image) => image.partition('orders', 0)?.directories.includes(DIRECTORIES[0] ?? '') === true);
   });
 });
