@@ -57,7 +57,7 @@ export type TimestampType = 'CreateTime' | 'LogAppendTime';
 const MAX_INT32 = 0x7fff_ffff;
 
 /** The sequence number `n` records after `base`. Sequence numbers wrap from 2^31-1 to 0. */
-export function sequenceAfter(base: number, n: number): number {
+function sequenceAfter(base: number, n: number): number {
   return base > MAX_INT32 - n ? n - (MAX_INT32 - base) - 1 : base + n;
 }
 

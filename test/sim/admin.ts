@@ -1,193 +1,198 @@
-/**
- * An administrator that creates, configures and deletes topics, adds partitions, and deletes records. The model contains all
- * acknowledged changes.
- */
+/** What administrators do to topics. The model contains all acknowledged changes. */
+import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import type { Actor } from './actor.ts';
-import type { TopicModel } from './cluster-model.ts';
-import type { Target } from './producer.ts';
-import { demand, Violation } from './violation.ts';
+import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
+import { type Client, RETRIABLE } from './client.ts';
+import { modelOf, type Target, type TopicModel } from './cluster-model.ts';
+import type { Settings } from './layouts.ts';
+import { demand } from './violation.ts';
 
-const TIMEOUT_MS = 30_000;
-const TOPIC = 2;
+const TIMEOUT_MS = 2000;
 const SET = 0;
 const UPGRADE = 1;
 const SAFE_DOWNGRADE = 2;
+const PREFERRED = 0;
+/** A broker of a cluster does not know whether the controller has made the change. */
+const UNCERTAIN: readonly number[] = [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER];
 
-/** Creates a topic, and retries until the broker responds. A retry may find that the topic already exists. */
-export async function createTopic(
-  actor: Actor,
-  name: string,
-  partitionCount: number,
-  configs: Readonly<Record<string, string>>,
-): Promise<TopicModel> {
-  for (;;) {
-    const created = await tryToCreate(actor, name, partitionCount, configs);
-    if (created !== undefined) return created;
-    await actor.rest();
-  }
+interface Result {
+  readonly errorCode: number;
+  readonly errorMessage?: string | null;
 }
 
-async function tryToCreate(
-  actor: Actor,
-  name: string,
-  numPartitions: number,
-  configs: Readonly<Record<string, string>>,
-): Promise<TopicModel | undefined> {
-  const { model } = actor.world;
-  const wasUncertain = model.uncertainTopics.has(name);
-  model.uncertainTopics.add(name);
-  const link = await actor.link();
-  const topic = {
-    name,
-    numPartitions,
-    replicationFactor: 1,
-    assignments: [],
-    configs: Object.entries(configs).map(([config, value]) => ({ name: config, value })),
-  };
-  const answer = await actor.unlessDisconnected(link.request('createTopics', 7, { topics: [topic], timeoutMs: TIMEOUT_MS }));
-  const found = answer?.topics[0];
-  if (found === undefined) return undefined;
-  const { errorCode, errorMessage, topicId } = found;
-  const isThere = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-  demand(
-    errorCode === ErrorCode.NONE || (isThere && wasUncertain),
-    () => `creating ${name} returned error ${errorCode}: ${errorMessage}`,
-  );
-  const id = isThere ? await idOf(actor, name) : topicId;
-  if (id === undefined) return undefined;
-  model.uncertainTopics.delete(name);
-  return model.topicCreated(name, id, numPartitions, configs);
-}
-
-async function idOf(actor: Actor, name: string): Promise<string | undefined> {
-  const link = await actor.link();
-  const answer = await actor.unlessDisconnected(link.request('metadata', actor.random.between(10, 13), { topics: [{ name }] }));
-  const found = answer?.topics[0];
-  return found?.errorCode === ErrorCode.NONE ? found.topicId : undefined;
-}
-
-export async function administrate(actor: Actor, topics: readonly TopicModel[], rounds: number): Promise<void> {
-  const { random } = actor;
-  for (let round = 0; round < rounds; round++) {
-    const topic = random.pick(topics);
-    switch (random.below(5)) {
-      case 0:
-        await createAndDelete(actor, `passing-${round}`);
-        break;
-      case 1:
-        await enlarge(actor, topic);
-        break;
-      case 2:
-        await configure(actor, topic);
-        break;
-      default:
-        await deleteRecords(actor, { topic, index: random.below(topic.partitions.length) });
-    }
-    await actor.world.scheduler.sleep(random.below(400));
-  }
-}
-
-async function createAndDelete(actor: Actor, name: string): Promise<void> {
-  const { random } = actor;
-  const { model } = actor.world;
-  const topic = await createTopic(actor, name, random.between(1, 3), random.oneIn(2) ? { 'flush.messages': '1' } : {});
-  await actor.rest();
-  if (random.oneIn(3)) return;
-  model.topics.delete(name);
-  model.uncertainTopics.add(name);
-  const link = await actor.link();
-  const apiVersion = random.between(1, 6);
-  const request = {
-    timeoutMs: TIMEOUT_MS,
-    ...(apiVersion >= 6 ? { topics: [{ name: null, topicId: topic.id }] } : { topicNames: [name] }),
-  };
-  const answer = await actor.unlessDisconnected(link.request('deleteTopics', apiVersion, request));
-  const found = answer?.responses[0];
-  if (found === undefined) return;
-  demand(found.errorCode === ErrorCode.NONE, () => `deleting ${name} returned error ${found.errorCode}: ${found.errorMessage}`);
-  model.uncertainTopics.delete(name);
-  model.deletedTopics.add(name);
-}
-
-async function enlarge(actor: Actor, topic: TopicModel): Promise<void> {
-  if (topic.partitionsAtMost >= 5 || topic.partitionsAtMost !== topic.partitionCount) return;
-  const count = topic.partitionCount + 1;
-  topic.partitionsAtMost = count;
-  const link = await actor.link();
-  const request = { topics: [{ name: topic.name, count, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
-  const answer = await actor.unlessDisconnected(link.request('createPartitions', actor.random.between(0, 3), request));
-  const found = answer?.results[0];
-  if (found === undefined) return;
-  demand(
-    found.errorCode === ErrorCode.NONE,
-    () => `enlarging ${topic.name} returned error ${found.errorCode}: ${found.errorMessage}`,
-  );
-  actor.world.model.partitionsAdded(topic, count);
-}
-
-async function configure(actor: Actor, topic: TopicModel): Promise<void> {
-  const { random } = actor;
-  const [name, value] = random.pick([
-    ['retention.ms', `${random.between(1_000_000_000, 2_000_000_000)}`],
-    ['index.interval.bytes', `${random.between(0, 4096)}`],
-    ['max.message.bytes', `${random.between(100_000, 2_000_000)}`],
-  ] as const);
-  await setConfig(actor, topic, name, value);
-}
-
-/** Sets a topic config. Returns false if there was no response, in which case the broker may still have applied the change. */
-export async function setConfig(actor: Actor, topic: TopicModel, name: string, value: string): Promise<boolean> {
-  const uncertain = topic.uncertain.get(name) ?? new Set();
-  topic.uncertain.set(name, uncertain.add(value));
-  const link = await actor.link();
-  const resource = { resourceType: TOPIC, resourceName: topic.name, configs: [{ name, configOperation: SET, value }] };
-  const request = { resources: [resource], validateOnly: false };
-  const apiVersion = actor.random.below(2);
-  const answer = await actor.unlessDisconnected(link.request('incrementalAlterConfigs', apiVersion, request));
-  const found = answer?.responses[0];
-  if (found === undefined) return false;
-  demand(
-    found.errorCode === ErrorCode.NONE,
-    () => `configuring ${topic.name} returned error ${found.errorCode}: ${found.errorMessage}`,
-  );
-  topic.configs.set(name, value);
-  topic.uncertain.delete(name);
+/**
+ * Whether the change is made. A broker of a cluster repeats a request whose response it has lost, so `repeated` is an error that
+ * the request itself may have caused.
+ */
+function isMade({ world }: Client, what: string, found: Result | undefined, ...repeated: readonly number[]): boolean {
+  if (found === undefined || (!world.isSingle && [...UNCERTAIN, ...repeated].includes(found.errorCode))) return false;
+  demand(found.errorCode === ErrorCode.NONE, () => `${what} returned error ${found.errorCode}: ${found.errorMessage}`);
   return true;
 }
 
-/** Sets the finalized level of a feature, and retries until the broker accepts it. */
-export async function finalize(actor: Actor, feature: string, maxVersionLevel: number, isRaised: boolean): Promise<void> {
-  const upgradeType = isRaised ? UPGRADE : SAFE_DOWNGRADE;
-  const request = { timeoutMs: TIMEOUT_MS, featureUpdates: [{ feature, maxVersionLevel, upgradeType }], validateOnly: false };
-  for (;;) {
-    const link = await actor.link();
-    const answer = await actor.unlessDisconnected(link.request('updateFeatures', actor.random.between(1, 2), request));
-    if (answer?.errorCode === ErrorCode.NONE) return;
-    demand(
-      answer === undefined,
-      () => `${feature} of ${maxVersionLevel} returned error ${answer?.errorCode}: ${answer?.errorMessage}`,
-    );
-    await actor.rest();
+/** Creates a topic with a replica on every broker, and retries until it exists. */
+export async function createTopic(client: Client, name: string, numPartitions: number, own: Settings): Promise<TopicModel> {
+  const { world } = client;
+  const configs = Object.entries(own).map(([config, value]) => ({ name: config, value }));
+  const topics = [{ name, numPartitions, replicationFactor: world.brokers.length, assignments: [], configs }];
+  // Only a single broker may lose acknowledged records.
+  const isDurable = !world.isSingle || world.syncsEverything || own['flush.messages'] === '1';
+  for (let isFirst = true; ; isFirst = false) {
+    const found = (await client.askAny('createTopics', 7, { topics, timeoutMs: TIMEOUT_MS }))?.topics[0];
+    const exists = found?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !(isFirst && world.isSingle);
+    const isCreated = !exists && isMade(client, `creating ${name}`, found, ErrorCode.INVALID_REPLICATION_FACTOR);
+    const id = exists ? await idOf(client, name) : found?.topicId;
+    if (id !== undefined && (exists || isCreated)) return world.model.topicCreated(name, id, numPartitions, own, isDurable);
+    await client.pause(100);
   }
 }
 
-async function deleteRecords(actor: Actor, { topic, index }: Target): Promise<void> {
-  const model = topic.partitions[index];
-  if (model === undefined) return;
-  const { random } = actor;
+async function idOf(client: Client, name: string): Promise<string | undefined> {
+  const found = (await client.askAny('metadata', client.version('metadata', 10, 13), { topics: [{ name }] }))?.topics[0];
+  return found?.errorCode === ErrorCode.NONE && !client.world.model.deletedIds.has(found.topicId) ? found.topicId : undefined;
+}
+
+/** Retries until the topic is deleted. A late request by name could delete its successor, so only a single broker gets those. */
+async function deleteTopic(client: Client, { name, id }: TopicModel): Promise<void> {
+  const { model, isSingle } = client.world;
+  model.topics.delete(name);
+  for (let isFirst = true; ; isFirst = false) {
+    const apiVersion = isSingle && isFirst ? client.version('deleteTopics', 1, 6) : 6;
+    const topics = apiVersion >= 6 ? { topics: [{ name: null, topicId: id }] } : { topicNames: [name] };
+    const found = (await client.askAny('deleteTopics', apiVersion, { timeoutMs: TIMEOUT_MS, ...topics }))?.responses[0];
+    const isGone = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_ID && !(isFirst && isSingle);
+    if (isGone || isMade(client, `deleting ${name}`, found)) return void model.deletedIds.add(id);
+    await client.pause(100);
+  }
+}
+
+export async function administrate(client: Client, topics: readonly TopicModel[], isOver: () => boolean): Promise<void> {
+  const { random, world } = client;
+  const actions = [addPartition, configure, deleteRecords, deleteRecords, ...(world.isSingle ? [] : [reassign, moveLeader])];
+  for (let round = 0; !isOver(); round++) {
+    const topic = random.pick(topics);
+    if (random.oneIn(5)) await createAndDelete(client, `passing-${round}`);
+    else await random.pick(actions)(client, { topic, index: random.below(topic.partitions.length) });
+    await client.pause(random.oneIn(3) ? 2000 : 300);
+  }
+}
+
+async function createAndDelete(client: Client, name: string): Promise<void> {
+  const { random } = client;
+  const topic = await createTopic(client, name, random.between(1, 3), random.oneIn(2) ? { 'flush.messages': '1' } : {});
+  await client.rest();
+  if (client.world.model.topics.size > 5 || !random.oneIn(3)) await deleteTopic(client, topic);
+}
+
+async function addPartition(client: Client, { topic }: Target): Promise<void> {
+  if (topic.partitionsAtMost >= 5 || topic.partitionsAtMost !== topic.partitionCount) return;
+  const count = ++topic.partitionsAtMost;
+  const request = { topics: [{ name: topic.name, count, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
+  const found = (await client.askAny('createPartitions', client.version('createPartitions', 0, 3), request))?.results[0];
+  if (!isMade(client, `enlarging ${topic.name}`, found, ErrorCode.INVALID_PARTITIONS, ErrorCode.INVALID_REPLICATION_FACTOR))
+    return;
+  client.world.model.partitionsAdded(topic, count);
+  client.world.count('partition added');
+}
+
+async function configure(client: Client, { topic }: Target): Promise<void> {
+  const { random } = client;
+  const [name, value] = random.pick([
+    ['retention.ms', `${random.between(1_000_000_000, 2_000_000_000)}`],
+    ['index.interval.bytes', `${random.between(0, 4096)}`],
+    ['max.message.bytes', `${random.between(1_000_000, 2_000_000)}`],
+  ] as const);
+  await setConfig(client, topic, name, value);
+}
+
+/** Sets a topic config. Returns false if it is unknown whether the change is made. */
+export async function setConfig(client: Client, topic: TopicModel, name: string, value: string): Promise<boolean> {
+  const uncertain = topic.uncertain.get(name) ?? new Set();
+  topic.uncertain.set(name, uncertain.add(value));
+  const configs = [{ name, configOperation: SET, value }];
+  const resources = [{ resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs }];
+  const answer = await client.askAny('incrementalAlterConfigs', client.random.below(2), { resources, validateOnly: false });
+  if (!isMade(client, `configuring ${topic.name}`, answer?.responses[0], ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) return false;
+  topic.configs.set(name, value);
+  // In a cluster, a request that has timed out may still reach the controller.
+  if (client.world.isSingle) uncertain.clear();
+  else uncertain.delete(value);
+  return true;
+}
+
+/** Sets the finalized level of a feature, and retries until the change is made. */
+export async function finalize(client: Client, feature: string, maxVersionLevel: number, isRaised: boolean): Promise<void> {
+  const upgradeType = isRaised ? UPGRADE : SAFE_DOWNGRADE;
+  const request = { timeoutMs: TIMEOUT_MS, featureUpdates: [{ feature, maxVersionLevel, upgradeType }], validateOnly: false };
+  const attempt = () => client.askAny('updateFeatures', client.random.between(1, 2), request);
+  while (!isMade(client, `${feature}=${maxVersionLevel}`, await attempt())) await client.pause(100);
+}
+
+/** Deletes records up to a random offset. The leader responds when all live replicas have moved their log start offset. */
+export async function deleteRecords(client: Client, target: Target): Promise<void> {
+  const { random, world } = client;
+  const model = modelOf(target);
   const { losses } = model;
-  const link = await actor.link();
-  const offset = random.oneIn(6) ? -1 : random.below(model.acknowledged + 1);
-  const partitions = [{ partitionIndex: index, offset }];
-  const request = { topics: [{ name: topic.name, partitions }], timeoutMs: TIMEOUT_MS };
-  const answer = await actor.unlessDisconnected(link.request('deleteRecords', random.between(0, 2), request));
+  // -1 stands for the high watermark.
+  const offset = world.isSingle && random.oneIn(6) ? -1 : random.between(0, model.acknowledgedTo);
+  model.deletedTo = Math.max(model.deletedTo, offset < 0 ? Infinity : offset);
+  const topics = [{ name: target.topic.name, partitions: [{ partitionIndex: target.index, offset }] }];
+  const answer = await client.ask(target, 'deleteRecords', random.between(0, 2), { topics, timeoutMs: TIMEOUT_MS });
   const found = answer?.topics[0]?.partitions[0];
-  if (found === undefined) return;
-  if (found.errorCode !== ErrorCode.NONE) {
-    const isKnown = found.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || found.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    demand(isKnown, () => `deleting records of ${model.name} returned error ${found.errorCode}`);
-  } else if (Number(found.lowWatermark) < offset && losses === model.losses) {
-    throw new Violation(`${model.name} begins at ${found.lowWatermark} after all before ${offset} was deleted`);
+  if (found?.errorCode !== ErrorCode.NONE) {
+    const isKnown = found === undefined || found.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || RETRIABLE.has(found.errorCode);
+    demand(isKnown, () => `deleting records of ${model.name} returned error ${found?.errorCode}`);
+    return client.refreshMetadata();
+  }
+  const isDeleted = Number(found.lowWatermark) >= offset || losses !== model.losses;
+  demand(isDeleted, () => `${model.name} begins at ${found.lowWatermark} after all before ${offset} was deleted`);
+  world.count('records deleted');
+}
+
+interface Place {
+  readonly topic: { readonly name: string };
+  readonly index: number;
+}
+
+async function assign(client: Client, { topic: { name }, index }: Place, replicas: readonly number[]): Promise<boolean> {
+  const topics = [{ name, partitions: [{ partitionIndex: index, replicas }] }];
+  const answer = await client.askAny('alterPartitionReassignments', 0, { timeoutMs: TIMEOUT_MS, topics });
+  return answer?.responses[0]?.partitions[0]?.errorCode === ErrorCode.NONE;
+}
+
+/** Removes one replica, and then adds it again. */
+async function reassign(client: Client, place: Place): Promise<void> {
+  const { random, world } = client;
+  const ids = world.brokers.map(({ id }) => id);
+  const last = random.pick(ids);
+  const others = ids.filter((id) => id !== last);
+  for (const replicas of [others, [...others, last]]) {
+    if (await assign(client, place, replicas)) world.count('reassigned');
+    await client.pause(300);
+  }
+}
+
+/** Makes another replica the preferred leader, and then elects it. */
+async function moveLeader(client: Client, place: Place): Promise<void> {
+  const { name } = place.topic;
+  const [first, ...others] = client.world.image?.partition(name, place.index)?.replicas ?? [];
+  if (first === undefined || !(await assign(client, place, [...others, first]))) return;
+  const request = {
+    electionType: PREFERRED,
+    topicPartitions: [{ topic: name, partitions: [place.index] }],
+    timeoutMs: TIMEOUT_MS,
+  };
+  const found = (await client.askAny('electLeaders', 2, request))?.replicaElectionResults[0]?.partitionResult[0];
+  if (found?.errorCode === ErrorCode.NONE) client.world.count('leader moved');
+}
+
+/** Moves the leaders of these topics, and the coordinators. */
+export async function moveLeaders(client: Client, topics: readonly string[], isOver: () => boolean): Promise<void> {
+  const { random, world } = client;
+  while (!world.isSingle && !isOver()) {
+    await client.pause(random.oneIn(2) ? 500 : 5000);
+    const name = random.pick([...topics, OFFSETS_TOPIC, TRANSACTION_TOPIC]);
+    const count = world.image?.topicsByName.get(name)?.partitions.size;
+    if (count !== undefined && !isOver()) await moveLeader(client, { topic: { name }, index: random.below(count) });
   }
 }

@@ -6,21 +6,24 @@ import { Reader } from '../../src/wire/reader.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
 import { StoredLog, type StoredRecord } from './client-log.ts';
-import { COORDINATOR_SETTINGS } from './cluster-transactions.ts';
-import { ClusterWorld, clockError, type Endpoint, portOf } from './cluster-world.ts';
+import { hostOf, portOf, type Settings } from './layouts.ts';
 import type { PartitionModel } from './partition-model.ts';
 import { ProcessNetwork } from './process-network.ts';
-import { SimulatedClock } from './scheduler.ts';
+import { clockError, SimulatedClock } from './scheduler.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import { batchesBetween } from './transaction-log.ts';
+import { TRANSACTION_SETTINGS } from './transactions.ts';
 import { demand } from './violation.ts';
+import type { ClientEndpoint, Plan } from './environment.ts';
+import { SimulatedWorld } from './world.ts';
 
 export const TOPIC = 'orders';
 export const CLIENT_ID = 'simulated';
 export const SESSION_TIMEOUT_MS = 6000;
 export const HEARTBEAT_INTERVAL_MS = 500;
 
-const FIRST_CLIENT = 200;
+const FIRST_CONTROLLER = 100;
+const FIRST_CLIENT = 300;
 /** The port of a broker's SASL listener is this much higher than the port of its other listener. */
 const SASL_PORTS = 1000;
 const USER = { username: 'alice', password: 'secret' };
@@ -32,8 +35,7 @@ const LAST_OFFSET_COMMIT_KEY = 1;
 const PROGRESS_TIMEOUT_MS = 120_000;
 
 const SETTINGS = {
-  ...COORDINATOR_SETTINGS,
-  'group.initial.rebalance.delay.ms': '100',
+  ...TRANSACTION_SETTINGS,
   'group.consumer.min.heartbeat.interval.ms': `${HEARTBEAT_INTERVAL_MS}`,
   'group.consumer.heartbeat.interval.ms': `${HEARTBEAT_INTERVAL_MS}`,
   'group.consumer.min.session.timeout.ms': `${SESSION_TIMEOUT_MS}`,
@@ -49,10 +51,20 @@ export interface Commit {
   readonly offset: number;
 }
 
-export class ClientWorld extends ClusterWorld {
+function withSasl(id: number): Settings {
+  if (id >= FIRST_CONTROLLER) return {};
+  const login = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+  return {
+    listeners: `PLAINTEXT://${hostOf(id)}:${portOf(id)},SASL_PLAINTEXT://${hostOf(id)}:${portOf(id) + SASL_PORTS}`,
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'listener.name.sasl_plaintext.plain.sasl.jaas.config': `${login} required user_${USER.username}="${USER.password}";`,
+    'connections.max.reauth.ms': `${SASL_SESSION_MS}`,
+  };
+}
+
+export class ClientWorld extends SimulatedWorld {
   /** The partitions of the topic, by index. */
   readonly logs: StoredLog[] = [];
-  readonly processes: ClientProcess[] = [];
   readonly usesSasl: boolean;
   onStored: (log: StoredLog, record: StoredRecord) => void = () => undefined;
   onCommit: (commit: Commit) => void = () => undefined;
@@ -60,25 +72,11 @@ export class ClientWorld extends ClusterWorld {
   /** For each partition of __consumer_offsets, the offset up to which its commits were reported. */
   private readonly commitsSeenTo = new Map<string, number>();
 
-  constructor(seed: number, o: { readonly usesSasl: boolean; readonly isCompacted: boolean; readonly showTrace: boolean }) {
-    super(seed, SETTINGS, o.showTrace);
-    this.usesSasl = o.usesSasl;
-    this.isCompacted = o.isCompacted;
-  }
-
-  protected override settingsOf(id: number): Readonly<Record<string, string>> {
-    if (!this.usesSasl || this.controllers.some((node) => node.id === id)) return {};
-    const login = 'org.apache.kafka.common.security.plain.PlainLoginModule';
-    return {
-      listeners: `PLAINTEXT://127.0.0.1:${portOf(id)},SASL_PLAINTEXT://127.0.0.1:${portOf(id) + SASL_PORTS}`,
-      'sasl.enabled.mechanisms': 'PLAIN',
-      'listener.name.sasl_plaintext.plain.sasl.jaas.config': `${login} required user_${USER.username}="${USER.password}";`,
-      'connections.max.reauth.ms': `${SASL_SESSION_MS}`,
-    };
-  }
-
-  protected override audited(replicas: Iterable<Partition>): Iterable<Partition> {
-    return this.isCompacted ? [...replicas].filter(({ topic }) => topic !== TOPIC) : replicas;
+  constructor(plan: Plan, { usesSasl = false, isCompacted = false } = {}) {
+    super({ ...plan, settings: { ...plan.settings, ...SETTINGS }, ...(usesSasl && { settingsOf: withSasl }) });
+    this.usesSasl = usesSasl;
+    this.isCompacted = isCompacted;
+    this.checkers.push({ afterStep: () => this.followLogs() });
   }
 
   topicCreated(partitions: readonly PartitionModel[]): void {
@@ -91,10 +89,8 @@ export class ClientWorld extends ClusterWorld {
     return log;
   }
 
-  override check(): void {
-    super.check();
-    for (const replica of this.replicas()) {
-      if (replica.failure !== 0) continue;
+  private followLogs(): void {
+    for (const { partition: replica } of this.replicas()) {
       if (replica.topic === OFFSETS_TOPIC) this.followCommits(replica);
       const log = replica.topic === TOPIC ? this.logs[replica.log.partition] : undefined;
       if (log !== undefined) for (const record of log.follow(replica)) this.onStored(log, record);
@@ -119,16 +115,12 @@ export class ClientWorld extends ClusterWorld {
   }
 
   /** Waits for something that must happen once the faults have ended. */
-  async progress(what: () => string, isDone: () => boolean): Promise<void> {
-    const endMs = this.scheduler.nowMs + PROGRESS_TIMEOUT_MS;
-    await this.until(() => {
-      demand(this.scheduler.nowMs < endMs, () => `no progress after the last fault: ${what()}`);
-      return isDone();
-    });
+  progress(what: () => string, isDone: () => boolean): Promise<void> {
+    return this.within(PROGRESS_TIMEOUT_MS, () => `no progress after the last fault: ${what()}`, isDone);
   }
 }
 
-export class ClientProcess implements Endpoint {
+export class ClientProcess implements ClientEndpoint {
   readonly world: ClientWorld;
   readonly name: string;
   readonly id: number;
@@ -137,7 +129,6 @@ export class ClientProcess implements Endpoint {
   readonly clock: SimulatedClock;
   readonly kafka: KafkaClient;
   private readonly network: ProcessNetwork;
-  private readonly portsAbove: number;
 
   constructor(world: ClientWorld, name: string) {
     this.world = world;
@@ -146,13 +137,9 @@ export class ClientProcess implements Endpoint {
     this.port = portOf(this.id);
     this.random = world.random.fork();
     this.clock = new SimulatedClock(world.scheduler, this.random, clockError(this.random));
-    this.portsAbove = world.usesSasl ? SASL_PORTS : 0;
-    const ways = {
-      reaches: (port: number) => this.clock.isRunning && world.reaches(this.id, port - this.portsAbove),
-      whenDelivering: (port: number) => world.whenDelivering(this.id, port - this.portsAbove),
-    };
-    this.network = new ProcessNetwork(world.network, this.port, ways, world.callers);
-    const brokers = world.brokers.map(({ port }) => ({ host: '127.0.0.1', port: port + this.portsAbove }));
+    const portsAbove = world.usesSasl ? SASL_PORTS : 0;
+    this.network = new ProcessNetwork(world, this.id, this.clock, portsAbove);
+    const brokers = world.brokers.map(({ id, port }) => ({ host: hostOf(id), port: port + portsAbove }));
     const login = world.usesSasl ? { mechanism: 'PLAIN', begin: () => plainAnswers(USER) } : undefined;
     const config = { ...TIMEOUTS, clientId: CLIENT_ID, brokers, others: new Map(), login };
     this.kafka = new KafkaClient(config, { network: this.network, clock: this.clock, random: this.random.fork() });
@@ -161,21 +148,21 @@ export class ClientProcess implements Endpoint {
   }
 
   note(what: string): void {
-    this.world.trace.record(this.world.scheduler.nowMs, `--- ${this.name} (${this.id}) ${what}`);
+    this.world.note(`${this.name} (${this.id}) ${what}`);
   }
 
   cut(port: number): void {
-    this.network.cut(port + this.portsAbove);
+    this.network.cut(port);
   }
 
   silence(port: number, isSilent: boolean): void {
-    this.network.silence(port + this.portsAbove, isSilent);
+    this.network.silence(port, isSilent);
   }
 
   /** The broker gets the requests of the open connections late, even after the client has repeated them on a new one. */
   stall(port: number, forMs: number): void {
     this.note(`has stalled connections to port ${port} for ${forMs} ms`);
-    this.world.scheduler.at(forMs, 'stall ends', this.network.stall(port + this.portsAbove));
+    this.network.stall(port, forMs);
   }
 
   /** Never resolves if the process dies. */
@@ -185,15 +172,8 @@ export class ClientProcess implements Endpoint {
 
   /** Suspends the process, sometimes for longer than its session in a group. */
   freeze(forMs: number): void {
-    const { clock, network, world } = this;
-    if (clock.isFrozen) return;
     this.note(`is suspended for ${forMs} ms`);
-    clock.freeze();
-    network.freeze();
-    world.scheduler.at(forMs, 'resumes', () => {
-      clock.thaw();
-      network.thaw();
-    });
+    this.network.freeze(forMs);
   }
 
   die(): void {
@@ -208,8 +188,8 @@ export class ClientProcess implements Endpoint {
     this.kafka.close();
     await this.world.scheduler.sleep(1);
     demand(this.clock.pending === 0, () => `${this.name}: ${this.clock.pending} timers are left after close`);
-    const { openConnections } = this.network;
-    demand(openConnections === 0, () => `${this.name}: ${openConnections} connections are left after close`);
+    const { connections } = this.network.inUse;
+    demand(connections === 0, () => `${this.name}: ${connections} connections are left after close`);
     this.clock.stop();
   }
 }

@@ -4,12 +4,15 @@
  * Acknowledged metadata must survive every fault, and so must committed offsets, with one exception: a power failure can lose
  * offsets that the broker acknowledged before it synced them.
  */
+import type { Settings } from './layouts.ts';
 import { PartitionModel } from './partition-model.ts';
 import { demand } from './violation.ts';
 
 export interface TopicModel {
   readonly name: string;
-  id: string;
+  readonly id: string;
+  /** Whether acknowledged records survive a power failure. */
+  readonly isDurable: boolean;
   /** The acknowledged number of partitions. The topic must have at least this many. */
   partitionCount: number;
   /** The number of partitions if all requests without a response were successful. The topic must not have more. */
@@ -20,6 +23,16 @@ export interface TopicModel {
   readonly partitions: PartitionModel[];
 }
 
+export interface Target {
+  readonly topic: TopicModel;
+  readonly index: number;
+}
+
+export const targetsOf = (topics: readonly TopicModel[]): Target[] =>
+  topics.flatMap((topic) => topic.partitions.map((_, index) => ({ topic, index })));
+
+export const modelOf = ({ topic, index }: Target): PartitionModel => topic.partitions[index] as PartitionModel;
+
 interface Committed {
   floor: number;
   /** Committed offsets whose request got no response. */
@@ -28,14 +41,15 @@ interface Committed {
 
 export class ClusterModel {
   readonly topics = new Map<string, TopicModel>();
-  /** Topics whose creation or deletion got no response. They may or may not exist. */
-  readonly uncertainTopics = new Set<string>();
-  readonly deletedTopics = new Set<string>();
+  readonly deletedIds = new Set<string>();
+  /** The producer ids that brokers have assigned. */
+  readonly producerIds = new Set<number>();
   private readonly committed = new Map<string, Committed>();
   private nextCommit = 1;
 
-  topicCreated(name: string, id: string, partitionCount: number, configs: Readonly<Record<string, string>>): TopicModel {
+  topicCreated(name: string, id: string, partitionCount: number, configs: Settings, isDurable: boolean): TopicModel {
     const topic: TopicModel = {
+      isDurable,
       name,
       id,
       partitionCount,
@@ -51,16 +65,9 @@ export class ClusterModel {
 
   partitionsAdded(topic: TopicModel, partitionCount: number): void {
     topic.partitionCount = Math.max(topic.partitionCount, partitionCount);
-    const isSynced = topic.configs.get('flush.messages') === '1';
     for (let index = topic.partitions.length; index < topic.partitionCount; index++) {
-      topic.partitions.push(new PartitionModel(`${topic.name}-${index}`, isSynced));
+      topic.partitions.push(new PartitionModel(`${topic.name}-${index}`, topic.isDurable));
     }
-  }
-
-  partition(topic: string, index: number): PartitionModel {
-    const model = this.topics.get(topic)?.partitions[index];
-    if (model === undefined) throw new Error(`the model has no ${topic}-${index}`);
-    return model;
   }
 
   private commitsOf(key: string): Committed {
@@ -104,8 +111,10 @@ export class ClusterModel {
     demand(offset < this.nextCommit, () => `${key}: offset ${offset} was never committed`);
   }
 
-  /** Called after a power failure that may have lost committed offsets. */
-  commitsMayBeLost(): void {
+  /** Called after a power failure. From now on, clients accept that records and offsets may be lost. */
+  mayHaveLost(): void {
     for (const commits of this.committed.values()) commits.floor = -1;
+    for (const { partitions } of this.topics.values())
+      for (const partition of partitions) if (!partition.isDurable) partition.losses++;
   }
 }

@@ -199,13 +199,6 @@ export class FakeNetwork implements Network {
     return { ports: [...this.listening.keys()], connections: [...this.servers].filter((side) => !side.isClosed).length };
   }
 
-  /** Simulates the death of the listening process. */
-  kill(): void {
-    this.listening.clear();
-    for (const side of this.servers) if (!side.isClosed) side.die();
-    this.servers.clear();
-  }
-
   listen(host: string, port: number, accept: (connection: Connection) => void): Promise<ListeningSocket> {
     const chosen = port === 0 ? this.nextPort++ : port;
     if (this.listening.has(chosen))

@@ -1,53 +1,198 @@
-/** Injects random faults into a simulated machine while clients work. */
+/** Everything that can go wrong in a simulated world. Each seed uses a random part of the list. */
+import type { ClientEndpoint } from './environment.ts';
+import { hostOf } from './layouts.ts';
 import type { SeededRandom } from './seeded-random.ts';
-import type { SimulatedWorld } from './simulated-world.ts';
+import type { Death, SimulatedNode } from './simulated-node.ts';
+import type { SimulatedWorld } from './world.ts';
 
-const MINUTE_MS = 60_000;
-
-export interface FaultOptions {
-  readonly mayLosePower: boolean;
-  readonly mayFailDisk: boolean;
-  /** The maximum number of faults. */
-  readonly most: number;
+interface Strike {
+  readonly world: SimulatedWorld;
+  readonly random: SeededRandom;
+  /** The node that is hit. No progress is expected of it for `forMs`. */
+  readonly node: SimulatedNode;
+  readonly others: readonly SimulatedNode[];
+  readonly forMs: number;
 }
 
-const NO_DISK_ERRORS: FaultOptions = { mayLosePower: true, mayFailDisk: false, most: 5 };
+/** Returns false if it has done nothing. */
+type Fault = (strike: Strike) => boolean | void | Promise<boolean | void>;
 
-export async function injectFaults(
-  world: SimulatedWorld,
-  random: SeededRandom,
-  isOver: () => boolean,
-  { mayLosePower, mayFailDisk, most }: FaultOptions = NO_DISK_ERRORS,
-): Promise<void> {
-  const times = random.between(1, most);
-  for (let i = 0; i < times; i++) {
-    await world.scheduler.sleep(random.between(5, random.oneIn(3) ? 1500 : 400), 'fault');
-    if (isOver()) return;
-    const kind = random.oneIn(2) || !mayLosePower ? 'kill' : 'power cut';
-    switch (random.below(mayFailDisk ? 10 : 8)) {
-      case 0:
-      case 1:
-        world.die(kind);
-        break;
-      case 2:
-      case 3:
-        world.dieSoon(kind, random.below(60));
-        break;
-      case 4:
-        if (await world.stop()) world.scheduler.at(random.below(200), 'started again', () => world.start());
-        break;
-      case 5:
-        world.cutConnections();
-        break;
-      case 6:
-        world.setClock(random.between(-10 * MINUTE_MS, 30 * MINUTE_MS));
-        break;
-      case 8:
-      case 9:
-        world.failDisk(random.below(80), random.pick(['EIO', 'ENOSPC']), random.oneIn(2));
-        break;
-      default:
-        world.stall(random.between(100, 3 * MINUTE_MS));
+const MINUTE_MS = 60_000;
+const SLOW_LOOK_UP_MS = 8000;
+const NEEDS_SPACE: ReadonlySet<string> = new Set(['write', 'sync', 'make directory']);
+
+const OF_ANY_NODE = {
+  kill: (strike) => die(strike, 'kill'),
+  'power cut': (strike) => die(strike, 'power cut'),
+  'kill between two disk operations': (strike) => dieAtOperation(strike, 'kill'),
+  'power cut between two disk operations': (strike) => dieAtOperation(strike, 'power cut'),
+  'clean stop': ({ world, node, forMs }) => void world.supervise(node.stop().then((isDown) => isDown && node.startAfter(forMs))),
+  pause: ({ node, forMs }) => node.freeze(forMs),
+  'disk error': (strike) => failDisk(strike, 'EIO', strike.random.oneIn(2)),
+  'full disk': (strike) => failDisk(strike, 'ENOSPC', true),
+  'slow disk': (strike) => delayDisk(strike, (leftMs) => Math.min(leftMs, strike.random.below(700))),
+  'hanging disk': (strike) => delayDisk(strike, (leftMs) => leftMs),
+  'connections cut': ({ world, random }) => {
+    for (const link of [...world.links]) if (random.oneIn(2)) link.close();
+  },
+  'clock set': ({ world, random }) => void (world.scheduler.skewMs += random.between(-10 * MINUTE_MS, 30 * MINUTE_MS)),
+  'machine stalled': ({ world, random }) => {
+    world.scheduler.stall(random.between(100, 3 * MINUTE_MS));
+    for (const node of world.nodes) node.sicken(0);
+  },
+} satisfies Record<string, Fault>;
+
+const OF_CLUSTERS = {
+  'replaced disk': (strike) => die(strike, 'kill') && replaceDisk(strike),
+  'all nodes stop': stopAll,
+  'all nodes stop, and a disk is replaced': async (strike) => (await stopAll(strike)) && replaceDisk(strike),
+  'power cut, then a kill': async (strike) => {
+    const { world, random, others } = strike;
+    if (!die({ ...strike, forMs: random.below(300) }, 'power cut')) return false;
+    const next = { ...strike, node: random.pick(others), forMs: random.between(1000, 3000) };
+    for (let tries = 0; tries < 500 && !die(next, 'kill'); tries++) await world.scheduler.sleep(random.between(1, 10), 'fault');
+    return true;
+  },
+  'power cut without followers': async (strike) => {
+    const { world, random, node, others, forMs } = strike;
+    for (const other of others) if (world.brokers.includes(other)) disconnect(world, 'cut', other, node, forMs);
+    await world.scheduler.sleep(Math.max(0, forMs - random.below(200)), 'fault');
+    return die({ ...strike, forMs: random.below(3000) }, 'power cut');
+  },
+  'cut off': ({ world, random, node, others, forMs }) => disconnect(world, 'cut', node, random.pick(others), forMs),
+  silence: ({ world, random, node, others, forMs }) => disconnect(world, 'silence', node, random.pick(others), forMs),
+  isolation: ({ world, random, node, others, forMs }) => {
+    const how = random.pick(['cut', 'silence'] as const);
+    const isOneWay = random.oneIn(2);
+    const isOutgoing = random.oneIn(2);
+    for (const other of others) {
+      if (!isOneWay || isOutgoing) world[how](node, other, forMs);
+      if (!isOneWay || !isOutgoing) world[how](other, node, forMs);
+      // The other nodes cannot tell which of them is at fault.
+      if (isOneWay) other.sicken(forMs);
     }
+  },
+  'name fails': (strike) => failName(strike, 0),
+  'name fails slowly': (strike) => failName(strike, SLOW_LOOK_UP_MS),
+  'new address': (strike) => die(strike, 'kill') && strike.world.names.move(hostOf(strike.node.id)),
+} satisfies Record<string, Fault>;
+
+/** These hit a process of Blumfeld's own client, and its connections to a broker. */
+const OF_CLIENTS = {
+  'late request': ofClient((client, { world, node, forMs }) => world.silence(client, node, forMs)),
+  'late response': ofClient((client, { world, node, forMs }) => world.silence(node, client, forMs)),
+  'lost response': ofClient((client, { world, random, node, forMs }) => {
+    world.silence(node, client, forMs);
+    world.scheduler.at(random.below(forMs), 'lost response', () => client.cut(node.port));
+  }),
+  'overtaken request': ofClient((client, { world, random, node, forMs }) => {
+    client.stall(node.port, 4 * Math.min(forMs, 2500));
+    world.scheduler.at(random.below(forMs), 'overtaken request', () => client.cut(node.port));
+  }),
+  'client cut off': ofClient((client, { world, node, forMs }) => world.cut(client, node, forMs)),
+  'client paused': ofClient((client, { forMs }) => client.freeze(forMs)),
+} satisfies Record<string, Fault>;
+
+const FAULTS = { ...OF_ANY_NODE, ...OF_CLUSTERS, ...OF_CLIENTS };
+
+type FaultName = keyof typeof FAULTS;
+
+export const NODE_FAULTS = Object.keys(OF_ANY_NODE) as FaultName[];
+export const CLUSTER_FAULTS = Object.keys(OF_CLUSTERS) as FaultName[];
+export const CLIENT_FAULTS = Object.keys(OF_CLIENTS) as FaultName[];
+
+/** Makes a few faults of the plan happen. Some last longer than the bound for progress. */
+export async function injectFaults(world: SimulatedWorld, random: SeededRandom, isOver: () => boolean): Promise<void> {
+  const { scheduler, plan } = world;
+  for (let left = plan.faults.length === 0 ? 0 : random.between(1, 8); left > 0; left--) {
+    await scheduler.sleep(random.between(1, random.oneIn(4) ? 3000 : 300), 'fault');
+    if (isOver()) return;
+    const leader = world.controllers.find(({ broker }) => broker?.services.controller.isActive);
+    const node = (random.oneIn(3) && leader) || random.pick(world.nodes);
+    const forMs = random.oneIn(12) ? random.between(15_000, 25_000) : random.between(1, random.pick([300, 300, 5000]));
+    node.sicken(forMs);
+    await strike(random.pick(plan.faults) as FaultName, { world, random, node, forMs });
   }
+}
+
+export async function strike(name: FaultName, hit: Omit<Strike, 'others'>): Promise<void> {
+  const { world, node, forMs } = hit;
+  world.note(`${name}: node ${node.id}, ${forMs} ms`);
+  const fault: Fault = FAULTS[name];
+  if ((await fault({ ...hit, others: world.nodes.filter((one) => one !== node) })) !== false) world.count(name);
+}
+
+function die({ world, node, forMs }: Strike, kind: Death): boolean {
+  if (node.state === 'down' || !world.tolerance.allows(node, kind)) return false;
+  node.die(kind, forMs);
+  return true;
+}
+
+function replaceDisk({ world, node }: Strike): boolean {
+  if (node.state !== 'down' || !world.tolerance.allows(node, 'lost disk')) return false;
+  node.replaceDisk();
+  return true;
+}
+
+async function stopAll(strike: Strike): Promise<boolean> {
+  const { world, random, forMs } = strike;
+  const how = random.pick(['kill', 'power cut', 'clean stop'] as const);
+  if (how === 'clean stop') await Promise.all(world.nodes.map((node) => node.stop()));
+  for (const node of world.nodes) {
+    const hit = { ...strike, node, forMs: 1 + random.below(Math.min(forMs, 3000)) };
+    // A power cut of one broker would rule out the death of the others.
+    const kind = how === 'power cut' && (world.syncsEverything || !world.brokers.includes(node)) ? how : 'kill';
+    if (!die(hit, kind) && node.state === 'down') node.startAfter(hit.forMs);
+  }
+  return true;
+}
+
+/** Resolves when `hit` has returned true for an operation of the disk, or after `forMs`. The node may restart meanwhile. */
+async function atOperations({ world, random, node }: Strike, forMs: number, hit: (operation: string, path: string) => boolean) {
+  let left = random.below(60);
+  let isHit = false;
+  const before = (operation: string, path: string): void => void (left-- <= 0 && !isHit && (isHit = hit(operation, path)));
+  node.beforeOperation = before;
+  node.sicken(forMs);
+  const endMs = world.scheduler.nowMs + forMs;
+  await world.until(() => isHit || world.scheduler.nowMs >= endMs);
+  if (node.beforeOperation === before) node.beforeOperation = undefined;
+  return isHit;
+}
+
+const dieAtOperation = (strike: Strike, kind: Death): Promise<boolean> => atOperations(strike, 2000, () => die(strike, kind));
+
+async function failDisk(strike: Strike, code: 'EIO' | 'ENOSPC', isLasting: boolean): Promise<boolean> {
+  const { world, node, forMs } = strike;
+  let hasFailed = false;
+  await atOperations(strike, Math.min(3000, 500 + forMs), (operation, path) => {
+    const isSpared = (hasFailed && !isLasting) || (code === 'ENOSPC' && !NEEDS_SPACE.has(operation));
+    if (isSpared || !world.tolerance.allows(node, 'kill')) return false;
+    hasFailed = true;
+    return node.failDisk(operation, path, code);
+  });
+  if (node.isFailing) node.die('kill', 0);
+  return hasFailed;
+}
+
+function delayDisk({ world: { scheduler }, node, forMs }: Strike, delayMs: (leftMs: number) => number): void {
+  const endMs = scheduler.nowMs + forMs;
+  node.diskDelayMs = () => delayMs(Math.max(0, endMs - scheduler.nowMs));
+}
+
+function disconnect(world: SimulatedWorld, how: 'cut' | 'silence', from: SimulatedNode, to: SimulatedNode, forMs: number): void {
+  for (const node of [from, to]) node.sicken(forMs);
+  world[how](from, to, forMs);
+}
+
+/** The name of a container disappears with it. Sometimes only the name server is at fault. */
+function failName(strike: Strike, delayMs: number): void {
+  const { world, random, node, forMs } = strike;
+  if (!random.oneIn(3)) die(strike, 'kill');
+  node.sicken(forMs + delayMs);
+  world.names.fail(hostOf(node.id), delayMs, world.scheduler.nowMs + forMs);
+}
+
+function ofClient(hit: (client: ClientEndpoint, strike: Strike) => void): Fault {
+  return (one) => hit(one.random.pick(one.world.processes.filter(({ clock }) => clock.isRunning)), one);
 }

@@ -7,15 +7,16 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { FetchRequestDraft, FetchResponsePartitionData } from '../../src/wire/generated/fetch.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
-import type { Actor } from './actor.ts';
+import { type Client, type Leader, RETRIABLE } from './client.ts';
+import { modelOf, type Target } from './cluster-model.ts';
 import type { Link } from './link.ts';
 import type { PartitionModel } from './partition-model.ts';
-import type { Target } from './producer.ts';
 import { endingOf } from './transaction-log.ts';
 import type { TransactionModel } from './transaction-model.ts';
 import { demand, Violation } from './violation.ts';
 import { fetchedBatches } from '../support/fetched-batches.ts';
 
+const LATEST = -1;
 const EARLIEST = -2;
 const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
@@ -24,113 +25,121 @@ const ZSTD_FROM = 10;
 /** The first Fetch version that identifies topics by their id. */
 const TOPIC_IDS_FROM = 13;
 
-const RETRIABLE: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.UNKNOWN_TOPIC_ID,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-]);
-
-export interface Reading extends Target {
+interface Reading extends Target {
   readonly model: PartitionModel;
   position: number;
+  /** The leader that has reported the next two offsets. A new one may report lower offsets at first. */
+  leader: string;
   highWatermark: number;
   lastStableOffset: number;
-  /** The values of committed records in order, or undefined if the consumer uses `read_uncommitted`. */
-  readonly committed: string[] | undefined;
+  /** The highest offset that ListOffsets has returned. */
+  latest: number;
+  /** The values that a `read_committed` consumer has received, in order. */
+  readonly committed: string[];
   /** The value of the partition's `losses` when these offsets were read. */
   losses: number;
 }
 
 interface Session {
-  readonly link: Link;
+  readonly readings: readonly Reading[];
+  readonly leader: Leader;
+  readonly link: Link | undefined;
   readonly apiVersion: number;
+  /** Whether the consumer asks for much at once. */
+  readonly isEager: boolean;
   id: number;
   epoch: number;
   /** The fetch offset of each partition in the session. */
   readonly offsets: Map<Reading, number>;
 }
 
-export async function fetchAlong(actor: Actor, targets: readonly Target[], isOver: () => boolean): Promise<void> {
-  await follow(actor, readingsOf(targets, false), isOver);
-}
-
-/** Reads with `read_committed`. Returns the values by partition. */
-export async function fetchCommitted(
-  actor: Actor,
+/** Reads with `read_committed` if there are transactions. */
+export async function fetchAlong(
+  client: Client,
   targets: readonly Target[],
-  transactions: TransactionModel,
-  isOver: () => boolean,
-): Promise<ReadonlyMap<string, readonly string[]>> {
-  const readings = readingsOf(targets, true);
-  await follow(actor, readings, isOver, transactions);
-  return new Map(readings.map(({ model, committed = [] }) => [model.name, committed]));
-}
-
-export function readingsOf(targets: readonly Target[], onlyCommitted: boolean): Reading[] {
-  return targets.map(({ topic, index }): Reading => {
-    const model = topic.partitions[index];
-    if (model === undefined) throw new Error(`no model of ${topic.name}-${index}`);
-    const committed = onlyCommitted ? [] : undefined;
-    return { topic, index, model, committed, position: 0, highWatermark: 0, lastStableOffset: 0, losses: model.losses };
-  });
-}
-
-async function follow(
-  actor: Actor,
-  readings: readonly Reading[],
   isOver: () => boolean,
   transactions?: TransactionModel,
-): Promise<void> {
-  let session: Session | undefined;
-  while (!isOver()) {
-    const link = await actor.link();
-    if (session === undefined || session.link !== link || actor.random.oneIn(20)) {
-      session = {
-        link,
-        apiVersion: actor.random.between(4, 18),
-        id: 0,
-        epoch: actor.random.oneIn(3) ? -1 : 0,
-        offsets: new Map(),
-      };
-    }
-    if (!(await fetchOnce(actor, session, readings, transactions))) session = undefined;
-    await actor.rest();
+) {
+  const readings = targets.map(readingOf);
+  while (!isOver()) await follow(client, readings, isOver, transactions);
+}
+
+/** Reads all that the partitions have now. Returns the committed values by partition. */
+export async function fetchToEnd(client: Client, targets: readonly Target[], transactions?: TransactionModel) {
+  const { world } = client;
+  const endOf = ({ topic, index }: Target): number =>
+    world.replicas().find(({ partition: one }) => one.isLeader && one.topicId === topic.id && one.index === index)?.partition.log
+      .writtenOffset ?? Infinity;
+  const readings = targets.map(readingOf);
+  const latestMs = world.scheduler.nowMs + 60_000;
+  for (const reading of readings) {
+    const isOver = (): boolean => {
+      demand(world.scheduler.nowMs < latestMs, () => `${client.name}: ${reading.model.name} stays at ${reading.position}`);
+      return reading.position >= endOf(reading);
+    };
+    while (!isOver()) await follow(client, [reading], isOver, transactions, true);
+  }
+  return new Map(readings.map(({ model, committed }) => [model.name, committed]));
+}
+
+function readingOf(target: Target): Reading {
+  const model = modelOf(target);
+  const offsets = { position: 0, highWatermark: 0, lastStableOffset: 0, latest: 0 };
+  return { ...target, ...offsets, model, leader: '', committed: [], losses: model.losses };
+}
+
+/** Reads the partitions of one leader, with one version of Fetch, for a few requests. */
+async function follow(
+  client: Client,
+  all: readonly Reading[],
+  isOver: () => boolean,
+  transactions?: TransactionModel,
+  isEager = false,
+) {
+  const { random } = client;
+  const reading = random.pick(all);
+  const leader = await client.find(reading);
+  if (leader === undefined) return client.pause(100);
+  const readings: Reading[] = [];
+  for (const one of all) if (one === reading || (await client.find(one))?.node === leader.node) readings.push(one);
+  if (transactions === undefined) await checkLatest(client, reading, leader);
+  const epoch = random.oneIn(3) ? -1 : 0;
+  const apiVersion = client.version('fetch', 4, 18);
+  const session = { readings, leader, link: client.linkTo(leader.node), apiVersion, id: 0, epoch, offsets: new Map(), isEager };
+  for (let left = random.between(1, 15); left > 0 && !isOver() && session.link?.isOpen === true; left--) {
+    if (!(await fetchOnce(client, session, transactions))) return client.pause(100);
+    await client.rest();
   }
 }
 
 /** Sends one Fetch request. Returns false if the fetch session cannot continue. */
-async function fetchOnce(
-  actor: Actor,
-  session: Session,
-  readings: readonly Reading[],
-  transactions: TransactionModel | undefined,
-): Promise<boolean> {
-  const { random } = actor;
-  const { apiVersion, link, offsets } = session;
+async function fetchOnce(client: Client, session: Session, transactions: TransactionModel | undefined): Promise<boolean> {
+  const { random, world } = client;
+  const { apiVersion, leader, readings, offsets, isEager } = session;
   const isSession = apiVersion >= 7 && session.epoch >= 0;
   const changed = isSession && session.epoch > 0 ? readings.filter((one) => offsets.get(one) !== one.position) : readings;
-  const partitionMaxBytes = random.pick([1, 100, 1000, 20_000, 1_000_000]);
+  const partitionMaxBytes = isEager ? 1_000_000 : random.pick([1, 100, 1000, 20_000, 1_000_000]);
   const topics = changed.map(({ topic, index, position }) => ({
     ...(apiVersion >= TOPIC_IDS_FROM ? { topicId: topic.id } : { topic: topic.name }),
     partitions: [{ partition: index, fetchOffset: position, partitionMaxBytes }],
   }));
   const request: FetchRequestDraft = {
-    maxWaitMs: random.pick([0, 10, 100, 500]),
+    maxWaitMs: random.pick([0, 100, 500, 500]),
     minBytes: random.pick([0, 1, 1, 500]),
-    maxBytes: random.pick([1, 1000, 50_000, 1_000_000]),
+    maxBytes: isEager ? 1_000_000 : random.pick([1, 1000, 50_000, 1_000_000]),
     topics,
     isolationLevel: transactions === undefined ? READ_UNCOMMITTED : READ_COMMITTED,
     ...(apiVersion >= 7 ? { sessionId: session.id, sessionEpoch: isSession ? session.epoch : -1 } : {}),
   };
   const asked = new Map(readings.map((one) => [one, one.model.losses]));
-  const answer = await actor.unlessDisconnected(link.request('fetch', apiVersion, request));
+  const guards = new Map(readings.map((one) => [one, client.roleGuard(one)]));
+  const answer = await client.askNode(leader.node, 'fetch', apiVersion, request);
   if (answer === undefined) return false;
   if (answer.errorCode !== ErrorCode.NONE) {
     const isGone = [ErrorCode.FETCH_SESSION_ID_NOT_FOUND, ErrorCode.INVALID_FETCH_SESSION_EPOCH].some(
       (code) => code === answer.errorCode,
     );
-    demand(isGone, () => `${actor.name}: fetch returned error ${answer.errorCode}`);
+    demand(isGone, () => `${client.name}: fetch returned error ${answer.errorCode}`);
     return false;
   }
   if (isSession) {
@@ -147,27 +156,36 @@ async function fetchOnce(
           (apiVersion >= TOPIC_IDS_FROM ? one.topic.id === topic.topicId : one.topic.name === topic.topic),
       );
       if (reading === undefined)
-        throw new Violation(`${actor.name}: fetch is answered with ${topic.topic}, which it did not ask for`);
+        throw new Violation(`${client.name}: fetch is answered with ${topic.topic}, which it did not ask for`);
       if (data.errorCode === ErrorCode.UNSUPPORTED_COMPRESSION_TYPE && apiVersion < ZSTD_FROM) return false;
       if (asked.get(reading) !== reading.model.losses) continue;
-      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await startAgain(actor, reading);
-      else read(actor.name, reading, data, transactions);
+      if (data.errorCode === ErrorCode.NONE) {
+        // Followers serve consumers, too.
+        const isLeader = guards.get(reading)?.() === true;
+        const source = world.isSingle
+          ? ''
+          : `${isLeader && world.image?.partition(reading.topic.name, reading.index)?.leaderEpoch}`;
+        if (!isLeader || source !== reading.leader)
+          Object.assign(reading, { leader: source, highWatermark: 0, lastStableOffset: 0 });
+        read(client.name, reading, data, transactions);
+        if (isLeader) continue;
+      } else if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await startAgain(client, reading, leader);
+      else demand(RETRIABLE.has(data.errorCode), () => `${client.name}: ${reading.model.name} returned error ${data.errorCode}`);
+      client.refreshMetadata();
+      return false;
     }
   }
   return true;
 }
 
-/** Processes the response for one partition. Returns false if it contains a retriable error. */
-export function read(
+function read(
   reader: string,
   reading: Reading,
   data: FetchResponsePartitionData,
   transactions: TransactionModel | undefined,
-): boolean {
+): void {
   const { model } = reading;
   const where = `${reader}: ${model.name}`;
-  if (RETRIABLE.has(data.errorCode)) return false;
-  demand(data.errorCode === ErrorCode.NONE, () => `${where}: fetch returned error ${data.errorCode}`);
   const highWatermark = Number(data.highWatermark);
   demand(
     highWatermark >= reading.highWatermark || model.losses > reading.losses,
@@ -193,10 +211,9 @@ export function read(
       if (transactions === undefined || isLeftOut) continue;
       const value = record.value?.toString('latin1') ?? '';
       if (batch.isTransactional) transactions.seeCommitted(value, `${where} at ${record.offset}`);
-      reading.committed?.push(value);
+      reading.committed.push(value);
     }
   }
-  return true;
 }
 
 /**
@@ -220,21 +237,38 @@ function abortedBy(reading: Reading, data: FetchResponsePartitionData, where: st
   };
 }
 
-/** Continues at the log start offset if the position is out of range, because records were deleted or lost. */
-async function startAgain(actor: Actor, reading: Reading): Promise<void> {
-  const { topic, index, model } = reading;
-  const { losses } = model;
-  const link = await actor.link();
-  const request = { replicaId: -1, topics: [{ name: topic.name, partitions: [{ partitionIndex: index, timestamp: EARLIEST }] }] };
-  const answer = await actor.unlessDisconnected(link.request('listOffsets', actor.random.between(1, 11), request));
-  const found = answer?.topics[0]?.partitions[0];
-  if (found === undefined || found.errorCode !== ErrorCode.NONE) return;
-  const earliest = Number(found.offset);
+async function offsetAt(client: Client, { topic, index }: Target, { node, epoch }: Leader, timestamp: number) {
+  const topics = [{ name: topic.name, partitions: [{ partitionIndex: index, currentLeaderEpoch: epoch, timestamp }] }];
+  // Earlier versions have no leader epoch, and no error for a leader that does not know its high watermark yet.
+  const apiVersion = client.version('listOffsets', client.world.isSingle ? 1 : 5, 11);
+  const found = (await client.askNode(node, 'listOffsets', apiVersion, { replicaId: -1, topics }))?.topics[0]?.partitions[0];
+  if (found === undefined || RETRIABLE.has(found.errorCode)) {
+    client.refreshMetadata();
+    return undefined;
+  }
+  demand(found.errorCode === ErrorCode.NONE, () => `${client.name}: ListOffsets returned error ${found.errorCode}`);
+  return Number(found.offset);
+}
+
+async function checkLatest(client: Client, reading: Reading, leader: Leader): Promise<void> {
+  const { model } = reading;
+  const latest = await offsetAt(client, reading, leader, LATEST);
+  if (latest === undefined) return;
   demand(
-    earliest > reading.position || model.losses > reading.losses,
-    () => `${actor.name}: ${model.name} has nothing at ${reading.position}, and begins at ${earliest}`,
+    latest >= reading.latest || model.losses > 0,
+    () => `${client.name}: ${model.name} ends at ${latest}, and ended at ${reading.latest}`,
   );
-  reading.position = earliest;
-  reading.highWatermark = 0;
-  reading.losses = losses;
+  reading.latest = latest;
+}
+
+/** Continues at the log start offset if the position is out of range, because records were deleted or lost. */
+async function startAgain(client: Client, reading: Reading, leader: Leader): Promise<void> {
+  const { model, position } = reading;
+  const { losses } = model;
+  const earliest = await offsetAt(client, reading, leader, EARLIEST);
+  // A follower, or a former leader, may lack the position.
+  if (earliest === undefined || (earliest <= position && !client.world.isSingle)) return;
+  const isGone = (earliest > position && earliest <= model.deletedTo) || model.losses > reading.losses;
+  demand(isGone, () => `${client.name}: ${model.name} has nothing at ${position}, and begins at ${earliest}`);
+  Object.assign(reading, { position: earliest, highWatermark: 0, losses });
 }

@@ -6,11 +6,10 @@ import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/gene
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';
-import type { FakeClient, FakeNetwork } from './fake-network.ts';
-import type { Scheduler } from './scheduler.ts';
+import type { FakeClient } from './fake-network.ts';
 import type { SeededRandom } from './seeded-random.ts';
-import type { Trace } from './trace.ts';
 import { demand, Violation } from './violation.ts';
+import type { Environment } from './environment.ts';
 
 /** The connection closed before the response arrived. The broker may have processed the request. */
 export class Disconnected extends Error {
@@ -26,18 +25,9 @@ interface Asked {
   readonly reject: (error: Error) => void;
 }
 
-export interface LinkWorld {
-  readonly scheduler: Scheduler;
-  readonly network: FakeNetwork;
-  readonly trace: Trace;
-  readonly port: number;
-  readonly links: Set<Link>;
-  fail(error: unknown): void;
-}
-
 export class Link {
   readonly name: string;
-  private readonly world: LinkWorld;
+  private readonly world: Environment;
   private readonly random: SeededRandom;
   private readonly client: FakeClient;
   private readonly asked: Asked[] = [];
@@ -46,7 +36,7 @@ export class Link {
   isOpen = true;
 
   /** Connects to the broker. Throws Disconnected if the port is closed. */
-  constructor(world: LinkWorld, name: string, random: SeededRandom) {
+  constructor(world: Environment, port: number, name: string, random: SeededRandom) {
     this.world = world;
     this.name = name;
     this.random = random;
@@ -62,7 +52,7 @@ export class Link {
       closed: (): void => this.gone(),
     };
     try {
-      this.client = world.network.connect(world.port, { events });
+      this.client = world.network.connect(port, { events });
     } catch {
       throw new Disconnected('connection refused');
     }
@@ -79,7 +69,7 @@ export class Link {
     return new Promise((resolve, reject) => {
       const correlationId = this.write(api, apiVersion, body, reject);
       if (correlationId === undefined) return;
-      this.asked.push({ api, apiVersion, correlationId, askedAtMs: this.world.scheduler.busyMs, resolve, reject });
+      this.asked.push({ api, apiVersion, correlationId, askedAtMs: this.world.scheduler.nowMs, resolve, reject });
     });
   }
 

@@ -1,11 +1,13 @@
 /** Members of a classic group that share partitions and commit offsets, and another client that commits without joining. */
+import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { OffsetFetchRequestDraft } from '../../src/wire/generated/offset-fetch.ts';
-import type { Client } from './actor.ts';
-import type { ClusterModel } from './cluster-model.ts';
-import type { Target } from './producer.ts';
-import type { Scheduler } from './scheduler.ts';
+import { Client } from './client.ts';
+import type { Target } from './cluster-model.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import { demand, Violation } from './violation.ts';
+import type { Checker } from './checker.ts';
+import type { SimulatedWorld } from './world.ts';
 
 const SESSION_TIMEOUT_MS = 6000;
 const REBALANCE_TIMEOUT_MS = 4000;
@@ -27,22 +29,80 @@ const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
 
-/** The state that all members in a simulation share. */
-export interface GroupWorld {
-  readonly scheduler: Scheduler;
-  readonly model: ClusterModel;
-  /** The number of faults that may have lost committed offsets. */
-  readonly losses: number;
-  /** Called when a rebalance has started a new generation. */
-  generationSeen(group: string, generation: number): void;
-  /** Called when a member has received its assignment. `positions` contains indexes of the array `targets`. */
-  assigned?(group: string, generation: number, memberId: string, positions: readonly number[]): void;
-  isNewestGeneration(group: string, generation: number): boolean;
+/** The maximum time for a new coordinator to load its groups while all brokers run. */
+const LOAD_TIMEOUT_MS = 5000;
+const GROUPS = ['shippers', 'billing'];
+const ALONE = 'alone';
+
+/** Runs the groups. Checks that a partition has one owner in each generation, and that only the newest generation commits. */
+export class Groups implements Checker {
+  private readonly world: SimulatedWorld;
+  private readonly targets: readonly Target[];
+  private readonly owners = new Map<string, string>();
+  /** The newest generation of each group that is stored, and the newest that the running single broker has begun. */
+  private readonly stored = new Map<string, number>();
+  private readonly begun = new Map<string, number>();
+
+  constructor(world: SimulatedWorld, targets: readonly Target[]) {
+    this.world = world;
+    this.targets = targets;
+    world.checkers.push(this);
+  }
+
+  start(random: SeededRandom): Promise<void>[] {
+    const member = (name: string): Member => Object.assign(new Client(this.world, name), { groups: this });
+    const members = GROUPS.flatMap((group) =>
+      Array.from({ length: random.between(1, 3) }, (_, i) =>
+        runMember(member(`${group}-${i}`), group, this.targets, random.between(3, 12)),
+      ),
+    );
+    return [...members, commitAlone(member(ALONE), ALONE, this.targets, random.between(5, 25))];
+  }
+
+  onReady(): void {
+    this.begun.clear();
+  }
+
+  onLoss(): void {
+    for (const map of [this.owners, this.stored, this.begun]) map.clear();
+  }
+
+  generationBegun(group: string, generation: number): void {
+    if (this.world.isSingle) this.begun.set(group, Math.max(generation, this.begun.get(group) ?? -1));
+  }
+
+  /** `indexes` are those of the array `targets`. */
+  assigned(group: string, generation: number, memberId: string, indexes: readonly number[]): void {
+    for (const index of indexes) {
+      const owner = getOrAdd(this.owners, `${group} ${generation} ${index}`, () => memberId);
+      demand(owner === memberId, () => `generation ${generation} of ${group}: ${owner} and ${memberId} own partition ${index}`);
+    }
+    this.stored.set(group, Math.max(generation, this.stored.get(group) ?? -1));
+    this.world.count('generation');
+  }
+
+  isNewest(group: string, generation: number): boolean {
+    return generation >= Math.max(this.stored.get(group) ?? -1, this.begun.get(group) ?? -1);
+  }
+
+  /** Checks that every group has a coordinator, which returns all committed offsets. */
+  async checkAll(): Promise<void> {
+    const { scheduler } = this.world;
+    const client = new Client(this.world, 'last');
+    for (const group of [...GROUPS, ALONE]) {
+      for (const target of this.targets) {
+        for (
+          const endsAtMs = scheduler.nowMs + LOAD_TIMEOUT_MS;
+          !(await checkCommitted(client, group, target));
+          await client.pause(40)
+        )
+          demand(scheduler.nowMs < endsAtMs, () => `all brokers run, but none returns the committed offsets of ${group}`);
+      }
+    }
+  }
 }
 
-export interface Member extends Client {
-  readonly world: GroupWorld;
-}
+type Member = Client & { readonly groups: Groups };
 
 interface Membership {
   readonly memberId: string;
@@ -54,11 +114,10 @@ const NOBODY: Membership = { memberId: '', generationId: -1, assigned: [] };
 
 const keyOf = (group: string, { topic, index }: Target): string => `${group}: ${topic.name}-${index}`;
 
-export async function runMember(client: Member, group: string, targets: readonly Target[], rounds: number): Promise<void> {
+async function runMember(client: Member, group: string, targets: readonly Target[], rounds: number): Promise<void> {
   let memberId = '';
   let left = rounds;
   while (left > 0) {
-    await findCoordinator(client, group);
     const joined = await join(client, group, memberId, targets);
     memberId = joined.memberId;
     if (joined.membership === undefined) {
@@ -75,28 +134,14 @@ export async function runMember(client: Member, group: string, targets: readonly
   if (memberId !== '') await leave(client, group, memberId);
 }
 
-async function findCoordinator(client: Member, group: string): Promise<void> {
-  for (;;) {
-    const apiVersion = client.random.between(0, 6);
-    const request = apiVersion >= 4 ? { keyType: 0, coordinatorKeys: [group] } : { key: group };
-    const answer = await client.ask({ group }, 'findCoordinator', apiVersion, request);
-    const found = apiVersion >= 4 ? answer?.coordinators[0] : answer;
-    if (found?.errorCode === ErrorCode.NONE) return;
-    demand(
-      found === undefined || RETRIABLE.has(found.errorCode),
-      () => `${client.name}: FindCoordinator returned error ${found?.errorCode}`,
-    );
-    await client.rest();
-  }
-}
-
 async function join(
   client: Member,
   groupId: string,
   formerId: string,
   targets: readonly Target[],
 ): Promise<{ readonly memberId: string; readonly membership?: Membership }> {
-  const { random, world } = client;
+  const { random, world, groups } = client;
+  const { losses } = world;
   const apiVersion = random.between(1, 9);
   const ask = async (memberId: string) => {
     const request = {
@@ -122,7 +167,7 @@ async function join(
     return { memberId: errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? '' : answer.memberId };
   }
   const { memberId, generationId, leader, members } = answer;
-  world.generationSeen(groupId, generationId);
+  if (losses === world.losses) groups.generationBegun(groupId, generationId);
   demand(
     memberId === leader ? members.some((one) => one.memberId === memberId) : members.length === 0,
     () => `${client.name}: wrong members`,
@@ -146,9 +191,9 @@ async function join(
     demand(REJOIN.has(synced.errorCode), () => `${client.name}: SyncGroup returned error ${synced.errorCode}`);
     return { memberId: synced.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? '' : memberId };
   }
-  const positions = synced.assignment.length === 0 ? [] : (JSON.parse(synced.assignment.toString()) as number[]);
-  world.assigned?.(groupId, generationId, memberId, positions);
-  const assigned = positions.map((at) => targets[at] as Target);
+  const indexes = synced.assignment.length === 0 ? [] : (JSON.parse(synced.assignment.toString()) as number[]);
+  if (losses === world.losses) groups.assigned(groupId, generationId, memberId, indexes);
+  const assigned = indexes.map((at) => targets[at] as Target);
   return { memberId, membership: { memberId, generationId, assigned } };
 }
 
@@ -169,7 +214,7 @@ async function work(client: Member, groupId: string, membership: Membership, mos
     }
     for (const target of membership.assigned) {
       await checkCommitted(client, groupId, target);
-      const wasNewest = world.isNewestGeneration(groupId, generationId);
+      const wasNewest = client.groups.isNewest(groupId, generationId);
       const errorCode = await commit(client, groupId, membership, target);
       if (errorCode === ErrorCode.NONE)
         demand(wasNewest, () => `${client.name}: a commit of generation ${generationId} is taken after a later one has begun`);
@@ -182,8 +227,7 @@ async function work(client: Member, groupId: string, membership: Membership, mos
 }
 
 /** Commits offsets without joining the group, like a consumer whose partitions are assigned manually. */
-export async function commitAlone(client: Member, group: string, targets: readonly Target[], rounds: number): Promise<void> {
-  await findCoordinator(client, group);
+async function commitAlone(client: Member, group: string, targets: readonly Target[], rounds: number): Promise<void> {
   for (let i = 0; i < rounds; i++) {
     const target = client.random.pick(targets);
     await checkCommitted(client, group, target);
@@ -193,9 +237,9 @@ export async function commitAlone(client: Member, group: string, targets: readon
 }
 
 async function commit(client: Member, groupId: string, membership: Membership, target: Target): Promise<number | undefined> {
-  const { random, world } = client;
+  const { world } = client;
   const key = keyOf(groupId, target);
-  const apiVersion = random.between(2, 10);
+  const apiVersion = client.version('offsetCommit', 2, 10);
   const offset = world.model.willCommit(key);
   const { losses } = world;
   const answer = await client.ask({ group: groupId }, 'offsetCommit', apiVersion, {
@@ -213,17 +257,18 @@ async function commit(client: Member, groupId: string, membership: Membership, t
   const errorCode = answer.topics[0]?.partitions[0]?.errorCode;
   if (errorCode === undefined) throw new Violation(`${client.name}: OffsetCommit is answered without its partition`);
   demand(errorCode === ErrorCode.NONE || REJOIN.has(errorCode), () => `${client.name}: OffsetCommit returned error ${errorCode}`);
+  if (RETRIABLE.has(errorCode)) client.refreshMetadata();
   if (errorCode === ErrorCode.NONE && losses === world.losses) world.model.commitAcknowledged(key, offset);
-  else if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.REQUEST_TIMED_OUT) world.model.commitRefused(key, offset);
+  else if (errorCode !== ErrorCode.NONE && !RETRIABLE.has(errorCode)) world.model.commitRefused(key, offset);
   return errorCode;
 }
 
 /** Compares the committed offset with the model. Returns false if no coordinator responds. */
-export async function checkCommitted(client: Member, groupId: string, target: Target): Promise<boolean> {
-  const { random, world } = client;
+async function checkCommitted(client: Client, groupId: string, target: Target): Promise<boolean> {
+  const { world } = client;
   const { name, id: topicId } = target.topic;
   const key = keyOf(groupId, target);
-  const apiVersion = random.between(1, 10);
+  const apiVersion = client.version('offsetFetch', 1, 10);
   const partitionIndexes = [target.index];
   const topics = [apiVersion >= 10 ? { topicId, partitionIndexes } : { name, partitionIndexes }];
   const request: OffsetFetchRequestDraft =

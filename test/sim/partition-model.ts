@@ -8,7 +8,7 @@
 import type { KafkaRecord } from '../../src/wire/record.ts';
 import { demand, Violation } from './violation.ts';
 
-export type StopKind = 'kill' | 'clean stop' | 'power cut';
+type StopKind = 'kill' | 'clean stop' | 'power cut';
 
 export interface SentRecord {
   readonly value: string;
@@ -24,11 +24,8 @@ export type SeenRecord = KafkaRecord | { readonly offset: number };
 
 export class PartitionModel {
   readonly name: string;
-  /**
-   * True if the topic has flush.messages=1. The broker then syncs each record before it acknowledges it or returns it to
-   * consumers.
-   */
-  readonly isSynced: boolean;
+  /** Whether records that are acknowledged or read survive a power failure. */
+  readonly isDurable: boolean;
   /** The number of power failures that may have lost records. */
   losses = 0;
   acknowledged = 0;
@@ -42,9 +39,9 @@ export class PartitionModel {
   /** The values of rejected records, which must not exist in the log. */
   private readonly refused = new Set<string>();
 
-  constructor(name: string, isSynced: boolean) {
+  constructor(name: string, isDurable: boolean) {
     this.name = name;
-    this.isSynced = isSynced;
+    this.isDurable = isDurable;
   }
 
   willSend(records: readonly SentRecord[]): void {
@@ -118,7 +115,7 @@ export class PartitionModel {
 
   /** Called after a restart. `logEndOffset` is the end of the recovered log. */
   restarted(kind: StopKind, logEndOffset: number): void {
-    const mayLose = kind === 'power cut' && !this.isSynced;
+    const mayLose = kind === 'power cut' && !this.isDurable;
     if (mayLose) this.losses++;
     for (const [offset, value] of [...this.values]) {
       if (offset < logEndOffset) continue;

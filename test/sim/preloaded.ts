@@ -1,16 +1,22 @@
 /**
- * Imports the modules that a broker loads on demand. The simulated clock does not wait while a module loads, so the first seed of
- * a process would take another course than the same seed later, and a failure could not be replayed.
+ * Imports every module that a broker loads on demand. The simulated clock does not wait while a module loads, so the first seed
+ * of a process would take another course than the same seed later, and a failure could not be replayed.
  */
-import '../../src/api/older/release.ts';
-import '../../src/broker/clusters/controller-listener.ts';
-import '../../src/broker/clusters/member.ts';
-import '../../src/broker/clusters/older-cluster.ts';
-import '../../src/broker/clusters/quorum-node.ts';
-import '../../src/broker/options.ts';
-import '../../src/broker/security/security.ts';
-import '../../src/lab/decoding.ts';
+import { readdirSync, readFileSync } from 'node:fs';
 import { loadZstd } from '../../src/wire/compression/zstd.ts';
+
+const SOURCES = new URL('../../src/', import.meta.url);
+/** No simulation uses these, and some of them do something when they are loaded. */
+const UNUSED = /^(cli|console|control|prove|registry|inspect|metrics)\/|\/(registry|auto)\/|\/node-/;
+
+const names = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
+for (const name of names.filter((one) => one.endsWith('.js') && !UNUSED.test(one)).sort()) {
+  const file = new URL(name, SOURCES);
+  for (const [, path = ''] of readFileSync(file, 'utf8').matchAll(/\bimport\(["'](\.[^"']+)["']\)/g)) {
+    const { href } = new URL(path, file);
+    if (!UNUSED.test(href.slice(SOURCES.href.length))) await import(href);
+  }
+}
 
 // Batches stay uncompressed until the compressor is loaded.
 await loadZstd();

@@ -3,99 +3,117 @@
  * system queues incoming bytes and connections.
  */
 import type { Connection, ListeningSocket, Network } from '../../src/world/network.ts';
-import type { FakeNetwork, FakeSide } from './fake-network.ts';
+import type { FakeSide } from './fake-network.ts';
+import { firstPortOf, portOf } from './layouts.ts';
+import type { SimulatedClock } from './scheduler.ts';
+import type { Environment } from './environment.ts';
 
-/** Describes whether this process can reach other processes. */
-export interface Ways {
-  /** Returns whether connections to the port can be established. If not, they fail at once. */
-  reaches(port: number): boolean;
-  /** Resolves when packets arrive in both directions. Returns undefined if they already do. */
-  whenDelivering(port: number): Promise<void> | undefined;
-}
+/** Node.js runs this many look-ups at once, and cannot cancel one. */
+const LOOK_UPS_AT_ONCE = 2;
 
-/** A combined node has a second port, for its controller. Faults that name its first port apply to both. */
-const CONTROLLER_PORTS = { from: 9201, to: 9299, distance: 200 };
-
-export const controllerPortOf = (port: number): number => port + CONTROLLER_PORTS.distance;
-
-const firstPortOf = (port: number): number =>
-  port >= CONTROLLER_PORTS.from && port <= CONTROLLER_PORTS.to ? port - CONTROLLER_PORTS.distance : port;
+const failure = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 
 export class ProcessNetwork implements Network {
-  private readonly shared: FakeNetwork;
-  private readonly ways: Ways;
+  private readonly world: Environment;
+  private readonly id: number;
+  private readonly clock: SimulatedClock;
+  /** The ports to which this process connects are this much higher than those that faults name. */
+  private readonly portsAbove: number;
   private readonly listening = new Set<ListeningSocket>();
   private readonly sides = new Set<FakeSide>();
   /** Connections that wait until the suspended process resumes and accepts them. Undefined while the process runs. */
   private backlog: (() => void)[] | undefined;
-  /** Maps the local port of each connection between nodes to the listening port of the node that opened it. */
-  private readonly callers: Map<number, number>;
-  private readonly port: number;
   private readonly silent = new Set<number>();
+  private lookUps = 0;
+  private readonly waitingLookUps: (() => void)[] = [];
 
-  /** All processes use the same `callers`. */
-  constructor(shared: FakeNetwork, port: number, ways: Ways, callers: Map<number, number>) {
-    this.shared = shared;
-    this.port = port;
-    this.ways = ways;
-    this.callers = callers;
+  constructor(world: Environment, id: number, clock: SimulatedClock, portsAbove = 0) {
+    this.world = world;
+    this.id = id;
+    this.clock = clock;
+    this.portsAbove = portsAbove;
   }
 
   async listen(host: string, port: number, accept: (connection: Connection) => void): Promise<ListeningSocket> {
-    const socket = await this.shared.listen(host, port, (connection) => {
+    if (!this.clock.isRunning) throw failure('EADDRINUSE', 'the process is dead');
+    const socket = await this.world.network.listen(host, port, (connection) => {
       const side = connection as FakeSide;
       this.keep(side);
       if (this.backlog === undefined) accept(side);
       else this.backlog.push(() => accept(side));
     });
     this.listening.add(socket);
-    return socket;
+    return { ...socket, close: () => socket.close().finally(() => this.listening.delete(socket)) };
   }
 
   addressOf(host: string): Promise<string> {
-    return this.shared.addressOf(host);
+    return this.world.network.addressOf(this.world.names.addressOf(host));
   }
 
-  async connectTo(host: string, port: number): Promise<Connection> {
-    if (!this.ways.reaches(firstPortOf(port)))
-      throw Object.assign(new Error(`no route to port ${port}`), { code: 'EHOSTUNREACH' });
-    await this.ways.whenDelivering(firstPortOf(port));
-    const side = await this.shared.connectTo(host, port);
-    this.callers.set(side.localPort, this.port);
+  async lookUp(host: string): Promise<readonly string[]> {
+    const { names, scheduler } = this.world;
+    if (this.lookUps < LOOK_UPS_AT_ONCE) this.lookUps++;
+    else await new Promise<void>((resolve) => this.waitingLookUps.push(resolve));
+    const failureMs = names.failureMs(host, scheduler.nowMs);
+    await this.clock.pause(failureMs ?? 0, 'look-up');
+    const next = this.waitingLookUps.shift();
+    if (next === undefined) this.lookUps--;
+    else next();
+    if (failureMs !== undefined) throw failure('EAI_AGAIN', `unknown host ${host}`);
+    return [names.addressOf(host)];
+  }
+
+  async connectTo(host: string, port: number, _tls?: unknown, signal?: AbortSignal, known?: readonly string[]) {
+    const { world, id } = this;
+    const addresses = known ?? (await this.lookUp(host));
+    const to = this.faultPortOf(port);
+    if (!this.clock.isRunning || !world.reaches(id, to) || !addresses.includes(world.names.addressOf(host)))
+      throw failure('EHOSTUNREACH', `no route to ${host}:${port}`);
+    await world.whenDelivering(id, to);
+    if (!this.clock.isRunning || signal?.aborted === true) throw failure('ECONNABORTED', 'the attempt has ended');
+    const side = await world.network.connectTo(host, port);
+    world.callers.set(side.localPort, portOf(id));
     this.keep(side);
     return side;
+  }
+
+  private faultPortOf(port: number): number {
+    return firstPortOf(port - this.portsAbove);
   }
 
   private keep(side: FakeSide): void {
     for (const other of this.sides) if (other.isClosed) this.sides.delete(other);
     this.sides.add(side);
-    if (this.backlog !== undefined || this.silent.has(this.peerOf(side))) side.hold();
+    if (this.isHeld(side)) side.hold();
   }
 
-  /**
-   * Returns the listening port of the node at the other end of the connection. If the other end is a client, returns its remote
-   * port.
-   */
+  private isHeld(side: FakeSide): boolean {
+    return this.backlog !== undefined || this.silent.has(this.peerOf(side));
+  }
+
+  /** The port of the process at the other end of the connection. */
   private peerOf({ remotePort }: FakeSide): number {
-    return this.callers.get(remotePort) ?? firstPortOf(remotePort);
+    return this.world.callers.get(remotePort) ?? this.faultPortOf(remotePort);
   }
 
-  get openConnections(): number {
-    return [...this.sides].filter(({ isClosed }) => !isClosed).length;
+  private sidesTo(port: number): FakeSide[] {
+    return [...this.sides].filter(({ remotePort }) => this.faultPortOf(remotePort) === port);
+  }
+
+  get inUse(): { readonly ports: number; readonly connections: number } {
+    return { ports: this.listening.size, connections: [...this.sides].filter(({ isClosed }) => !isClosed).length };
   }
 
   /** Closes all connections to a port. Bytes in transit are lost. */
   cut(port: number): void {
-    for (const side of this.sides) if (firstPortOf(side.remotePort) === port) side.destroy();
+    for (const side of this.sidesTo(port)) side.destroy();
   }
 
-  /** Delays what the open connections send to a port, so that new ones overtake them. The returned function ends the delay. */
-  stall(port: number): () => void {
-    const peers = [...this.sides].filter(({ remotePort }) => remotePort === port).map(({ peer }) => peer);
+  /** Delays what the open connections send to a port, so that new ones overtake them. */
+  stall(port: number, forMs: number): void {
+    const peers = this.sidesTo(port).map(({ peer }) => peer);
     for (const peer of peers) peer.hold();
-    return () => {
-      for (const peer of peers) peer.release();
-    };
+    this.world.scheduler.at(forMs, 'stall ends', () => peers.forEach((peer) => peer.release()));
   }
 
   /** Starts or stops losing everything that the node at `port` sends to this process. Neither side gets an error. */
@@ -105,20 +123,25 @@ export class ProcessNetwork implements Network {
     for (const side of this.sides) if (this.peerOf(side) === port) this.hear(side);
   }
 
-  freeze(): void {
-    this.backlog ??= [];
+  /** Suspends the process, as SIGSTOP does. It resumes later with the same state. */
+  freeze(forMs: number): void {
+    const { clock } = this;
+    if (clock.isFrozen) return;
+    const backlog: (() => void)[] = [];
+    this.backlog = backlog;
+    clock.freeze();
     for (const side of this.sides) side.hold();
-  }
-
-  thaw(): void {
-    const { backlog = [] } = this;
-    this.backlog = undefined;
-    for (const accept of backlog) accept();
-    for (const side of this.sides) this.hear(side);
+    this.world.scheduler.at(forMs, 'resumes', () => {
+      if (!clock.isRunning) return;
+      clock.thaw();
+      this.backlog = undefined;
+      for (const accept of backlog) accept();
+      for (const side of this.sides) this.hear(side);
+    });
   }
 
   private hear(side: FakeSide): void {
-    if (this.backlog !== undefined || this.silent.has(this.peerOf(side))) side.hold();
+    if (this.isHeld(side)) side.hold();
     else side.release();
   }
 

@@ -1,100 +1,78 @@
 /**
  * Two kinds of producers. Plain producers send each batch once, without retries. Idempotent producers have several batches in
- * flight, and resend each batch unchanged until it is acknowledged.
+ * flight, and resend each batch unchanged until it is acknowledged, often on a new connection.
  */
+import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ProduceRequestDraft } from '../../src/wire/generated/produce.ts';
-import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
-import { sequenceAfter } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import type { Actor } from './actor.ts';
-import type { TopicModel } from './cluster-model.ts';
-import type { Link } from './link.ts';
+import { type Client, RETRIABLE } from './client.ts';
+import { modelOf, type Target } from './cluster-model.ts';
 import type { SentRecord } from './partition-model.ts';
-import { demand, Violation } from './violation.ts';
+import type { SimulatedNode } from './simulated-node.ts';
+import { demand } from './violation.ts';
 
+const ALL = -1;
+/** The number of batches that a broker remembers for each producer. */
 const MAX_IN_FLIGHT = 5;
-const TIMEOUT_MS = 30_000;
-const MAX_PADDING = 700;
-const PADDING = 'x'.repeat(MAX_PADDING);
-
-/** After these errors, the producer resends the batch. The broker detects if it has already appended the batch. */
-const RETRIABLE: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+const TIMEOUT_MS = 3000;
+const GZIP = 1;
+const ZSTD = 4;
+/** The event loop leaves a gzip batch of this size to the worker thread. */
+const LARGE_BYTES = 2_200_000;
+/** After these errors, the records are certainly not in the log. */
+const REFUSALS: readonly number[] = [
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
-  ErrorCode.REQUEST_TIMED_OUT,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-]);
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+];
 
-export interface Target {
-  readonly topic: TopicModel;
-  readonly index: number;
-}
-
-interface Batch {
+interface Batch extends Target {
   readonly records: readonly SentRecord[];
-  readonly baseSequence: number;
   readonly codec: CompressionCodec;
-  /** The number of times that the broker had started when the batch was first sent. */
-  readonly sentAtStart: number;
+  readonly bytes: Buffer;
 }
 
-interface ProducerIdentity {
+interface Sequence {
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** The value of the partition's `losses` when the producer received this identity. */
-  readonly losses: number;
+  readonly baseSequence: number;
 }
 
-function draftRecords(actor: Actor, first: number, producer: string | undefined): SentRecord[] {
-  const { random } = actor;
-  const count = random.oneIn(3) ? random.between(2, 6) : 1;
-  return Array.from({ length: count }, (_, index) => {
-    const number = first + index;
-    const size = random.oneIn(10) ? random.below(MAX_PADDING) : random.below(60);
+/** The records are numbered from `first` on. A large batch has a large header, which the model need not remember. */
+function draftBatch(client: Client, { topic, index }: Target, first: number, mayBeLarge: boolean, sequence?: Sequence): Batch {
+  const { random, world, name } = client;
+  const isLarge = mayBeLarge && random.oneIn(12);
+  if (isLarge) world.count('large batch');
+  const records = Array.from({ length: random.oneIn(3) ? random.between(2, 6) : 1 }, (_, at): SentRecord => {
+    const number = first + at;
     return {
-      value: `${actor.name}:${number} ${PADDING.slice(0, size)}`,
+      value: `${name}:${number} ${'x'.repeat(random.below(random.oneIn(10) ? 700 : 60))}`,
       key: random.oneIn(4) ? null : `k${random.below(10)}`,
-      timestamp: actor.world.scheduler.wallMs() - random.below(1000),
-      headers: random.oneIn(5) ? 2 : 0,
-      ...(producer === undefined ? {} : { order: { producer, number } }),
+      timestamp: world.scheduler.wallMs() - random.below(1000),
+      headers: random.oneIn(5) || (isLarge && at === 0) ? 2 : 0,
+      ...(sequence && { order: { producer: `${name} as ${sequence.producerId}`, number } }),
     };
   });
-}
-
-function bytesOf(batch: Batch, identity?: ProducerIdentity): Buffer {
-  return buildBatch({
+  modelOf({ topic, index }).willSend(records);
+  const smallCodec = random.oneIn(6) ? random.pick([1, 2, 3, 4] as const) : 0;
+  const codec = isLarge ? GZIP : smallCodec;
+  const bytes = buildBatch({
     baseOffset: 0,
     partitionLeaderEpoch: -1,
-    codec: batch.codec,
-    records: batch.records.map(({ value, key, timestamp, headers }) => ({
+    codec,
+    records: records.map(({ value, key, timestamp, headers }, at) => ({
       value: Buffer.from(value, 'latin1'),
       key: key === null ? null : Buffer.from(key, 'latin1'),
       timestamp,
-      headers: Array.from({ length: headers }, (_, index) => ({ key: `h${index}`, value: Buffer.from([index]) })),
+      headers: Array.from({ length: headers }, (_, i) => ({
+        key: `h${i}`,
+        value: Buffer.alloc(isLarge && at + i === 0 ? LARGE_BYTES : 1),
+      })),
     })),
-    ...(identity === undefined ? {} : { ...identity, baseSequence: batch.baseSequence }),
+    ...sequence,
   });
-}
-
-const codecFor = ({ random }: Actor): CompressionCodec => (random.oneIn(6) ? random.pick([1, 2, 3, 4] as const) : 0);
-
-/** Returns a random version of Produce. Batches with zstd require version 7 or later. */
-function versionFor({ random }: Actor, batches: readonly Batch[]): number {
-  return random.between(batches.some(({ codec }) => codec === 4) ? 7 : 3, 13);
-}
-
-function produceRequest(targets: readonly (Target & { readonly records: Buffer })[], acks: number): ProduceRequestDraft {
-  return {
-    acks,
-    timeoutMs: TIMEOUT_MS,
-    topicData: targets.map(({ topic, index, records }) => ({
-      name: topic.name,
-      topicId: topic.id,
-      partitionData: [{ index, records }],
-    })),
-  };
+  return { topic, index, records, codec, bytes };
 }
 
 /** Converts the request to an API version. From version 13 on, requests identify topics by id, before that by name. */
@@ -107,149 +85,117 @@ export function atVersion(request: ProduceRequestDraft, apiVersion: number): Pro
   };
 }
 
-/** Sends each batch once. A request contains at most one partition of each topic. */
-export async function producePlainly(actor: Actor, targets: readonly Target[], acks: 0 | 1 | -1, batches: number): Promise<void> {
-  const { random } = actor;
-  let number = 0;
-  let waiting: Promise<void>[] = [];
-  for (let i = 0; i < batches; i++) {
-    const link = await actor.link();
-    const chosen = random.oneIn(2) ? [random.pick(targets)] : oneOfEachTopic(targets);
-    const parts = chosen.map((target) => {
-      const batch = { records: draftRecords(actor, number, undefined), baseSequence: -1, codec: codecFor(actor), sentAtStart: 0 };
-      number += batch.records.length;
-      target.topic.partitions[target.index]?.willSend(batch.records);
-      return { ...target, batch, records: bytesOf(batch) };
-    });
-    const apiVersion = versionFor(
-      actor,
-      parts.map(({ batch }) => batch),
+/** Sends batches of different topics in one request. Returns their error codes, or none without a response. */
+async function send(client: Client, node: SimulatedNode, batches: readonly Batch[], acks: number): Promise<readonly number[]> {
+  const apiVersion = client.version('produce', batches.some(({ codec }) => codec === ZSTD) ? 7 : 3, 13);
+  const topicData = batches.map(({ topic, index, bytes }) => ({
+    name: topic.name,
+    topicId: topic.id,
+    partitionData: [{ index, records: bytes }],
+  }));
+  const request = atVersion({ acks, timeoutMs: TIMEOUT_MS, topicData }, apiVersion);
+  if (acks === 0) client.linkTo(node)?.send('produce', apiVersion, request);
+  const answer = acks === 0 ? undefined : await client.askNode(node, 'produce', apiVersion, request);
+  if (answer === undefined) return [];
+  return batches.map((batch) => {
+    const model = modelOf(batch);
+    const { name, id } = batch.topic;
+    const found = answer.responses.find((one) => (apiVersion >= 13 ? one.topicId === id : one.name === name))
+      ?.partitionResponses[0];
+    demand(found?.index === batch.index, () => `${client.name}: no answer for ${model.name}`);
+    const { errorCode, baseOffset, errorMessage } = found;
+    client.world.trace.log(
+      client.world.scheduler.nowMs,
+      `${batch.records[0]?.value.split(' ')[0]}: error ${errorCode}, offset ${baseOffset}`,
     );
-    const request = atVersion(produceRequest(parts, acks), apiVersion);
-    if (acks === 0) link.send('produce', apiVersion, request);
-    else waiting.push(actor.world.supervise(settlePlainly(actor, link, apiVersion, request, parts)));
-    if (waiting.length >= MAX_IN_FLIGHT || random.oneIn(3)) {
-      await Promise.all(waiting);
-      waiting = [];
-    }
-    await actor.rest();
+    const isKnown =
+      errorCode === ErrorCode.NONE || errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || RETRIABLE.has(errorCode);
+    demand(isKnown, () => `${client.name}: ${model.name} on node ${node.id} answers ${errorCode}: ${errorMessage}`);
+    // With acks=1, a new leader may lack the records.
+    if (errorCode === ErrorCode.NONE && (acks === ALL || client.world.isSingle))
+      model.acknowledge(batch.records, Number(baseOffset));
+    if (errorCode !== ErrorCode.NONE) client.refreshMetadata();
+    return errorCode;
+  });
+}
+
+/** Sends each batch once. */
+export async function producePlainly(
+  client: Client,
+  targets: readonly Target[],
+  acks: number,
+  count: number,
+  mayBeLarge = false,
+) {
+  const { random, world } = client;
+  let number = 0;
+  const waiting: Promise<void>[] = [];
+  for (let sent = 0; sent < count; sent++) {
+    const chosen = random.oneIn(2) ? [random.pick(targets)] : [...new Map(targets.map((one) => [one.topic, one])).values()];
+    const [some = []] = await client.groupedByBroker(chosen, (one) => one);
+    const { node } = await client.leaderOf(some[0] as Target);
+    const batches = some.map((target) => draftBatch(client, target, (number += 10), mayBeLarge));
+    const refuse = (errors: readonly number[]): void => {
+      for (const [at, batch] of batches.entries()) if (REFUSALS.includes(errors[at] ?? 0)) modelOf(batch).refuse(batch.records);
+    };
+    waiting.push(world.supervise(send(client, node, batches, acks).then(refuse)));
+    if (waiting.length >= MAX_IN_FLIGHT || random.oneIn(3)) await Promise.all(waiting.splice(0));
+    await client.rest();
   }
   await Promise.all(waiting);
 }
 
-function oneOfEachTopic(targets: readonly Target[]): Target[] {
-  return [...new Map(targets.map((target) => [target.topic, target])).values()];
-}
-
-async function settlePlainly(
-  actor: Actor,
-  link: Link,
-  apiVersion: number,
-  request: ProduceRequestDraft,
-  parts: readonly (Target & { readonly batch: Batch })[],
-): Promise<void> {
-  const answer = await actor.unlessDisconnected(link.request('produce', apiVersion, request));
-  if (answer === undefined) return;
-  for (const { topic, index, batch } of parts) {
-    const model = topic.partitions[index];
-    const found = answer.responses
-      .find((one) => (apiVersion >= 13 ? one.topicId === topic.id : one.name === topic.name))
-      ?.partitionResponses.find((one) => one.index === index);
-    if (found === undefined) throw new Violation(`${actor.name}: no answer for ${topic.name}-${index}`);
-    if (found.errorCode === ErrorCode.NONE) model?.acknowledge(batch.records, Number(found.baseOffset));
-    else if (!RETRIABLE.has(found.errorCode))
-      throw new Violation(`${actor.name}: ${topic.name}-${index} answers ${found.errorCode}: ${found.errorMessage}`);
-    else if (found.errorCode !== ErrorCode.REQUEST_TIMED_OUT && found.errorCode !== ErrorCode.KAFKA_STORAGE_ERROR)
-      model?.refuse(batch.records);
-  }
-}
-
-/** Produces batches to one partition, each exactly once. */
-export async function produceIdempotently(actor: Actor, target: Target, batches: number): Promise<void> {
-  const { random } = actor;
-  const model = target.topic.partitions[target.index];
-  if (model === undefined) throw new Error(`no model of ${target.topic.name}-${target.index}`);
-  let identity: ProducerIdentity | undefined;
-  let sequence = 0;
+/** Produces batches to one partition, each exactly once and in order. Begins again with a new id if records were lost. */
+export async function produceIdempotently(client: Client, target: Target, count: number, mayBeLarge = false): Promise<void> {
+  const { random, world } = client;
+  const model = modelOf(target);
   let number = 0;
-  let left = batches;
-  let unacknowledged: Batch[] = [];
-  while (left > 0 || unacknowledged.length > 0) {
-    if (identity === undefined) {
-      identity = await newIdentity(actor, model.losses);
-      sequence = 0;
-      unacknowledged = [];
-    }
-    const wanted = Math.min(left, random.between(1, MAX_IN_FLIGHT) - unacknowledged.length);
-    for (let i = 0; i < wanted; i++) {
-      const records = draftRecords(actor, number, `${actor.name} as ${identity.producerId}`);
-      model.willSend(records);
-      unacknowledged.push({ records, baseSequence: sequence, codec: codecFor(actor), sentAtStart: actor.world.starts });
-      sequence = sequenceAfter(sequence, records.length);
-      number += records.length;
-      left--;
-    }
-    const outcome = await sendAll(actor, target, identity, unacknowledged);
-    unacknowledged = outcome.unacknowledged;
-    if (outcome.isLost) identity = undefined;
-    await actor.rest();
-  }
-}
-
-async function newIdentity(actor: Actor, losses: number): Promise<ProducerIdentity> {
-  for (;;) {
-    const link = await actor.link();
-    const request = { transactionalId: null, transactionTimeoutMs: 0 };
-    const answer = await actor.unlessDisconnected(link.request('initProducerId', actor.random.between(0, 5), request));
-    if (answer === undefined) continue;
-    if (answer.errorCode !== ErrorCode.NONE) {
-      await actor.rest();
-      continue;
-    }
-    const producerId = Number(answer.producerId);
-    demand(!actor.world.producerIds.has(producerId), () => `producer id ${producerId} was assigned twice`);
-    actor.world.producerIds.add(producerId);
-    return { producerId, producerEpoch: answer.producerEpoch, losses };
-  }
-}
-
-/** Sends all batches at once, in order. Returns the unacknowledged batches in order. */
-async function sendAll(
-  actor: Actor,
-  target: Target,
-  identity: ProducerIdentity,
-  batches: readonly Batch[],
-): Promise<{ readonly unacknowledged: Batch[]; readonly isLost: boolean }> {
-  const model = target.topic.partitions[target.index];
-  const link = await actor.link();
-  const apiVersion = versionFor(actor, batches);
-  const answers = await Promise.all(
-    batches.map((batch) => {
-      const request = produceRequest([{ ...target, records: bytesOf(batch, identity) }], -1);
-      return actor.unlessDisconnected(link.request('produce', apiVersion, atVersion(request, apiVersion)));
-    }),
-  );
-  const unacknowledged: Batch[] = [];
-  for (const [index, batch] of batches.entries()) {
-    const found = answers[index]?.responses[0]?.partitionResponses[0];
-    if (found?.errorCode === ErrorCode.NONE) {
-      model?.acknowledge(batch.records, Number(found.baseOffset));
-      continue;
-    }
-    if (found !== undefined && !RETRIABLE.has(found.errorCode)) {
-      const isOutOfOrder = found.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-      // A broker may reject a batch as out of order for three reasons: an earlier batch is missing, a power failure has lost
-      // earlier batches, or the broker restarted after it had received a later batch. Kafka's producer snapshots contain only the
-      // last batch of each producer.
-      const wasOvertaken = batches.slice(index + 1).some(({ sentAtStart }) => sentAtStart < actor.world.starts);
-      const wasLost = model !== undefined && model.losses > identity.losses;
-      if (isOutOfOrder && unacknowledged.length === 0 && (wasLost || wasOvertaken)) return { unacknowledged: [], isLost: true };
-      if (!isOutOfOrder || unacknowledged.length === 0)
-        throw new Violation(
-          `${actor.name}: sequence ${batch.baseSequence} returned error ${found.errorCode}: ${found.errorMessage}`,
+  for (let made = 0; made < count; ) {
+    const { losses } = model;
+    const identity = await newIdentity(client);
+    const firstNumber = number;
+    // If a broker does not know the producer, it accepts any batch as the first one, even if an earlier batch is still in
+    // transit. So the producer sends its first batch alone.
+    let mostInFlight = 1;
+    let window: { readonly batch: Batch; isStored: boolean }[] = [];
+    while (made < count || window.length > 0) {
+      for (const size = random.between(1, mostInFlight); window.length < size && made < count; made++) {
+        const batch = draftBatch(client, target, number, mayBeLarge, { ...identity, baseSequence: number - firstNumber });
+        number += batch.records.length;
+        window.push({ batch, isStored: false });
+      }
+      const { node } = await client.leaderOf(target);
+      const open = window.filter(({ isStored }) => !isStored);
+      const sent = open.map(({ batch }) => send(client, node, [batch], ALL));
+      if (random.oneIn(20)) world.scheduler.at(random.below(20), `${client.name} closes its connections`, () => client.close());
+      const errors = (await Promise.all(sent)).map(([errorCode]) => errorCode);
+      for (const [at, one] of open.entries()) one.isStored = errors[at] === ErrorCode.NONE;
+      if (errors[0] === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+        if (model.losses > losses) break;
+        demand(
+          window.length > 1,
+          () => `${client.name}: node ${node.id} has lost what came before ${open[0]?.batch.records[0]?.value}`,
         );
+        // After a restart, a broker knows only the last batch of each producer, as in Apache Kafka. It rejects a retry of an
+        // earlier batch, which is stored nevertheless.
+        if (window.some(({ isStored }) => isStored)) window = window.slice(1);
+      }
+      while (window[0]?.isStored === true) window = window.slice(1);
+      if (mostInFlight === 1 && window.length === 0) mostInFlight = random.between(1, MAX_IN_FLIGHT);
+      await (errors.includes(ErrorCode.NONE) ? client.rest() : client.pause(100));
     }
-    unacknowledged.push(batch);
   }
-  return { unacknowledged, isLost: false };
+}
+
+async function newIdentity(client: Client): Promise<Omit<Sequence, 'baseSequence'>> {
+  const { producerIds } = client.world.model;
+  for (; ; await client.pause(100)) {
+    const request = { transactionalId: null, transactionTimeoutMs: 0 };
+    const answer = await client.askAny('initProducerId', client.version('initProducerId', 0, 5), request);
+    if (answer?.errorCode !== ErrorCode.NONE) continue;
+    const producerId = Number(answer.producerId);
+    demand(!producerIds.has(producerId), () => `producer id ${producerId} was assigned twice`);
+    producerIds.add(producerId);
+    return { producerId, producerEpoch: answer.producerEpoch };
+  }
 }

@@ -1,5 +1,5 @@
 /**
- * Simulates three controllers with real logs and snapshots, while they crash and lose their connections.
+ * A workload: three controllers without brokers count, with real logs and snapshots.
  *
  * Each operation raises a counter in the image on which the controller decides. So the committed log has to count 1, 2, 3: a
  * controller that keeps a lost record skips a number, and one that lacks a committed record repeats one.
@@ -12,12 +12,13 @@ import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../src/wire/metadata-record.ts';
-import { ClusterWorld } from './cluster-world.ts';
-import { demandEqualImages } from './metadata-auditor.ts';
-import { runCluster } from './run.ts';
-import { SeededRandom } from './seeded-random.ts';
+import { StorageFailure } from '../../src/world/files.ts';
+import { demandEqualImages } from './metadata-checker.ts';
+import { finish, underFaults } from './operator.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
+import { SimulatedWorld, type Workload } from './world.ts';
 
 const RECOVERY_TIMEOUT_MS = 20_000;
 
@@ -35,14 +36,10 @@ export function metadataOf({ broker }: SimulatedNode): MetadataLog | undefined {
 }
 
 /** Three dedicated controllers without brokers. */
-export class QuorumWorld extends ClusterWorld {
+export class QuorumWorld extends SimulatedWorld {
   /** The writer that has been told each number. */
   readonly acknowledged = new Map<number, string>();
   private writes = 0;
-
-  constructor(seed: number, settings: Readonly<Record<string, string>> = {}, showTrace = false) {
-    super(seed, settings, showTrace, true, 'only controllers');
-  }
 
   /** May be a leader that has not noticed its successor. */
   get activeNodes(): readonly SimulatedNode[] {
@@ -61,7 +58,8 @@ export class QuorumWorld extends ClusterWorld {
       this.acknowledged.set(count, writer);
       return true;
     } catch (error) {
-      if (!(error instanceof ControllerUnavailable) || error.error !== ErrorCode.NOT_CONTROLLER) throw error;
+      const hasResigned = error instanceof ControllerUnavailable && error.error === ErrorCode.NOT_CONTROLLER;
+      if (!hasResigned && !(error instanceof StorageFailure)) throw error;
       this.count('not committed');
       return false;
     }
@@ -93,11 +91,11 @@ export class QuorumWorld extends ClusterWorld {
   async checkCounts(): Promise<void> {
     const leader = metadataOf(await this.agree());
     for (const metadata of this.controllers.map(metadataOf))
-      if (metadata !== undefined) await this.metadataAuditor.checkWhole(metadata);
-    const batches = [...this.metadataAuditor.batches.values()].sort((a, b) => a.baseOffset - b.baseOffset);
+      if (metadata !== undefined) await this.metadataChecker.checkWhole(metadata);
+    const batches = [...this.metadataChecker.batches.values()].sort((a, b) => a.baseOffset - b.baseOffset);
     let previous = { count: 0, nextOffset: 0 };
     for (const batch of batches) {
-      // The auditor misses records that were committed and deleted while no node was ready.
+      // The checker misses records that were committed and deleted while no node was ready.
       let expected = batch.baseOffset === previous.nextOffset ? previous.count + 1 : Number.NaN;
       for (const { record } of batch.isControl ? [] : metadataEntries(batch)) {
         if (record.kind !== 'ConfigRecord' || record.value.name !== 'count') continue;
@@ -115,47 +113,32 @@ export class QuorumWorld extends ClusterWorld {
   }
 }
 
-export interface QuorumOutcome {
-  readonly hash: string;
-  readonly acknowledged: number;
-  readonly epochs: number;
-  readonly events: ReadonlyMap<string, number>;
-}
-
-export async function simulateQuorum(seed: number, showTrace = false): Promise<QuorumOutcome> {
-  const random = new SeededRandom(seed ^ 0x7e3d_11a5);
-  const settings = {
-    'metadata.log.max.record.bytes.between.snapshots': `${random.pick([300, 2000, 1_000_000])}`,
-    'internal.metadata.log.segment.bytes': `${random.pick([2000, 1_000_000])}`,
-    'controller.quorum.fetch.max.bytes': `${random.pick([1, 300, 1_000_000])}`,
-    'controller.quorum.fetch.snapshot.max.bytes': `${random.pick([200, 1_000_000])}`,
-  };
-  const world = new QuorumWorld(seed, settings, showTrace);
-  await runCluster(world, scenario(world, random));
-  const { trace, acknowledged, events, metadataAuditor } = world;
-  return { hash: trace.hash, acknowledged: acknowledged.size, epochs: metadataAuditor.leaders.size, events };
-}
+export const QUORUM: Workload = {
+  layouts: ['only controllers'],
+  events: ['not committed'],
+  run(plan, random) {
+    const settings = {
+      ...plan.settings,
+      'internal.metadata.log.segment.bytes': `${random.pick([2000, 1_000_000])}`,
+      'controller.quorum.fetch.max.bytes': `${random.pick([1, 300, 1_000_000])}`,
+      'controller.quorum.fetch.snapshot.max.bytes': `${random.pick([200, 1_000_000])}`,
+    };
+    const world = new QuorumWorld({ ...plan, settings, like: undefined, doClocksDiffer: true });
+    return world.run(() => scenario(world, random));
+  },
+};
 
 async function scenario(world: QuorumWorld, random: SeededRandom): Promise<void> {
   if (!random.oneIn(4)) await world.agree();
-  let isOver = false;
-  const writing = world.supervise(write(world, random.fork(), () => isOver));
-  let calmAtMs = 0;
-  for (let faults = random.between(2, 10); faults > 0; faults--) {
-    await world.scheduler.sleep(random.between(1, random.oneIn(2) ? 1500 : 200), 'fault');
-    const forMs = random.between(1, random.oneIn(2) ? 3000 : 300);
-    strike(world, random, forMs);
-    calmAtMs = Math.max(calmAtMs, world.scheduler.nowMs + forMs);
-  }
-  await world.scheduler.sleep(calmAtMs - world.scheduler.nowMs);
-  isOver = true;
-  await writing;
+  await underFaults(world, random, [world.scheduler.sleep(random.between(1000, 6000))], (isOver) => [
+    write(world, random.fork(), isOver),
+  ]);
   for (let isDone = false; !isDone; ) {
     const metadata = metadataOf(await world.agree());
     isDone = metadata !== undefined && (await world.increment(metadata));
   }
   await world.checkCounts();
-  await Promise.all(world.controllers.map((node) => node.stop()));
+  await finish(world);
 }
 
 async function write(world: QuorumWorld, random: SeededRandom, isOver: () => boolean): Promise<void> {
@@ -165,26 +148,7 @@ async function write(world: QuorumWorld, random: SeededRandom, isOver: () => boo
       const more = Array.from({ length: random.below(random.oneIn(4) ? 12 : 1) }, (_, i) =>
         configRecord(`${i}`, `${random.below(99)}`),
       );
-      if (metadata !== undefined) void world.supervise(world.increment(metadata, more).then(() => undefined));
+      if (metadata !== undefined) void world.supervise(world.increment(metadata, more));
     }
   }
-}
-
-/** Most faults hit the leader. */
-function strike(world: QuorumWorld, random: SeededRandom, forMs: number): void {
-  const node = (random.oneIn(3) ? undefined : world.activeNodes[0]) ?? random.pick(world.controllers);
-  const others = world.controllers.filter((one) => one !== node);
-  const back = (one: SimulatedNode): void => void world.scheduler.at(forMs, 'back', () => one.start());
-  const faults: readonly (() => unknown)[] = [
-    () => world.die(node, 'kill') && back(node),
-    () => world.die(node, 'power cut') && back(node),
-    () => world.controllers.map((one) => world.die(one, 'power cut') && back(one)),
-    () => world.supervise(node.stop().then((isStopped) => void (isStopped && back(node)))),
-    () => world.freeze(node, forMs),
-    () => world.silence(node, random.pick(others), forMs),
-    () => others.map((other) => world.silence(node, other, forMs)),
-    () => others.map((other) => world.silence(other, node, forMs)),
-    () => others.map((other) => [world.cut(other, node, forMs), world.cut(node, other, forMs)]),
-  ];
-  random.pick(faults)();
 }

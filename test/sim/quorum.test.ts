@@ -1,22 +1,14 @@
-/**
- * Simulates three controllers. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `QUORUM_SEEDS=n` runs n seeds.
- */
+/** Situations of three controllers that random faults would seldom reach. `SEED=n` gives them another course. */
 import { expect } from 'chai';
 import { metadataEntries } from '../../src/host/metadata/metadata-batch.ts';
 import type { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { snapshotsIn } from '../../src/host/metadata/metadata-snapshot.ts';
 import { QuorumNetwork } from '../../src/host/quorum/quorum-network.ts';
 import { endOfTurn } from '../../src/world/slices.ts';
-import { THOROUGH } from '../support/property.ts';
-import { configOf, configRecord, metadataOf, QuorumWorld, simulateQuorum } from './quorum-simulation.ts';
-import { runCluster } from './run.ts';
+import { configOf, configRecord, metadataOf, QuorumWorld } from './quorum-simulation.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
-const SEEDS = Number(process.env['QUORUM_SEEDS'] ?? (THOROUGH ? 1000 : 10));
-const FIRST = Number(process.env['SEED'] ?? 1);
-const LAST = process.env['SEED'] === undefined ? SEEDS : FIRST;
-const SEEDS_PER_TEST = 10;
-const SHOWS_TRACE = process.env['TRACE'] === '1';
+const SEED = Number(process.env['SEED'] ?? 1);
 
 function logOf(node: SimulatedNode): MetadataLog {
   const metadata = metadataOf(node);
@@ -25,8 +17,8 @@ function logOf(node: SimulatedNode): MetadataLog {
 }
 
 async function inWorld(settings: Record<string, string>, scenario: (world: QuorumWorld) => Promise<void>): Promise<void> {
-  const world = new QuorumWorld(FIRST, settings, SHOWS_TRACE);
-  await runCluster(world, scenario(world));
+  const world = new QuorumWorld({ seed: SEED, layout: 'only controllers', faults: [], settings, doClocksDiffer: true });
+  await world.run(() => scenario(world));
 }
 
 const othersOf = (world: QuorumWorld, node: SimulatedNode): SimulatedNode[] => world.controllers.filter((one) => one !== node);
@@ -38,28 +30,13 @@ function isolate(world: QuorumWorld, node: SimulatedNode, forMs: number): void {
   }
 }
 
-const kindsIn = ({ metadataAuditor }: QuorumWorld): string[] =>
-  [...metadataAuditor.batches.values()].flatMap((batch) =>
+const kindsIn = ({ metadataChecker }: QuorumWorld): string[] =>
+  [...metadataChecker.batches.values()].flatMap((batch) =>
     batch.isControl ? [] : metadataEntries(batch).map(({ record }) => record.kind),
   );
 
 describe('three simulated controllers', function () {
   this.timeout(600_000);
-
-  for (let first = FIRST; first <= LAST; first += SEEDS_PER_TEST) {
-    const last = Math.min(LAST, first + SEEDS_PER_TEST - 1);
-    it(`lose no committed change, and keep equal logs, with seeds ${first} to ${last}`, async () => {
-      for (let seed = first; seed <= last; seed++) {
-        const { acknowledged } = await simulateQuorum(seed, SHOWS_TRACE);
-        expect(acknowledged, `SEED=${seed}`).to.be.greaterThan(0);
-      }
-    });
-  }
-
-  it('give the same result for the same seed', async () => {
-    const once = await simulateQuorum(FIRST);
-    expect((await simulateQuorum(FIRST)).hash).to.equal(once.hash);
-  });
 
   it('write the bootstrap records once, register themselves, and write NoOp records while they are idle', () =>
     inWorld({}, async (world) => {
@@ -68,7 +45,7 @@ describe('three simulated controllers', function () {
       await world.scheduler.sleep(1500);
       const { image } = logOf(await world.agree());
       await world.checkCounts();
-      expect(world.metadataAuditor.leaders.size).to.be.at.least(2);
+      expect(world.metadataChecker.leaders.size).to.be.at.least(2);
       expect(kindsIn(world).filter((kind) => kind === 'FeatureLevelRecord')).to.have.length(image.features.size);
       expect([...image.controllers.keys()]).to.have.members(world.controllers.map(({ id }) => id));
       expect(kindsIn(world)).to.include('NoOpRecord');
@@ -119,7 +96,7 @@ describe('three simulated controllers', function () {
       leader.beforeChange(async (changes, image) => {
         if (!changes.some(({ kind }) => kind === 'topicCreated')) return;
         isolate(world, node, 4000);
-        void world.supervise(world.increment(leader).then(() => undefined));
+        void world.supervise(world.increment(leader));
         await world.scheduler.sleep(10);
         seen.push(image.topicsByName.has('orders'), configOf(image, 'count'));
       });
@@ -133,7 +110,7 @@ describe('three simulated controllers', function () {
       const node = await world.agree();
       const begin = { kind: 'BeginTransactionRecord', value: {}, version: 0 } as const;
       await logOf(node).decide(() => ({ records: [begin, configRecord('half', 'yes')], reply: null }));
-      world.die(node, 'kill');
+      node.die('kill');
       await world.until(() => world.activeNodes.length > 0);
       const leader = logOf(await world.agree());
       expect(await world.increment(leader)).to.equal(true);
@@ -176,7 +153,7 @@ describe('three simulated controllers', function () {
       await world.agree();
       expect(behind.log.logStartOffset).to.be.greaterThan(logEndOffset);
       expect(snapshotsIn(behind.quorum.log.files, behind.log.directory).at(-1)?.endOffset).to.be.greaterThan(logEndOffset);
-      world.die(node, 'power cut');
+      node.die('power cut');
       for (let next = await world.agree(); next !== node; next = await world.agree()) await next.stop();
       expect(await world.increment(logOf(node))).to.equal(true);
       expect(configOf(logOf(node).image, 'count')).to.match(/^11 /);
@@ -198,7 +175,7 @@ describe('three simulated controllers', function () {
       await world.agree();
       await world.scheduler.sleep(1000);
       expect((await upgrade(await world.agree())).message).to.equal(null);
-      world.die(await world.agree(), 'power cut');
+      (await world.agree()).die('power cut');
       await world.checkCounts();
       for (const node of world.controllers) {
         const metadata = logOf(node);

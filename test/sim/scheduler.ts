@@ -150,6 +150,11 @@ export interface ClockError {
 
 export const EXACT: ClockError = { aheadMs: 0, rate: 1 };
 
+/** The clocks of machines differ by up to an hour, and drift by up to two percent. */
+export function clockError(random: SeededRandom): ClockError {
+  return random.oneIn(3) ? EXACT : { aheadMs: random.between(-3_600_000, 3_600_000), rate: 1 + random.between(-8, 8) / 400 };
+}
+
 /**
  * The clock of one process. When the process dies, all its timers are cancelled. While the process is suspended, its due timers
  * wait.
@@ -233,6 +238,16 @@ export class SimulatedClock implements Clock {
     return new Promise((resolve) => {
       this.scheduler.at(delayMs, label, () => this.run(resolve));
     });
+  }
+
+  /** The clock for the messages of a worker thread. They arrive in order, and sometimes much later. */
+  ofThread(): Clock {
+    let delivered = Promise.resolve();
+    const endOfTurn = (run: () => void): void => {
+      const delayMs = this.random.below(this.random.oneIn(4) ? 100 : 2);
+      delivered = delivered.then(() => this.pause(delayMs, 'thread')).then(() => this.run(run));
+    };
+    return { now: () => this.now(), monotonic: () => this.monotonic(), after: this.after.bind(this), endOfTurn };
   }
 
   get isFrozen(): boolean {

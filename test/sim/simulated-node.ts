@@ -1,126 +1,196 @@
-/** A controller or broker in a simulated cluster. It has its own disk, clock and network, and can die at any time. */
+/** A broker or a controller. It has its own disk, clock and network, and can die at any time. */
 import { Broker } from '../../src/broker/broker.ts';
 import type { Facts } from '../../src/broker/logger.ts';
+import { serveThread } from '../../src/broker/storage/thread.ts';
+import { StorageFailure } from '../../src/world/files.ts';
+import { inlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
 import { FakeFiles } from './fake-files.ts';
-import type { FakeNetwork } from './fake-network.ts';
+import { portOf, settingsOf } from './layouts.ts';
 import { ProcessNetwork } from './process-network.ts';
-import { type ClockError, type Scheduler, SimulatedClock } from './scheduler.ts';
+import { type ClockError, clockError, EXACT, SimulatedClock } from './scheduler.ts';
 import type { SeededRandom } from './seeded-random.ts';
-import type { Trace } from './trace.ts';
-import { Violation } from './violation.ts';
+import { demand, Violation } from './violation.ts';
+import type { Environment } from './environment.ts';
 
-/** The release that all nodes imitate. Only cluster.test.ts supports it, with kafka:3.9. */
-export const LIKE = process.env['CLUSTER_LIKE'];
+export type Death = 'kill' | 'power cut';
+export type Harm = Death | 'lost disk';
 
-export interface NodeWorld {
-  readonly scheduler: Scheduler;
-  readonly trace: Trace;
-  readonly network: FakeNetwork;
-  /** Maps the local port of each connection between nodes to the listening port of the node that opened it. */
-  readonly callers: Map<number, number>;
-  /** Returns whether node `from` can connect to `port`. */
-  reaches(from: number, port: number): boolean;
-  /** Resolves when packets arrive in both directions. Returns undefined if they already do. */
-  whenDelivering(from: number, port: number): Promise<void> | undefined;
-  fail(error: unknown): void;
+interface Hooks {
+  onReady(node: SimulatedNode): void;
+  onHarm(node: SimulatedNode, harm: Harm): void;
 }
+
+/** What a voter has promised to the others. */
+interface Promises {
+  readonly epoch: number;
+  /** The epoch of the last record in the metadata log. */
+  readonly logEpoch: number;
+  readonly endOffset: number;
+  readonly syncedOffset: number;
+}
+
+const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
 
 export class SimulatedNode {
   readonly id: number;
   readonly port: number;
   state: 'down' | 'starting' | 'up' | 'stopping' = 'down';
   broker: Broker | undefined;
-  private readonly world: NodeWorld;
-  private readonly random: SeededRandom;
-  private readonly settings: () => Readonly<Record<string, string>>;
-  private readonly clusterId: () => string | undefined;
-  private readonly clockError: ClockError;
-  private clock: SimulatedClock;
-  private files: FakeFiles;
+  starts = 0;
+  /** The worst end of a process since the node was last ready. */
+  lastEnd: Death | 'clean stop' = 'clean stop';
+  /** True after a disk error. The node may then log errors, and exit. */
+  isFailing = false;
+  /** Called before each operation of the disk. It may kill the node, or throw a StorageFailure. */
+  beforeOperation: ((operation: string, path: string) => void) | undefined;
+  /** Additional time for an asynchronous operation of the disk that begins now. */
+  diskDelayMs: () => number = () => 0;
+  clock: SimulatedClock;
+  files: FakeFiles;
   private process: ProcessNetwork;
+  private sickUntilMs = 0;
+  private lastPromises: Promises | undefined;
+  private readonly world: Environment;
+  private readonly hooks: Hooks;
+  private readonly random: SeededRandom;
+  private readonly clockError: ClockError;
 
-  constructor(
-    world: NodeWorld,
-    o: {
-      readonly id: number;
-      readonly port: number;
-      readonly random: SeededRandom;
-      readonly clockError: ClockError;
-      settings(): Readonly<Record<string, string>>;
-      clusterId(): string | undefined;
-    },
-  ) {
+  constructor(world: Environment, id: number, hooks: Hooks) {
     this.world = world;
-    this.id = o.id;
-    this.port = o.port;
-    this.random = o.random;
-    this.settings = o.settings;
-    this.clusterId = o.clusterId;
-    this.clockError = o.clockError;
+    this.hooks = hooks;
+    this.id = id;
+    this.port = portOf(id);
+    this.random = world.random.fork();
+    this.clockError = world.plan.doClocksDiffer === true ? clockError(this.random) : EXACT;
     this.clock = new SimulatedClock(world.scheduler, this.random, this.clockError);
     this.files = new FakeFiles(() => this.clock.now());
-    this.process = this.newProcess();
+    this.process = new ProcessNetwork(world, id, this.clock);
   }
 
-  private newProcess(): ProcessNetwork {
-    const { id, port, world } = this;
-    const ways = {
-      reaches: (to: number) => world.reaches(id, to),
-      whenDelivering: (to: number) => world.whenDelivering(id, to),
+  /** Since when the node has run without a fault. The time is in the future while it does not. */
+  get healthySinceMs(): number {
+    return this.state === 'up' && !this.isFailing ? this.sickUntilMs : Infinity;
+  }
+
+  get hasFault(): boolean {
+    return this.sickUntilMs > this.world.scheduler.nowMs;
+  }
+
+  /** No progress is expected of the node for this time. */
+  sicken(forMs: number): void {
+    this.sickUntilMs = Math.max(this.sickUntilMs, this.world.scheduler.nowMs + forMs);
+  }
+
+  /** Undefined while the node starts, and after it has died before it was ready. */
+  get promises(): Promises | undefined {
+    const metadata = this.broker?.services.controller;
+    if (metadata === undefined) return this.lastPromises;
+    const { leaderEpochs, logEndOffset, recoveryPoint } = metadata.log;
+    return {
+      epoch: metadata.leaderEpoch,
+      logEpoch: leaderEpochs.latestEpoch,
+      endOffset: logEndOffset,
+      syncedOffset: recoveryPoint,
     };
-    return new ProcessNetwork(world.network, port, ways, world.callers);
   }
 
   start(): void {
     if (this.state !== 'down') return;
-    const { random, world } = this;
-    const clock = new SimulatedClock(world.scheduler, random, this.clockError);
-    this.clock = clock;
-    this.files = this.files.kill({ pause: () => clock.pause(random.oneIn(8) ? random.below(60) : random.below(4), 'disk') });
-    this.process = this.newProcess();
-    this.state = 'starting';
+    const { random, world, id } = this;
+    const { plan, scheduler, trace } = world;
+    const clock = new SimulatedClock(scheduler, random, this.clockError);
+    const files = this.files.kill({
+      pause: () => clock.pause(this.diskDelayMs() + random.below(random.oneIn(8) ? 60 : 4), 'disk'),
+      beforeOperation: (operation, path) => void (world.isChecking || this.beforeOperation?.(operation, path)),
+    });
+    Object.assign(this, { clock, files, state: 'starting', isFailing: false, lastPromises: undefined });
+    this.process = new ProcessNetwork(world, id, clock);
+    this.starts++;
     this.note('starts');
-    const isThis = (): boolean => clock === this.clock && this.state !== 'down';
-    const say = (sentence: string): void => world.trace.log(world.scheduler.nowMs, `${this.id} logs: ${sentence}`);
+    const say = (sentence: string): void => trace.log(scheduler.nowMs, `${id} logs: ${sentence}`);
     const report = (sentence: string, facts: Facts = {}): void => {
-      const { error } = facts;
-      const why = error instanceof Error ? error.stack : JSON.stringify(facts);
-      if (isThis()) world.fail(new Violation(`node ${this.id} reports: ${sentence} ${why}`));
+      const why = facts['error'] instanceof Error ? facts['error'].stack : JSON.stringify(facts);
+      if (this.isFailing) say(sentence);
+      else if (clock.isRunning) world.fail(new Violation(`node ${id} reports: ${sentence} ${why}`));
     };
-    const clusterId = this.clusterId();
+    const exit = (error: unknown): void => {
+      if (!this.isFailing) return report('cannot go on', { error });
+      clock.after(0, () => this.die('kill', random.below(1000)));
+    };
     Broker.start({
       dataDir: '/data',
-      ...(clusterId === undefined ? {} : { clusterId }),
-      ...(LIKE === undefined ? {} : { like: LIKE }),
-      settings: this.settings(),
-      world: { clock, files: this.files, network: this.process, random: random.fork() },
-      log: { error: report, warn: say, info: say, debug: () => undefined },
-      onFatal: (error) => report('cannot go on', { error }),
-    }).then(
-      (broker) => {
-        if (!isThis()) return;
-        this.broker = broker;
-        this.state = 'up';
-        this.note('is ready');
+      clusterId: CLUSTER_ID,
+      ...(plan.like !== undefined && { like: plan.like }),
+      settings: { ...settingsOf(plan.layout, id), ...plan.settings, ...plan.settingsOf?.(id) },
+      world: {
+        clock,
+        files,
+        network: this.process,
+        random: random.fork(),
+        threads: inlineThreads(clock.ofThread(), (parent) => serveThread(parent, files)),
       },
-      (error: unknown) => isThis() && world.fail(error),
+      log: { error: report, warn: say, info: say, debug: () => undefined },
+      onFatal: exit,
+    }).then(
+      (broker) => clock.isRunning && this.ready(broker),
+      (error: unknown) => clock.isRunning && exit(error),
     );
   }
 
-  private note(what: string): void {
-    this.world.trace.record(this.world.scheduler.nowMs, `--- node ${this.id} ${what}`);
+  private ready(broker: Broker): void {
+    this.broker = broker;
+    this.state = 'up';
+    this.sicken(0);
+    this.note('is ready');
+    this.hooks.onReady(this);
+    this.lastEnd = 'clean stop';
   }
 
-  /** Kills the process. A power failure also loses data that was not synced. */
-  die(kind: 'kill' | 'power cut'): void {
+  private note(what: string): void {
+    this.world.note(`node ${this.id} ${what}`);
+  }
+
+  /** Starts the node after this time, unless it has been started meanwhile. */
+  startAfter(ms: number): void {
+    const { starts } = this;
+    this.sicken(ms);
+    this.world.scheduler.at(ms, 'back', () => starts === this.starts && this.start());
+  }
+
+  /** Kills the process. A power failure also loses data that was not synced. Without `downMs`, the node stays down. */
+  die(kind: Death, downMs?: number): void {
     if (this.state === 'down') return;
+    this.note(kind);
+    this.end(kind === 'power cut' && !this.world.isSingle);
+    this.files = kind === 'kill' ? this.files.kill() : this.files.crash(this.random);
+    if (this.lastEnd !== 'power cut') this.lastEnd = kind;
+    this.hooks.onHarm(this, kind);
+    if (downMs !== undefined) this.startAfter(downMs);
+  }
+
+  private end(isSilent: boolean): void {
+    this.lastPromises = this.promises;
     this.state = 'down';
     this.broker = undefined;
     this.clock.stop();
-    this.process.kill(kind === 'power cut');
-    this.files = kind === 'kill' ? this.files.kill() : this.files.crash(this.random);
-    this.note(kind);
+    this.process.kill(isSilent);
+  }
+
+  /** The node must be down. */
+  replaceDisk(): void {
+    this.note('gets an empty disk');
+    this.files = new FakeFiles(() => this.clock.now());
+    this.lastPromises = undefined;
+    this.hooks.onHarm(this, 'lost disk');
+  }
+
+  /** Makes the current operation of the disk fail. */
+  failDisk(operation: string, path: string, code: 'EIO' | 'ENOSPC'): never {
+    if (!this.isFailing) this.note(`gets ${code}: ${operation} ${path}`);
+    this.isFailing = true;
+    this.hooks.onHarm(this, 'kill');
+    throw new StorageFailure(operation, path, code);
   }
 
   /** Shuts the node down cleanly. Returns false if it was not running, or if it died during the shutdown. */
@@ -129,14 +199,24 @@ export class SimulatedNode {
     if (this.state !== 'up' || broker === undefined) return false;
     this.state = 'stopping';
     this.note('stops');
-    await Promise.race([broker.stop(), clock.ended]);
+    await Promise.race([broker.stop(), clock.ended]).catch((error: unknown) => {
+      if (clock.isRunning && !this.isFailing) throw error;
+    });
+    if (clock.isRunning && this.isFailing) this.die('kill', 0);
+    // Bytes in transit arrive first.
+    await Promise.race([clock.pause(100, 'exits'), clock.ended]);
     if (!clock.isRunning) return false;
-    this.state = 'down';
-    this.broker = undefined;
-    clock.stop();
-    this.process.kill();
+    this.checkReleased();
+    this.end(false);
     this.note('has stopped');
     return true;
+  }
+
+  /** Nothing may keep a real process running. */
+  private checkReleased(): void {
+    const left = { timers: this.clock.pending, ...this.process.inUse, files: [...this.files.openFiles].map(({ path }) => path) };
+    const isReleased = left.timers + left.ports + left.connections + left.files.length === 0;
+    demand(isReleased, () => `node ${this.id} has stopped, and these are left: ${JSON.stringify(left)}`);
   }
 
   get isFrozen(): boolean {
@@ -147,23 +227,11 @@ export class SimulatedNode {
     this.process.cut(port);
   }
 
-  /** Starts or stops losing everything that the node at `port` sends to this node. */
   silence(port: number, isSilent: boolean): void {
     this.process.silence(port, isSilent);
   }
 
-  /** Suspends the process, as SIGSTOP does. It resumes later with the same state. */
-  freeze(forMs: number): boolean {
-    const { clock, process, world } = this;
-    if (this.state === 'down' || clock.isFrozen) return false;
-    this.note(`is suspended for ${forMs} ms`);
-    clock.freeze();
-    process.freeze();
-    world.scheduler.at(forMs, 'resumes', () => {
-      if (!clock.isRunning) return;
-      clock.thaw();
-      process.thaw();
-    });
-    return true;
+  freeze(forMs: number): void {
+    if (this.state !== 'down') this.process.freeze(forMs);
   }
 }

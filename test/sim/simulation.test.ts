@@ -1,61 +1,62 @@
-/**
- * Simulates a broker with clients and faults. `SEED=n` runs a single seed, and `TRACE=1` also prints every step. `BROKER_SEEDS=n`
- * runs n seeds.
- */
+/** Runs the simulation. `SEED=n` begins with seed n, `SEEDS=n` runs n seeds, and `TRACE=1` prints every step. */
+import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 import { THOROUGH } from '../support/property.ts';
-import { covered } from './coverage.ts';
-import { type Outcome, simulate } from './simulation.ts';
+import { CLIENT_FAULTS, CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
+import { WITH_BROKERS } from './layouts.ts';
+import { simulate, WORKLOADS, workloadOf } from './simulation.ts';
 
-const SEEDS = Number(process.env['BROKER_SEEDS'] ?? (THOROUGH ? 400 : 14));
-const ONLY = process.env['SEED'] === undefined ? undefined : Number(process.env['SEED']);
-const SEEDS_PER_TEST = 20;
+const FIRST = Number(process.env['SEED'] ?? 1);
+const USUAL_SEEDS = THOROUGH ? 1000 : 40;
+const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
+const SEEDS_PER_TEST = 10;
+/** Every change of the broker gives each seed another course, so the usual seeds may miss a rare event. */
+const MORE_SEEDS = 400;
 
-describe('a simulated broker', function () {
-  this.timeout(600_000);
+const OF_ANY_WORKLOAD = [
+  ...NODE_FAULTS,
+  ...CLUSTER_FAULTS,
+  ...CLIENT_FAULTS,
+  ...WITH_BROKERS,
+  'older release',
+  'change of metadata beside a sick node',
+  'write beside a sick node',
+];
 
-  before(() => spoilReleased(true));
+describe('a simulated world', function () {
+  this.timeout(1_200_000);
 
-  if (ONLY !== undefined) {
-    it(`loses and reorders no records, with seed ${ONLY}`, async () => {
-      const outcome = await simulate(ONLY, process.env['TRACE'] === '1');
-      expect(outcome.acknowledged).to.be.greaterThan(0);
-    });
-    return;
-  }
+  const hashes = new Map<number, string>();
+  const reached = new Set<string>();
+  const run = async (seed: number): Promise<void> => {
+    const { trace, events } = await simulate(seed);
+    hashes.set(seed, trace.hash);
+    for (const event of events.keys()) reached.add(event);
+  };
 
-  const happened = new Map<string, number>();
-  const run = async (seed: number) => note(happened, await simulate(seed));
-  for (let first = 1; first <= SEEDS; first += SEEDS_PER_TEST) {
-    const last = Math.min(SEEDS, first + SEEDS_PER_TEST - 1);
-    it(`loses and reorders no records, with seeds ${first} to ${last}`, async () => {
+  for (let first = FIRST; first < FIRST + SEEDS; first += SEEDS_PER_TEST) {
+    const last = Math.min(FIRST + SEEDS, first + SEEDS_PER_TEST) - 1;
+    it(`keeps every promise with seeds ${first} to ${last}`, async () => {
       for (let seed = first; seed <= last; seed++) await run(seed);
+      expect(hashes.get(last)).to.not.equal(hashes.get(last - 1));
     });
   }
+  if (process.env['SEED'] !== undefined) return;
 
-  it('has every kind of fault at least once', () =>
-    covered(SEEDS + 1, run, () => {
-      for (const event of ['kill', 'power cut', 'clean stop', 'connections cut', 'clock set', 'machine stalled']) {
-        expect(happened.get(event) ?? 0, event).to.be.greaterThan(SEEDS / 20);
-      }
-      expect(happened.get('kill, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
-      expect(happened.get('power cut, in the midst of an operation') ?? 0).to.be.greaterThan(SEEDS / 40);
-    }));
+  it('reaches every fault, and the events of every workload', async () => {
+    const missed = (events: readonly string[]): string[] => events.filter((event) => !reached.has(event));
+    for (let seed = FIRST + SEEDS; seed < FIRST + SEEDS + MORE_SEEDS; seed++)
+      if (missed([...OF_ANY_WORKLOAD, ...WORKLOADS[workloadOf(seed)].events]).length > 0) await run(seed);
+    expect(missed([...OF_ANY_WORKLOAD, ...Object.values(WORKLOADS).flatMap(({ events }) => events)])).to.deep.equal([]);
+  });
 
-  it('gives the same result for the same seed', async () => {
-    const hashes = new Set<string>();
-    for (const seed of [3, 1001]) {
-      const once = await simulate(seed);
-      const again = await simulate(seed);
-      expect([again.hash, again.steps], `SEED=${seed}`).to.deep.equal([once.hash, once.steps]);
-      hashes.add(once.hash);
+  it('takes the same course as the first seed of a process, and later', () => {
+    const seeds = Object.keys(WORKLOADS).map((name) => [...hashes.keys()].findLast((seed) => workloadOf(seed) === name) ?? 0);
+    const module = JSON.stringify(new URL('simulation.js', import.meta.url).href);
+    for (const seed of seeds) {
+      const program = `console.log((await (await import(${module})).simulate(${seed})).trace.hash)`;
+      const hash = execFileSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' });
+      expect(hash.trim(), `SEED=${seed}`).to.equal(hashes.get(seed));
     }
-    expect(hashes.size, 'different results').to.equal(2);
   });
 });
-
-function note(happened: Map<string, number>, outcome: Outcome): void {
-  expect(outcome.acknowledged).to.be.greaterThan(0);
-  for (const [event, count] of outcome.events) happened.set(event, (happened.get(event) ?? 0) + count);
-}

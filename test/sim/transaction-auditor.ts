@@ -4,8 +4,8 @@
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { DescribeTransactionsResponseTransactionState } from '../../src/wire/generated/describe-transactions.ts';
-import type { Actor, Client } from './actor.ts';
-import type { Target } from './producer.ts';
+import type { Client } from './client.ts';
+import type { Target } from './cluster-model.ts';
 import type { TransactionalId, TransactionModel } from './transaction-model.ts';
 import { keyOf } from './transactional-producer.ts';
 import { demand } from './violation.ts';
@@ -33,20 +33,20 @@ interface Overdue {
 }
 
 export async function audit(
-  actor: Actor,
+  client: Client,
   transactions: TransactionModel,
   targets: readonly Target[],
   isOver: () => boolean,
 ): Promise<void> {
-  const { random, world } = actor;
+  const { random, world } = client;
   const overdue = new Map<TransactionalId, Overdue>();
   while (!isOver()) {
     for (const id of transactions.ids.values()) {
-      const found = await describe(actor, id);
-      if (found !== undefined) checkOverdue(actor, id, found, overdue);
-      await checkOffsets(actor, transactions, id, random.pick(targets));
+      const found = await describe(client, id);
+      if (found !== undefined) checkOverdue(client, id, found, overdue);
+      await checkOffsets(client, transactions, id, random.pick(targets));
     }
-    await world.scheduler.sleep(random.between(20, 400));
+    await world.scheduler.sleep(random.between(20, world.isSingle ? 400 : 1000));
   }
 }
 
@@ -77,22 +77,23 @@ export async function describe(
 }
 
 function checkOverdue(
-  { world }: Actor,
+  { world }: Client,
   id: TransactionalId,
   state: DescribeTransactionsResponseTransactionState,
   overdue: Map<TransactionalId, Overdue>,
 ): void {
   const { transactionState, transactionStartTimeMs, transactionTimeoutMs, producerEpoch } = state;
-  const { scheduler, starts, events } = world;
+  const { scheduler, nodes, events } = world;
+  const healthySinceMs = Math.max(...nodes.map((node) => node.healthySinceMs));
   const isPrepared = transactionState.startsWith('Prepare');
   const isLate =
     transactionState === 'Ongoing' &&
     Number(transactionStartTimeMs) + transactionTimeoutMs + ABORT_INTERVAL_MS < scheduler.wallMs();
-  if (!isPrepared && !isLate) {
+  if ((!isPrepared && !isLate) || healthySinceMs > scheduler.nowMs || !world.isWhole) {
     overdue.delete(id);
     return;
   }
-  const key = `${transactionState} ${producerEpoch} ${transactionStartTimeMs} ${starts} ${events.get('clock set') ?? 0}`;
+  const key = `${transactionState} ${producerEpoch} ${transactionStartTimeMs} ${healthySinceMs} ${events.get('clock set') ?? 0}`;
   const before = overdue.get(id);
   if (before?.key !== key) {
     overdue.set(id, { key, sinceMs: scheduler.busyMs });
@@ -115,7 +116,7 @@ export async function checkOffsets(
   const { random } = client;
   const key = keyOf(id, target);
   const { name, id: topicId } = target.topic;
-  const apiVersion = random.between(7, 10);
+  const apiVersion = client.version('offsetFetch', 7, 10);
   const requireStable = random.oneIn(2);
   const role = { group: id.group };
   const roleGuard = client.roleGuard(role);

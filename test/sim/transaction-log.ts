@@ -66,11 +66,6 @@ export function spansOf(log: Log, below: number): readonly Span[] {
   return spans.all;
 }
 
-/** Returns the committed transaction states in the coordinator's logs, oldest first. */
-export function statesIn(logs: readonly Log[]): readonly { readonly id: string; readonly transaction: Transaction | null }[] {
-  return logs.flatMap((log) => [...batchesIn(log)].filter(({ baseOffset }) => baseOffset < log.highWatermark).flatMap(statesOf));
-}
-
 /** Returns the transaction states in a batch of __transaction_state. */
 export function statesOf(batch: RecordBatch): readonly { readonly id: string; readonly transaction: Transaction | null }[] {
   return recordsOf(batch).flatMap(({ key, value }) => {
@@ -81,6 +76,7 @@ export function statesOf(batch: RecordBatch): readonly { readonly id: string; re
 
 function* batchesIn(log: Log): Iterable<RecordBatch> {
   for (const segment of log.segmentList()) {
+    if (log.writtenOffset <= segment.baseOffset) return;
     const file = segment.handles.file(segment.path);
     const bytes = Buffer.alloc(file.size());
     file.read(bytes, 0);

@@ -10,6 +10,7 @@
 import type { PartitionModel } from './partition-model.ts';
 import type { Ending } from './transaction-log.ts';
 import { demand, Violation } from './violation.ts';
+import type { Environment } from './environment.ts';
 
 export interface Identity {
   readonly producerId: number;
@@ -58,19 +59,11 @@ export interface TransactionalId {
   newest: Identity | undefined;
 }
 
-export interface Times {
-  readonly nowMs: number;
-  readonly busyMs: number;
-  readonly clockSets: number;
-}
-
-/** Longer than any request takes to reach the broker. */
-const LATE_REQUEST_MS = 5000;
-
 export class TransactionModel {
   readonly ids = new Map<string, TransactionalId>();
   readonly attempts: Attempt[] = [];
-  private readonly times: () => Times;
+  private readonly world: Environment;
+  /** A request can take effect this late. In a cluster, it may wait for a suspended broker or for a new coordinator. */
   private readonly lateRequestMs: number;
   private readonly openPlaces = new Map<string, Set<Attempt>>();
   private readonly given = new Set<string>();
@@ -80,9 +73,14 @@ export class TransactionModel {
   private readonly committedFloors = new Map<string, number>();
   private readonly seenFloors = new Map<string, number>();
 
-  constructor(times: () => Times, lateRequestMs = LATE_REQUEST_MS) {
-    this.times = times;
-    this.lateRequestMs = lateRequestMs;
+  constructor(world: Environment) {
+    this.world = world;
+    this.lateRequestMs = world.isSingle ? 5000 : 30_000;
+  }
+
+  private times() {
+    const { nowMs, busyMs } = this.world.scheduler;
+    return { nowMs, busyMs, clockSets: this.world.events.get('clock set') ?? 0 };
   }
 
   idOf(name: string): TransactionalId {

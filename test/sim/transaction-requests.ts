@@ -1,10 +1,10 @@
 /** Sends the requests of a transactional producer in all versions of the protocol, and interprets the responses. */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import type { Client, Role } from './actor.ts';
-import type { TopicModel } from './cluster-model.ts';
+import type { Client, Role } from './client.ts';
+import type { Target, TopicModel } from './cluster-model.ts';
 import type { SentRecord } from './partition-model.ts';
-import { atVersion, type Target } from './producer.ts';
+import { atVersion } from './producer.ts';
 import type { Attempt, Identity, TransactionalId } from './transaction-model.ts';
 import type { Ending } from './transaction-log.ts';
 import { Violation } from './violation.ts';
@@ -134,7 +134,7 @@ async function writePart(
 ): Promise<readonly Written[]> {
   const [first] = batches;
   if (first === undefined) return [];
-  const apiVersion = protocol === 'implicit' ? client.random.between(12, 13) : client.random.between(3, 11);
+  const apiVersion = protocol === 'implicit' ? client.random.between(12, 13) : client.version('produce', 3, 11);
   const request = {
     transactionalId: id.name,
     acks: -1,

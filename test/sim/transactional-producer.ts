@@ -3,9 +3,9 @@
  * stops in the middle of a transaction, as if it had crashed. A timeout or another producer with the same id can fence it. If a
  * request gets no response, the producer repeats the request or gives up the transaction.
  */
-import type { Client } from './actor.ts';
+import type { Client } from './client.ts';
 import type { PartitionModel, SentRecord } from './partition-model.ts';
-import type { Target } from './producer.ts';
+import { modelOf, type Target } from './cluster-model.ts';
 import type { Ending } from './transaction-log.ts';
 import { type Attempt, type Identity, tokenOf, type TransactionalId, type TransactionModel } from './transaction-model.ts';
 import {
@@ -275,10 +275,4 @@ export class TransactionalProducer {
     }
     demand(outcome !== 'done', () => `${name}: transaction ${attempt.number} continues although its producer is fenced`);
   }
-}
-
-function modelOf({ topic, index }: Target): PartitionModel {
-  const model = topic.partitions[index];
-  if (model === undefined) throw new Error(`no model of ${topic.name}-${index}`);
-  return model;
 }

@@ -2,24 +2,36 @@
  * Checks the metadata logs of all running nodes after every step:
  * - Each epoch has at most one active controller.
  * - All nodes have the same bytes below their high watermarks, and these bytes never change.
- * - No image is ahead of its node's high watermark.
+ * - No image is ahead of its node's high watermark, and the only voter commits only what it has synced.
  */
 import type { Metadata } from '../../src/host/metadata/controller.ts';
 import { differenceRecords } from '../../src/machine/metadata/image-difference.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { batchesOf, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
+import type { Checker, Observed } from './checker.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-export class MetadataAuditor {
+export class MetadataChecker implements Checker {
   /** The committed batches by base offset. */
   readonly batches = new Map<number, RecordBatch>();
   /** The active controller of each epoch. */
   readonly leaders = new Map<number, number>();
   private readonly comparedTo = new WeakMap<Metadata, number>();
 
-  check(metadata: Metadata): void {
+  private readonly world: Observed;
+
+  constructor(world: Observed) {
+    this.world = world;
+  }
+
+  afterStep(): void {
+    for (const { broker, isFailing } of this.world.nodes)
+      if (broker !== undefined && !isFailing) this.check(broker.services.controller);
+  }
+
+  private check(metadata: Metadata): void {
     const { nodeId, leaderEpoch, log, appliedOffset } = metadata;
     if (metadata.isClosed) return;
     if (metadata.isActive) {
@@ -34,6 +46,8 @@ export class MetadataAuditor {
     );
     const from = Math.max(this.comparedTo.get(metadata) ?? 0, log.logStartOffset);
     if (from >= highWatermark) return;
+    const isSynced = !this.world.isSingle || highWatermark <= log.recoveryPoint;
+    demand(isSynced, () => `metadata up to ${highWatermark} is committed, and synced up to ${log.recoveryPoint}`);
     // Undefined for records from before a restart. `checkWhole` reads them.
     const read = log.readQueued(from, READ_BYTES);
     this.comparedTo.set(metadata, Math.min(read?.nextOffset ?? highWatermark, highWatermark));

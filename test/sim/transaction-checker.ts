@@ -1,14 +1,16 @@
 /**
- * Checks transactions in a cluster. Reads the committed batches of all partitions, and compares the outcome of each transaction
+ * Checks transactions. Reads the committed batches of all partitions, and compares the outcome of each transaction
  * between its partitions, with the log of its coordinator, and with the responses to clients.
  */
 import { isPrepared, type Transaction } from '../../src/machine/transaction/transaction.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import { TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
-import { batchesBetween, committedIn, type Span, Spans, statesOf } from './transaction-log.ts';
+import { abortedIn, batchesBetween, committedIn, firstUnstable, type Span, Spans, spansOf, statesOf } from './transaction-log.ts';
 import { isSame, numberIn, type TransactionModel } from './transaction-model.ts';
 import { demand } from './violation.ts';
+import type { Checker } from './checker.ts';
+import type { SimulatedWorld } from './world.ts';
 
 interface Committed {
   readonly name: string;
@@ -18,6 +20,8 @@ interface Committed {
   readonly spans: Spans;
   /** The id of the leader after the last leader change. */
   leader: number;
+  /** The last stable offset on a single broker, which no restart lowers. */
+  stable: number;
 }
 
 interface Completed {
@@ -37,7 +41,8 @@ interface NewBatch {
   readonly batch: RecordBatch;
 }
 
-export class ClusterTransactionWatcher {
+export class TransactionChecker implements Checker {
+  private readonly world: SimulatedWorld;
   private readonly transactions: TransactionModel;
   private readonly partitions = new Map<string, Committed>();
   private readonly seen = new WeakMap<Partition, Seen>();
@@ -49,18 +54,15 @@ export class ClusterTransactionWatcher {
   private readonly wanted = new Map<string, number>();
   /** The completed transactions of each partition. */
   private readonly ended = new Map<string, Set<number>>();
-  /** The number of transactions whose partitions had different leaders. */
-  spread = 0;
 
-  constructor(transactions: TransactionModel) {
+  constructor(world: SimulatedWorld, transactions: TransactionModel) {
+    this.world = world;
     this.transactions = transactions;
   }
 
-  /** Called after every step with all replicas on running brokers. */
-  check(replicas: Iterable<Partition>): void {
+  afterStep(): void {
     const newBatches: NewBatch[] = [];
-    for (const replica of replicas) {
-      if (replica.failure !== 0) continue;
+    for (const { partition: replica } of this.world.replicas()) {
       const { log } = replica;
       const { highWatermark, lastStableOffset } = log;
       const seen = this.seen.get(replica);
@@ -72,10 +74,12 @@ export class ClusterTransactionWatcher {
         lastStableOffset <= open,
         () => `${partition.name}: a transaction is open from ${open}, and the last stable offset is ${lastStableOffset}`,
       );
+      const before = replica.isLeader && seen?.leaderEpoch === replica.leaderEpoch ? seen.lastStableOffset : partition.stable;
       demand(
-        !replica.isLeader || seen?.leaderEpoch !== replica.leaderEpoch || lastStableOffset >= seen.lastStableOffset,
-        () => `${partition.name}: the last stable offset falls from ${seen?.lastStableOffset} to ${lastStableOffset}`,
+        lastStableOffset >= before,
+        () => `${partition.name}: the last stable offset falls from ${before} to ${lastStableOffset}`,
       );
+      if (this.world.isSingle) partition.stable = lastStableOffset;
       partition.leader = replica.leaderId;
       if (highWatermark <= partition.end) continue;
       for (const batch of batchesBetween(log, partition.end, highWatermark)) newBatches.push({ partition, batch });
@@ -93,7 +97,7 @@ export class ClusterTransactionWatcher {
   }
 
   private committedIn({ name, topic }: Partition): Committed {
-    const known = this.partitions.get(name) ?? { name, topic, end: 0, spans: new Spans(), leader: -1 };
+    const known = this.partitions.get(name) ?? { name, topic, end: 0, spans: new Spans(), leader: -1, stable: 0 };
     this.partitions.set(name, known);
     return known;
   }
@@ -108,7 +112,8 @@ export class ClusterTransactionWatcher {
         const { producerId, producerEpoch, state } = transaction;
         this.decided.add(`${producerId} ${producerEpoch} ${state === 'PrepareCommit' ? 'Commit' : 'Abort'}`);
         for (const mark of marksOf(transaction)) add(this.wanted, mark);
-        if (new Set(namesIn(transaction).map((name) => this.partitions.get(name)?.leader)).size > 1) this.spread++;
+        if (new Set(namesIn(transaction).map((name) => this.partitions.get(name)?.leader)).size > 1)
+          this.world.count('transaction with several leaders');
       }
       if (before === undefined || !isPrepared(before)) return [];
       return [{ id, wanted: marksOf(before).map((mark) => [mark, this.wanted.get(mark) ?? 0] as const) }];
@@ -128,6 +133,11 @@ export class ClusterTransactionWatcher {
       () => `${name} at ${batch.baseOffset}: the marker ${decision} has come before the decision`,
     );
     this.see(name, span, ending);
+    this.world.count(ending);
+    const refuses = ({ name: other, log }: Partition): boolean =>
+      log.config.maxMessageBytes === 0 &&
+      (this.wanted.get(markOf(batch, other)) ?? 0) > (this.marked.get(markOf(batch, other)) ?? 0);
+    if (this.world.replicas().some((one) => refuses(one.partition))) this.world.count('marker beside a refused one');
   }
 
   private see(name: string, span: Span, ending: 'Commit' | 'Abort'): void {
@@ -150,15 +160,27 @@ export class ClusterTransactionWatcher {
     demand(lost === undefined, () => `${where}: ${lost?.slice(0, 30)} of the committed transaction ${number} is lost`);
   }
 
-  /** Returns the highest high watermark of a partition so far, or 0 if it has none. */
-  endOf(name: string): number {
-    return this.partitions.get(name)?.end ?? 0;
+  /** Compares the files of each replica with its state in memory. */
+  thoroughly(): void {
+    for (const { node, partition } of this.world.replicas()) {
+      const { log, name, highWatermark, truncating } = partition;
+      if (node.state !== 'up' || truncating !== undefined) continue;
+      const spans = spansOf(log, highWatermark);
+      const unstable = Math.min(highWatermark, firstUnstable(spans));
+      const where = `${name} on node ${node.id}`;
+      demand(
+        log.lastStableOffset === unstable,
+        () => `${where}: the last stable offset is ${log.lastStableOffset}, in the files ${unstable}`,
+      );
+      const aborted = log.abortedTransactions(0, highWatermark).filter(({ lastOffset }) => lastOffset < highWatermark);
+      const found = JSON.stringify(aborted.map((one) => [one.producerId, one.firstOffset, one.lastOffset, one.lastStableOffset]));
+      const wanted = JSON.stringify(abortedIn(spans));
+      demand(found === wanted, () => `${where}: the transaction index has ${found}, but the log has ${wanted}`);
+    }
   }
 
-  /**
-   * Called at the end. Checks that no transaction is open, and that `read_committed` consumers have read all committed records.
-   */
-  checkEnd(read: ReadonlyMap<string, readonly string[]>): void {
+  /** Checks that no transaction is open, and that a `read_committed` consumer has received these values, by partition. */
+  checkRead(read: ReadonlyMap<string, readonly string[]>): void {
     for (const { name, topic, spans } of this.partitions.values()) {
       if (topic === TRANSACTION_TOPIC) continue;
       for (const { acknowledged, places, number } of this.transactions.attempts) {

@@ -1,0 +1,72 @@
+/** A workload: producers and consumers of every version, beside an administrator and consumer groups. */
+import { administrate, createTopic, moveLeaders } from './admin.ts';
+import { Client } from './client.ts';
+import { targetsOf } from './cluster-model.ts';
+import { fetchAlong, fetchToEnd } from './fetcher.ts';
+import { type Settings, WITH_BROKERS } from './layouts.ts';
+import { Groups } from './member.ts';
+import { finish, restartOne, underFaults } from './operator.ts';
+import { produceIdempotently, producePlainly } from './producer.ts';
+import { prepareProgress } from './progress.ts';
+import type { SeededRandom } from './seeded-random.ts';
+import { SimulatedWorld, type Workload } from './world.ts';
+
+export const RECORDS: Workload = {
+  layouts: WITH_BROKERS,
+  events: [
+    'record acknowledged',
+    'large batch',
+    'records deleted',
+    'partition added',
+    'reassigned',
+    'leader moved',
+    'generation',
+  ],
+  run(plan, random) {
+    const world = new SimulatedWorld({ ...plan, doClocksDiffer: plan.layout !== 'single broker' });
+    return world.run(() => scenario(world, random));
+  },
+};
+
+export function topicConfigs({ plan }: SimulatedWorld, random: SeededRandom): Settings {
+  return {
+    ...(random.oneIn(3) && { 'flush.ms': `${random.between(1, 500)}` }),
+    ...(random.oneIn(2) && plan.like === undefined && { 'internal.segment.bytes': `${random.pick([8000, 20_000])}` }),
+    ...(random.oneIn(3) && { 'index.interval.bytes': `${random.pick([0, 100, 1000])}` }),
+  };
+}
+
+async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<void> {
+  await prepareProgress(world);
+  const client = (name: string): Client => new Client(world, name);
+  const admin = client('admin');
+  const mayBeLarge = random.oneIn(6);
+  const recompressing = !mayBeLarge && random.oneIn(4) && { 'compression.type': random.pick(['gzip', 'lz4', 'uncompressed']) };
+  const topics = [
+    await createTopic(admin, 'synced', random.between(1, 2), { ...topicConfigs(world, random), 'flush.messages': '1' }),
+    await createTopic(admin, 'plain', random.between(1, 2), { ...topicConfigs(world, random), ...recompressing }),
+  ];
+  const targets = targetsOf(topics);
+  const work = [
+    producePlainly(client('all'), targets, -1, random.between(3, 25), mayBeLarge),
+    produceIdempotently(client('once'), random.pick(targets), random.between(5, 40), mayBeLarge),
+  ];
+  if (random.oneIn(2)) work.push(produceIdempotently(client('once-too'), random.pick(targets), random.between(5, 40)));
+  if (random.oneIn(2)) work.push(producePlainly(client('one'), targets, 1, random.between(3, 25), mayBeLarge));
+  if (random.oneIn(2)) work.push(producePlainly(client('none'), targets, 0, random.between(3, 10), mayBeLarge));
+  const groups = random.oneIn(2) ? new Groups(world, targets) : undefined;
+  await underFaults(world, random, [...work, ...(groups?.start(random) ?? [])], (isOver) => [
+    fetchAlong(client('reader'), targets, isOver),
+    fetchAlong(client('reader-too'), [random.pick(targets)], isOver),
+    ...(random.oneIn(3) ? [] : [administrate(admin, topics, isOver)]),
+    ...(groups === undefined ? [] : [moveLeaders(client('mover'), [], isOver)]),
+  ]);
+  await groups?.checkAll();
+  await restartOne(world, random);
+  await groups?.checkAll();
+  await fetchToEnd(client('last'), targets);
+  // Long enough for every scheduled job to run, including retention.
+  if (world.isSingle && random.oneIn(4)) await world.scheduler.sleep(40_000);
+  if (targets.some(({ topic, index }) => topic.partitions[index]?.acknowledged)) world.count('record acknowledged');
+  await finish(world);
+}

@@ -1,0 +1,212 @@
+/**
+ * Checks the logs of all replicas after every step:
+ * - The offsets of a log are in order, and a single broker shows no record that it had to sync and has not.
+ * - Each leader epoch has at most one leader, whose high watermark never decreases.
+ * - All replicas have the same batches below the high watermark, at the same offsets, and these batches never change.
+ * - The leader of the newest epoch has all of these batches.
+ * - An intact replica never loses one of them.
+ */
+import { getOrAdd } from '../../src/basics/map-entries.ts';
+import { checkInvariants } from '../../src/log/invariants.ts';
+import type { Log } from '../../src/log/log.ts';
+import type { Partition } from '../../src/partition/partition.ts';
+import { batchesOf } from '../../src/wire/record-batch.ts';
+import { demand } from './violation.ts';
+import type { Checker, Replica, Observed } from './checker.ts';
+
+interface Committed {
+  /** The committed batches by base offset. `is` identifies the content of a batch. */
+  readonly batches: Map<number, { readonly lastOffset: number; readonly is: string }>;
+  /** The leader's node id in each leader epoch. */
+  readonly leaders: Map<number, number>;
+  newestEpoch: number;
+  /** True if another replica has committed batches since the newest leader was last checked. */
+  isInDoubt: boolean;
+  /** The highest log start offset of any replica. Records before it have been deleted. */
+  startOffset: number;
+}
+
+interface Seen {
+  readonly highWatermark: number;
+  /** -1 for a follower. */
+  readonly leaderEpoch: number;
+  /** The place in the log up to which this replica has been compared. */
+  readonly compared: Place;
+  /** The replica has had all committed batches below this offset. */
+  readonly heldTo: number;
+  readonly known: Committed;
+}
+
+interface Place {
+  readonly offset: number;
+  readonly path: string;
+  readonly position: number;
+}
+
+const BEGINNING: Place = { offset: 0, path: '', position: 0 };
+
+export class ReplicaChecker implements Checker {
+  private readonly world: Observed;
+  /** By topic id and index. */
+  private readonly committed = new Map<string, Committed>();
+  private seen = new WeakMap<Partition, Seen>();
+
+  constructor(world: Observed) {
+    this.world = world;
+  }
+
+  afterStep(): void {
+    for (const replica of this.world.replicas()) {
+      if (replica.node.state === 'up') this.checkOffsets(replica);
+      this.follow(replica);
+    }
+  }
+
+  thoroughly(): void {
+    for (const { broker, state, isFailing } of this.world.nodes) {
+      const directories = state === 'up' && !isFailing ? broker?.services.logDirectories : undefined;
+      for (const directory of directories ?? []) for (const log of directory.logs()) checkInvariants(log);
+    }
+  }
+
+  /** Forgets what was committed. */
+  onLoss(): void {
+    this.committed.clear();
+    this.seen = new WeakMap();
+  }
+
+  atEnd(): void {
+    for (const replica of this.world.replicas()) this.look(replica);
+  }
+
+  /** Describes the first committed batch that the replica lacks. */
+  missingIn(partition: Partition): string | undefined {
+    const { batches, startOffset } = this.knownOf(partition);
+    const fromOffset = Math.max(startOffset, firstUncompacted(partition.log));
+    const has = new Map([...batchesIn(partition.log, BEGINNING)].map(({ baseOffset, is }) => [baseOffset, is]));
+    const missing = [...batches].find(
+      ([baseOffset, { lastOffset, is }]) => lastOffset >= fromOffset && has.get(baseOffset) !== is,
+    );
+    return missing && `the committed batch at ${missing[0]} to ${missing[1].lastOffset} (${missing[1].is})`;
+  }
+
+  private checkOffsets(replica: Replica): void {
+    const { log } = replica.partition;
+    const { logStartOffset, lastStableOffset, highWatermark, writtenOffset, logEndOffset, recoveryPoint } = log;
+    const isOrdered = logStartOffset <= lastStableOffset && lastStableOffset <= highWatermark && highWatermark <= writtenOffset;
+    const offsets = () => ({ logStartOffset, lastStableOffset, highWatermark, writtenOffset, logEndOffset, recoveryPoint });
+    demand(
+      (isOrdered && writtenOffset <= logEndOffset && recoveryPoint <= logEndOffset) || replica.partition.truncating !== undefined,
+      () => `${placeOf(replica)}: the offsets are not in order: ${JSON.stringify(offsets())}`,
+    );
+    const before = this.seen.get(replica.partition)?.highWatermark ?? highWatermark;
+    demand(
+      !replica.partition.isLeader || log.config.flushMessages !== 1 || highWatermark <= Math.max(recoveryPoint, before),
+      () => `${placeOf(replica)}: offsets up to ${highWatermark} are shown, and synced up to ${recoveryPoint}`,
+    );
+  }
+
+  /** Reads a log only if its high watermark or its leader has changed. */
+  private follow(replica: Replica): void {
+    const { partition } = replica;
+    const { highWatermark, logEndOffset } = partition.log;
+    const leaderEpoch = partition.isLeader ? partition.leaderEpoch : -1;
+    const seen = this.seen.get(partition);
+    demand(
+      seen === undefined || logEndOffset >= seen.heldTo || seen.known.startOffset >= seen.heldTo,
+      () => `${placeOf(replica)} had the committed records up to ${seen?.heldTo}, and ends at ${logEndOffset}`,
+    );
+    const isInDoubt = seen?.known.isInDoubt === true && leaderEpoch === seen.known.newestEpoch;
+    const isSameRole = seen?.leaderEpoch === leaderEpoch && !isInDoubt;
+    if (isSameRole && seen.highWatermark === highWatermark) return;
+    demand(
+      !isSameRole || leaderEpoch < 0 || highWatermark > seen.highWatermark,
+      () => `${placeOf(replica)}: the high watermark falls from ${seen?.highWatermark} to ${highWatermark}`,
+    );
+    const isLonger = isSameRole && highWatermark > seen.highWatermark;
+    const { compared, heldTo } = isLonger ? this.compare(replica, seen.compared) : this.look(replica);
+    const known = this.knownOf(partition);
+    this.seen.set(partition, { highWatermark, leaderEpoch, compared, heldTo: Math.max(heldTo, seen?.heldTo ?? 0), known });
+  }
+
+  /** Compares a replica with the known batches, beginning at its log start offset. */
+  private look(replica: Replica): Pick<Seen, 'compared' | 'heldTo'> {
+    const { node, partition } = replica;
+    const known = this.knownOf(partition);
+    const { leaderEpoch, isLeader } = partition;
+    const result = this.compare(replica, BEGINNING);
+    if (!isLeader) return result;
+    const other = getOrAdd(known.leaders, leaderEpoch, () => node.id);
+    demand(other === node.id, () => `${placeOf(replica)} leads at epoch ${leaderEpoch}, and so does node ${other}`);
+    if (leaderEpoch < known.newestEpoch) return result;
+    known.newestEpoch = leaderEpoch;
+    known.isInDoubt = false;
+    const missing = this.missingIn(partition);
+    demand(missing === undefined, () => `${placeOf(replica)} leads at epoch ${leaderEpoch}, and has lost ${missing}`);
+    return result;
+  }
+
+  /** Compares the committed batches after `from` with the same batches on other replicas. */
+  private compare(replica: Replica, from: Place): Pick<Seen, 'compared' | 'heldTo'> {
+    const { highWatermark, log, isLeader, leaderEpoch } = replica.partition;
+    const known = this.knownOf(replica.partition);
+    known.startOffset = Math.max(known.startOffset, log.logStartOffset);
+    const result = { compared: from, heldTo: 0 };
+    for (const { baseOffset, lastOffset, is, next } of batchesIn(log, from)) {
+      const there = known.batches.get(baseOffset);
+      // A replica may not know yet that a batch is committed.
+      if (lastOffset >= highWatermark && there?.is !== is) break;
+      demand(
+        there === undefined || there.is === is,
+        () => `${placeOf(replica)}: committed at ${baseOffset} is ${is}, and was ${there?.is}`,
+      );
+      if (there === undefined) {
+        known.batches.set(baseOffset, { lastOffset, is });
+        known.isInDoubt ||= !isLeader || leaderEpoch < known.newestEpoch;
+      }
+      result.heldTo = lastOffset + 1;
+      if (lastOffset < highWatermark) result.compared = next;
+    }
+    return result;
+  }
+
+  private knownOf({ topicId, index }: Partition): Committed {
+    const fresh = (): Committed => ({
+      batches: new Map(),
+      leaders: new Map(),
+      newestEpoch: -1,
+      isInDoubt: false,
+      startOffset: 0,
+    });
+    return getOrAdd(this.committed, `${topicId}-${index}`, fresh);
+  }
+}
+
+const placeOf = ({ node, partition }: Replica): string => `${partition.name} on node ${node.id}`;
+
+/** The cleaner may change all segments but the last one. */
+const firstUncompacted = (log: Log): number =>
+  log.config.cleanupPolicy.includes('compact') ? ([...log.segmentList()].at(-1)?.baseOffset ?? 0) : 0;
+
+function* batchesIn(log: Log, from: Place) {
+  const firstOffset = firstUncompacted(log);
+  for (const segment of log.segmentList()) {
+    const { path } = segment;
+    if (segment.baseOffset < firstOffset || (from.path !== '' && segment.baseOffset < from.offset && path !== from.path))
+      continue;
+    if (log.writtenOffset <= segment.baseOffset) return;
+    const file = segment.handles.file(path);
+    const start = path === from.path ? from.position : 0;
+    const bytes = Buffer.alloc(file.size() - start);
+    file.read(bytes, start);
+    let position = start;
+    for (const batch of batchesOf(bytes)) {
+      const { baseOffset, lastOffset } = batch;
+      position += batch.sizeInBytes;
+      if (lastOffset < log.logStartOffset) continue;
+      if (baseOffset >= log.writtenOffset) return;
+      const is = `epoch ${batch.partitionLeaderEpoch}, checksum ${batch.crc}`;
+      yield { baseOffset, lastOffset, is, next: { offset: lastOffset + 1, path, position } };
+    }
+  }
+}

@@ -1,0 +1,134 @@
+/** One or more nodes with their disks and their network, in one process. A seed determines everything that happens. */
+import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { asError } from '../../src/basics/thrown.ts';
+import type { MetadataImage } from '../../src/machine/metadata/image.ts';
+import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
+import type { Checker, Replica } from './checker.ts';
+import { ClusterModel } from './cluster-model.ts';
+import { type ClientEndpoint, Environment, type Plan } from './environment.ts';
+import { idsOf, type Layout } from './layouts.ts';
+import { MetadataChecker } from './metadata-checker.ts';
+import { ModelChecker } from './model-checker.ts';
+import { ReplicaChecker } from './replica-checker.ts';
+import type { SeededRandom } from './seeded-random.ts';
+import { type Harm, SimulatedNode } from './simulated-node.ts';
+import { Tolerance } from './tolerance.ts';
+import { demand, Violation } from './violation.ts';
+
+export interface Workload {
+  readonly layouts: readonly Layout[];
+  /** Events that some seeds have to reach, or the workload would test nothing. */
+  readonly events: readonly string[];
+  /** Adapts the plan, and runs a world with it. */
+  run(plan: Plan, random: SeededRandom): Promise<SimulatedWorld>;
+}
+
+const MAX_STEPS = 600_000;
+const MAX_MS = 3_600_000;
+const THOROUGH_EVERY_STEPS = 500;
+
+export class SimulatedWorld extends Environment {
+  readonly controllers: readonly SimulatedNode[];
+  readonly brokers: readonly SimulatedNode[];
+  /** Every node once, the controllers first. */
+  readonly nodes: readonly SimulatedNode[];
+  /** The processes in which Blumfeld's own client runs. */
+  readonly processes: ClientEndpoint[] = [];
+  readonly model = new ClusterModel();
+  readonly tolerance = new Tolerance(this);
+  readonly metadataChecker = new MetadataChecker(this);
+  readonly replicaChecker = new ReplicaChecker(this);
+  readonly checkers: Checker[] = [this.metadataChecker, this.replicaChecker, new ModelChecker(this)];
+  /** The number of faults that may have lost acknowledged records. */
+  losses = 0;
+  private readonly newestVersions: ReadonlyMap<number, number> | undefined;
+
+  constructor(plan: Plan) {
+    super(plan);
+    const { controllers, brokers } = idsOf(plan.layout);
+    const hooks = {
+      onReady: (node: SimulatedNode) => this.check((checker) => checker.onReady?.(node)),
+      onHarm: (node: SimulatedNode, harm: Harm) => {
+        if (!this.tolerance.note(node, harm)) return;
+        this.losses++;
+        this.check((checker) => checker.onLoss?.());
+      },
+    };
+    this.nodes = [...new Set([...controllers, ...brokers])].map((id) => new SimulatedNode(this, id, hooks));
+    this.controllers = this.nodes.filter(({ id }) => controllers.includes(id));
+    this.brokers = this.nodes.filter(({ id }) => brokers.includes(id));
+    const apis = plan.like === undefined ? undefined : olderReleaseOf(plan.like).advertisedApis;
+    this.newestVersions = apis && new Map(apis.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
+  }
+
+  /** The version, or the newest one of an older release. */
+  atMost(api: ApiName, version: number): number {
+    return Math.min(version, this.newestVersions?.get(APIS[api].key) ?? version);
+  }
+
+  /** The newest image of any node. Undefined while no controller runs. */
+  get image(): MetadataImage | undefined {
+    if (this.controllers.every(({ broker }) => broker === undefined)) return undefined;
+    const images = this.nodes.flatMap(({ broker }) => broker?.services.image ?? []);
+    return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest));
+  }
+
+  /** The replicas with a log on all running brokers. */
+  replicas(): Replica[] {
+    const replicas: Replica[] = [];
+    for (const node of this.brokers) {
+      if (node.broker === undefined || node.isFailing) continue;
+      for (const partition of node.broker.services.partitions.all())
+        if (partition.failure === 0) replicas.push({ node, partition });
+    }
+    return replicas;
+  }
+
+  /** True if all nodes run, and every partition has a leader and all of its replicas in the ISR. */
+  get isWhole(): boolean {
+    const { image } = this;
+    if (image === undefined || this.nodes.some(({ state }) => state !== 'up')) return false;
+    if (this.brokers.some(({ id }) => image.brokers.get(id)?.fenced !== false)) return false;
+    for (const topic of image.topicsByName.values())
+      for (const { isr, replicas, leader } of topic.partitions.values())
+        if (isr.length < replicas.length || leader < 0) return false;
+    return true;
+  }
+
+  check(run: (checker: Checker) => void): void {
+    const wasChecking = this.isChecking;
+    this.isChecking = true;
+    try {
+      for (const checker of this.checkers) run(checker);
+    } finally {
+      this.isChecking = wasChecking;
+    }
+  }
+
+  /** Starts all nodes, and runs the scenario. Rejects with a Violation that contains the seed and the end of the trace. */
+  async run(scenario: () => Promise<void>): Promise<this> {
+    const { scheduler, plan } = this;
+    // In a real node, an unhandled rejection would end the process.
+    const uncaught = (error: unknown): void => this.fail(error);
+    process.on('unhandledRejection', uncaught);
+    let isOver = false;
+    try {
+      for (const node of this.nodes) node.start();
+      void this.supervise(scenario()).finally(() => void (isOver = true));
+      for (let steps = 1; !isOver && this.failure === undefined; steps++) {
+        const isMore = await scheduler.step();
+        this.check((checker) => checker.afterStep?.());
+        if (steps % THOROUGH_EVERY_STEPS === 0) this.check((checker) => checker.thoroughly?.());
+        demand(isMore || isOver, () => 'deadlock: no events are left, but the scenario has not ended');
+        demand(steps < MAX_STEPS && scheduler.nowMs < MAX_MS, () => 'the scenario does not end');
+      }
+      if (this.failure !== undefined) throw asError(this.failure);
+      return this;
+    } catch (error) {
+      const why = error instanceof Violation ? error.message : ((error as Error).stack ?? String(error));
+      throw new Violation(`SEED=${plan.seed} fails: ${why}\n${JSON.stringify(plan)}\n${this.trace.last}`, { cause: error });
+    } finally {
+      process.off('unhandledRejection', uncaught);
+    }
+  }
+}
