@@ -84,6 +84,10 @@ export class Broker {
     return pid;
   }
 
+  get isRunning(): boolean {
+    return this.#running !== undefined && !this.hasCrashed;
+  }
+
   /** True if the process has ended although it was neither stopped nor killed. */
   get hasCrashed(): boolean {
     const process = this.#running?.process;
@@ -97,7 +101,7 @@ export class Broker {
     const begun = performance.now();
     const started = this.#launch();
     this.#running = started;
-    const isOver = (isReady: boolean): boolean => isReady || started.process.exitCode !== null;
+    const isOver = (isReady: boolean): boolean => isReady || started.process.exitCode !== null || this.#running !== started;
     if (await lastAnswer(() => answers({ host, port }), isOver, patienceMs)) {
       this.startMs = performance.now() - begun;
       return this;
@@ -146,13 +150,15 @@ export async function startBlumfeld(
   const place = typeof at === 'string' ? { dataDirs: [join(at, 'data')], port: await freePort() } : at;
   const where = typeof at === 'string' ? ['--port', String(place.port), '--data-dir', place.dataDirs.join()] : [at.properties];
   const args = ['start', ...where, ...overrides.flatMap((one) => ['--override', one])];
-  return new Broker('Blumfeld', place, () => {
-    // Clears this variable, which names a file with additional CA certificates. No broker here needs them, and Node.js 20 takes
-    // 30 ms to parse the file.
-    const { process: child, ended } = runCommand(args, { NODE_EXTRA_CA_CERTS: '', ...environment });
-    if (isShown()) child.stderr?.pipe(process.stderr);
-    return { process: child, ended: ended.then(({ stderr }) => stderr) };
-  }).start();
+  return new Broker('Blumfeld', place, () => runBlumfeld(args, environment)).start();
+}
+
+export function runBlumfeld(args: readonly string[], environment: Readonly<Record<string, string>> = {}): Started {
+  // Clears this variable, which names a file with additional CA certificates. No broker here needs them, and Node.js 20 takes
+  // 30 ms to parse the file.
+  const { process: child, ended } = runCommand(args, { NODE_EXTRA_CA_CERTS: '', ...environment });
+  if (isShown()) child.stderr?.pipe(process.stderr);
+  return { process: child, ended: ended.then(({ stderr }) => stderr) };
 }
 
 export interface KafkaOptions {
@@ -174,7 +180,7 @@ export async function startApacheKafka(at: Directory | string, jars: string, opt
   return apacheKafka(directory, jars, options).start();
 }
 
-/** Formats the data directories if necessary, but does not start the broker. */
+/** Returns a broker of Apache Kafka that has not started yet. Its data directories must be formatted. */
 export function apacheKafka(directory: Directory, jars: string, options: KafkaOptions = {}): Broker {
   const { folder, properties } = directory;
   const flags = [...(options.isServer === true ? serverFlagsFor(jars) : flagsFor(jars)), ...(options.flags ?? [])];

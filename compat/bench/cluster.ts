@@ -9,7 +9,7 @@ import { temporaryFolder } from '../temporary-folder.ts';
 import { pause } from '../until.ts';
 import { BOTH, remove } from './brokers.ts';
 import { type Figures, franzGo, javaProduce } from './clients.ts';
-import { ClusterNodes, type CommandCluster, startByCommand } from './cluster-nodes.ts';
+import { MeasuredCluster, type NewCluster, startByCommand } from './measured-cluster.ts';
 import { failover } from './failover.ts';
 import { Journal, watchOthers } from './journal.ts';
 import { withMemoryAtHand } from './memory.ts';
@@ -31,14 +31,14 @@ const [jars = '', tools = '', franzGoPath = ''] = process.argv.slice(2);
 const installed = { tools, franzGo: franzGoPath, librdkafka: '' };
 const journal = new Journal('cluster');
 const folder = temporaryFolder('bench');
-const clusters: ClusterNodes[] = [];
+const clusters: MeasuredCluster[] = [];
 let nameCount = 0;
 
 const newName = (prefix: string): string => `${prefix}-${++nameCount}`;
 
 /** Runs a load. Adds the CPU time of all nodes for each gigabyte of records to its figures. */
 async function withCost(
-  cluster: ClusterNodes,
+  cluster: MeasuredCluster,
   run: () => Promise<Figures>,
   figuresOf: (figures: Figures) => Measured['figures'],
 ): Promise<Measured> {
@@ -49,7 +49,7 @@ async function withCost(
   return { figures: { ...figuresOf(figures), 'CPU, s/GB': cpu }, othersShare: others() };
 }
 
-async function onNewTopic<T>({ address }: ClusterNodes, run: (topic: string) => Promise<T>): Promise<T> {
+async function onNewTopic<T>({ bootstrap: address }: MeasuredCluster, run: (topic: string) => Promise<T>): Promise<T> {
   const topic = newName('load');
   await franzGo(installed, address, 'create', { topic, partitions: PARTITIONS, replicas: 3 });
   try {
@@ -61,33 +61,33 @@ async function onNewTopic<T>({ address }: ClusterNodes, run: (topic: string) => 
 
 const rateOf = ({ rate = Number.NaN }: Figures): Measured['figures'] => ({ [RATE]: rate });
 
-const goWrites = (cluster: ClusterNodes): Promise<Measured> =>
+const goWrites = (cluster: MeasuredCluster): Promise<Measured> =>
   onNewTopic(cluster, (topic) =>
-    withCost(cluster, () => franzGo(installed, cluster.address, 'produce', { topic, size: SIZE, seconds }), rateOf),
+    withCost(cluster, () => franzGo(installed, cluster.bootstrap, 'produce', { topic, size: SIZE, seconds }), rateOf),
   );
 
-const javaWrites = (cluster: ClusterNodes): Promise<Measured> =>
+const javaWrites = (cluster: MeasuredCluster): Promise<Measured> =>
   onNewTopic(cluster, (topic) =>
-    withCost(cluster, () => javaProduce(installed, cluster.address, topic, SIZE, JAVA_RECORDS), rateOf),
+    withCost(cluster, () => javaProduce(installed, cluster.bootstrap, topic, SIZE, JAVA_RECORDS), rateOf),
   );
 
 /** Writes at half the maximum rate of the slower cluster. */
-function pacedWrites(cluster: ClusterNodes): Promise<Measured> {
+function pacedWrites(cluster: MeasuredCluster): Promise<Measured> {
   const rates = journal.valuesOf(GO_WRITES, RATE).map((values) => Math.max(...values));
   const pace = rates.length === 0 ? 10_000 : Math.ceil(Math.min(...rates) / 2);
   return onNewTopic(cluster, (topic) =>
     withCost(
       cluster,
-      () => franzGo(installed, cluster.address, 'paced', { topic, size: SIZE, seconds, pace }),
+      () => franzGo(installed, cluster.bootstrap, 'paced', { topic, size: SIZE, seconds, pace }),
       ({ p50 = Number.NaN, p99 = Number.NaN }) => ({ 'p50, ms': p50, 'p99, ms': p99 }),
     ),
   );
 }
 
 /** Adds a third replica to a partition with a long log, and measures how fast the new replica catches up. */
-async function catchUp(cluster: ClusterNodes): Promise<Measured> {
+async function catchUp(cluster: MeasuredCluster): Promise<Measured> {
   const topic = newName('catch-up');
-  const { address } = cluster;
+  const { bootstrap: address } = cluster;
   const records = CAUGHT_UP_RECORDS;
   await franzGo(installed, address, 'assigned', { topic, brokers: '1,2' });
   const run = async (): Promise<Measured> => {
@@ -105,18 +105,18 @@ async function catchUp(cluster: ClusterNodes): Promise<Measured> {
   }
 }
 
-const fails = async (cluster: ClusterNodes): Promise<Measured> => ({
+const fails = async (cluster: MeasuredCluster): Promise<Measured> => ({
   figures: {
     'from the fencing record to the next acknowledged write, ms': await failover(installed, cluster, newName('failover')),
   },
 });
 
 /** Starts a cluster, and sends loads that are not measured, because the runtimes of both brokers compile code at first. */
-async function startWarm(name: BrokerName): Promise<ClusterNodes> {
-  const cluster = await ClusterNodes.prepare(name, jars, join(folder, newName('cluster')));
-  const { address } = cluster;
+async function startWarm(name: BrokerName): Promise<MeasuredCluster> {
+  const cluster = await new MeasuredCluster(name, jars, join(folder, newName('cluster'))).prepare();
+  const { bootstrap: address } = cluster;
   clusters.push(cluster);
-  await cluster.start();
+  await cluster.timedStart();
   await onNewTopic(cluster, async (topic) => {
     await franzGo(installed, address, 'produce', { topic, size: SIZE, seconds });
     await franzGo(installed, address, 'paced', { topic, size: SIZE, seconds: 2 * seconds, pace: 2000 });
@@ -124,9 +124,9 @@ async function startWarm(name: BrokerName): Promise<ClusterNodes> {
   return cluster;
 }
 
-const started = new Map<BrokerName, Promise<ClusterNodes>>();
+const started = new Map<BrokerName, Promise<MeasuredCluster>>();
 
-function clusterOf(name: BrokerName): Promise<ClusterNodes> {
+function clusterOf(name: BrokerName): Promise<MeasuredCluster> {
   const cluster = started.get(name) ?? startWarm(name);
   started.set(name, cluster);
   return cluster;
@@ -158,12 +158,12 @@ async function footprint(name: BrokerName): Promise<Measured> {
   }
 }
 
-async function startNodes(name: BrokerName, own: string): Promise<CommandCluster> {
-  const nodes = await ClusterNodes.prepare(name, jars, own, true);
+async function startNodes(name: BrokerName, own: string): Promise<NewCluster> {
+  const nodes = await new MeasuredCluster(name, jars, own, true).prepare();
   try {
     return {
-      address: nodes.address,
-      startMs: await nodes.start(),
+      address: nodes.bootstrap,
+      startMs: await nodes.timedStart(),
       cpuSeconds: () => nodes.cpuSeconds(),
       residentMb: () => nodes.residentMb(),
       stop: () => nodes.end(),
@@ -174,7 +174,7 @@ async function startNodes(name: BrokerName, own: string): Promise<CommandCluster
   }
 }
 
-async function measure(load: string, run: (cluster: ClusterNodes) => Promise<Measured>): Promise<void> {
+async function measure(load: string, run: (cluster: MeasuredCluster) => Promise<Measured>): Promise<void> {
   for (const round of ROUNDS)
     for (const name of inTurn(round, BOTH)) await journal.measure(load, name, async () => run(await clusterOf(name)));
 }

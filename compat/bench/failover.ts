@@ -11,7 +11,7 @@ import { readMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { type Figures, franzGo, type Installed } from './clients.ts';
-import type { ClusterNodes } from './cluster-nodes.ts';
+import type { MeasuredCluster } from './measured-cluster.ts';
 
 const FENCED = 1;
 
@@ -37,8 +37,8 @@ function fencedAtMs(folder: string, brokerId: number): number {
 }
 
 /** Kills the leader of a new partition while a client writes to the partition. Restarts the broker afterwards. */
-export async function failover(installed: Installed, cluster: ClusterNodes, topic: string): Promise<number> {
-  const { address } = cluster;
+export async function failover(installed: Installed, cluster: MeasuredCluster, topic: string): Promise<number> {
+  const { bootstrap: address } = cluster;
   await franzGo(installed, address, 'create', { topic, partitions: 1, replicas: 3 });
   const { leader = -1 } = await franzGo(installed, address, 'insync', { topic, replicas: 3, seconds: 60 });
   const load = spawn(installed.franzGo, [address, 'failover', `-topic=${topic}`, '-seconds=60'], {
@@ -53,7 +53,7 @@ export async function failover(installed: Installed, cluster: ClusterNodes, topi
   if (value === undefined) throw new Error(`${topic} has not taken records again`);
   const { until = Number.NaN } = JSON.parse(value) as Figures;
   const ms = until - fencedAtMs(cluster.controllerLog, leader);
-  await cluster.startNode(leader);
+  await cluster.start(leader);
   await franzGo(installed, address, 'insync', { topic, replicas: 3, seconds: 60 });
   return ms;
 }

@@ -8,16 +8,25 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
-import type { BrokerName } from '../brokers.ts';
+import { type BrokerName, THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { Nodes } from './nodes.ts';
+import { allOf, Nodes } from '../nodes.ts';
 import type { Known, RequestStep, Step, ToolStep } from './step.ts';
 import { STEPS } from './steps.ts';
 import { lastAnswer } from '../until.ts';
 import { jarsOf } from '../apache-kafka/java.ts';
 
 const PATIENCE_MS = 40_000;
+
+/** Short session timeouts, so that the controller soon detects that a broker was killed. */
+const SETTINGS = [
+  ...THREE_BROKERS,
+  'broker.session.timeout.ms=3000',
+  'broker.heartbeat.interval.ms=500',
+  'replica.lag.time.max.ms=4000',
+  'replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector',
+];
 
 interface Side {
   readonly nodes: Nodes;
@@ -31,7 +40,11 @@ const only = process.env['ONLY'];
 /** Runs all steps on one cluster. Returns the output of each step, in order. */
 async function play(kind: BrokerName, toolJars: string, brokerJars: string): Promise<string[][]> {
   const folder = temporaryFolder('cluster');
-  const nodes = await Nodes.start(kind, brokerJars, folder);
+  const nodes = await new Nodes(brokerJars, folder, {
+    ...allOf(kind),
+    startsInOrder: true,
+    settingsOf: ({ id }) => [...SETTINGS, `broker.rack=rack-${id}`],
+  }).open();
   const tools = startToolServer(toolJars);
   try {
     const side = { nodes, folder, tools, toolJars };
@@ -112,7 +125,7 @@ async function known({ nodes }: Side): Promise<Known> {
 /** Replaces the values that differ between any two clusters. */
 function masked(text: string, { nodes, folder }: Side, more: ToolStep['masks'] = []): string {
   let result = text.replaceAll(folder, 'FOLDER');
-  for (const [id, { port }] of nodes.directories) result = result.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), `PORT-${id}`);
+  for (const id of nodes.ids) result = result.replaceAll(new RegExp(`\\b${nodes.portOf(id)}\\b`, 'g'), `PORT-${id}`);
   for (const [pattern, instead] of [...MASKS, ...more]) result = result.replaceAll(pattern, instead);
   // Merges spaces, because the replacements change the width of columns.
   return result.replaceAll(/[ \t]+/g, ' ');

@@ -4,7 +4,7 @@ import { ERROR_NAMES, ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { java } from '../apache-kafka/java.ts';
-import type { Nodes } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
 import type { PlayedStep } from './step.ts';
 
 const TOPIC_CONFIG = 2;

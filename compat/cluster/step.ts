@@ -1,6 +1,6 @@
 /** The types of steps that run on a cluster. */
 import type { ApiName } from '../../src/wire/generated/apis.ts';
-import type { Nodes } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
 
 /**
  * Runs a tool. In its arguments, B1, B2 and B3 are replaced by the addresses of the brokers, C by the address of the controller,

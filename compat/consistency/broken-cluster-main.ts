@@ -13,7 +13,7 @@ import { anomaliesOf } from './checker.ts';
 import { ClusterFaults } from './cluster-faults.ts';
 import { clusterRound, USUAL_SESSION_MS } from './cluster-round.ts';
 import { enterNamespace } from './network.ts';
-import { Nodes } from './nodes.ts';
+import { NetworkedNodes } from './networked-nodes.ts';
 
 const { values } = parseArgs({
   options: {
@@ -36,7 +36,7 @@ const REPLACED = ['part leader from all', 'pause leader'];
 /** Runs rounds until one of them shows an anomaly. Returns the anomalies in this round, or undefined if all rounds are valid. */
 async function found(fault: string): Promise<string | undefined> {
   const folder = temporaryFolder('broken-cluster');
-  const nodes = await Nodes.start(folder, { fault, sessionMs: Number(values['session-ms']) });
+  const nodes = await NetworkedNodes.start(folder, { fault, sessionMs: Number(values['session-ms']) });
   const faults = new ClusterFaults((name) => REPLACED.includes(name));
   try {
     for (let round = 1; round <= MOST_ROUNDS; round++) {

@@ -5,11 +5,11 @@
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';
 import { electedLeader, quorumStatus } from '../quorum/voters.ts';
 import type { Fate, Way } from './network.ts';
-import type { Nodes } from './nodes.ts';
+import type { NetworkedNodes } from './networked-nodes.ts';
 import { pause } from '../until.ts';
 
 export interface Battlefield {
-  readonly nodes: Nodes;
+  readonly nodes: NetworkedNodes;
   /**
    * Returns a broker that leads a partition to which clients write, and one of its followers. If the leader is unknown, returns
    * any two brokers.
@@ -18,7 +18,7 @@ export interface Battlefield {
 }
 
 /** Waits for the duration of a fault. This is usually long enough for an election. */
-const hold = ({ sessionMs }: Nodes, chance: Chance): Promise<void> =>
+const hold = ({ sessionMs }: NetworkedNodes, chance: Chance): Promise<void> =>
   pause(chance.often(0.3) ? chance.below(sessionMs) : sessionMs + chance.below(sessionMs * (chance.often(0.2) ? 4 : 1)));
 
 interface Targets extends Battlefield {
@@ -28,21 +28,21 @@ interface Targets extends Battlefield {
 
 type Fault = (targets: Targets, chance: Chance) => Promise<void>;
 
-async function killed(nodes: Nodes, ids: readonly number[], chance: Chance): Promise<void> {
+async function killed(nodes: NetworkedNodes, ids: readonly number[], chance: Chance): Promise<void> {
   await Promise.all(ids.map((id) => nodes.kill(id)));
   await hold(nodes, chance);
   await Promise.all(ids.map((id) => nodes.start(id)));
 }
 
-async function paused(nodes: Nodes, id: number, chance: Chance): Promise<void> {
+async function paused(nodes: NetworkedNodes, id: number, chance: Chance): Promise<void> {
   nodes.signal(id, 'SIGSTOP');
   await hold(nodes, chance);
   nodes.signal(id, 'SIGCONT');
 }
 
-const others = ({ brokerIds }: Nodes, id: number): readonly number[] => brokerIds.filter((other) => other !== id);
+const others = ({ brokerIds }: NetworkedNodes, id: number): readonly number[] => brokerIds.filter((other) => other !== id);
 
-const otherControllers = ({ controllerIds }: Nodes, id: number): readonly number[] =>
+const otherControllers = ({ controllerIds }: NetworkedNodes, id: number): readonly number[] =>
   controllerIds.filter((other) => other !== id);
 
 /** Within this time, the leader of an idle quorum appends several records. */
@@ -52,7 +52,7 @@ const FALLING_BEHIND_MS = 2000;
  * Kills a controller after all others except one have fallen behind, so that only this one can be elected. It runs the other
  * software if possible. Otherwise the voters whose timeouts end first could win all elections.
  */
-async function killedWithOneSuccessor(nodes: Nodes, id: number, chance: Chance): Promise<void> {
+async function killedWithOneSuccessor(nodes: NetworkedNodes, id: number, chance: Chance): Promise<void> {
   const followers = otherControllers(nodes, id);
   const ofOtherKind = followers.filter((other) => nodes.kindOf(other) !== nodes.kindOf(id));
   const successor = chance.one(ofOtherKind.length > 0 ? ofOtherKind : followers);
@@ -84,7 +84,7 @@ const TO_NODES: Readonly<Record<string, Fault>> = {
     await killed(nodes, [leader, follower], chance);
   },
   async 'kill all'({ nodes }, chance) {
-    await killed(nodes, [...nodes.controllerIds, ...nodes.brokerIds], chance);
+    await killed(nodes, nodes.ids, chance);
   },
   async 'pause leader'({ nodes, pair }, chance) {
     await paused(nodes, (await pair(chance)).leader, chance);
@@ -180,7 +180,7 @@ const BETWEEN_VOTERS: Readonly<Record<string, Fault>> = {
 };
 
 /** Blocks the connection between nodes in one or both directions. Either packets are lost, or connections are closed. */
-async function parted(nodes: Nodes, id: number, from: readonly number[], chance: Chance): Promise<void> {
+async function parted(nodes: NetworkedNodes, id: number, from: readonly number[], chance: Chance): Promise<void> {
   const how = chance.one(['cut', 'silent', 'no way out', 'no way in'] as const);
   nodes.note(`node ${id} and ${from.join()}: ${how}`);
   const fate: Fate = how === 'cut' ? 'cut' : 'silent';
@@ -242,7 +242,7 @@ export class ClusterFaults {
     const { nodes } = field;
     // Both kinds of voters then lead under load in each round, however short it is.
     if (new Set(nodes.controllerIds.map((id) => nodes.kindOf(id))).size > 1) {
-      await killedWithOneSuccessor(nodes, await electedLeader(nodes.controllers), chance());
+      await killedWithOneSuccessor(nodes, await electedLeader(nodes.controllers()), chance());
       counts.set('kill controller with one successor', 1);
     }
     await Promise.all(this.decks.map((deck) => this.play(deck, field, chance(), isOver, restMs, counts)));
@@ -283,5 +283,5 @@ export class ClusterFaults {
 async function controllerOf({ nodes }: Battlefield, chance: Chance): Promise<number> {
   const random = chance.one(nodes.controllerIds);
   if (nodes.controllerIds.length === 1 || chance.often(0.25)) return random;
-  return (await quorumStatus(nodes.controllers))?.leaderId ?? random;
+  return (await quorumStatus(nodes.controllers()))?.leaderId ?? random;
 }

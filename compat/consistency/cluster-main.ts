@@ -23,7 +23,7 @@ import { Connection } from './connection.ts';
 import { besides, LeftOutMarkers } from './left-out-markers.ts';
 import type { Programs } from './libraries.ts';
 import { enterNamespace } from './network.ts';
-import { Nodes } from './nodes.ts';
+import { NetworkedNodes } from './networked-nodes.ts';
 import { checkAnomalies, keep, summary } from './report.ts';
 import { deleteTopics } from './round.ts';
 import { ClusterRoute } from './route.ts';
@@ -69,11 +69,11 @@ function turn(round: number): Programs {
 /** Injects the faults in all rounds. */
 const harm = new ClusterFaults((fault) => fault.includes(values.faults), Number(values.controllers) > 1);
 
-const hasFailed = ({ crashes }: Nodes): boolean =>
+const hasFailed = ({ crashes }: NetworkedNodes): boolean =>
   [found, differences, damage, metadataDifferences, crashes, ...faults.values()].some((list) => list.length > 0);
 
 /** A quorum passes only if each kind of voter has led, and if the faults have replaced a leader. */
-function checkLeaders(checks: Checks, nodes: Nodes): void {
+function checkLeaders(checks: Checks, nodes: NetworkedNodes): void {
   for (const kind of new Set(nodes.controllerIds.map((id) => nodes.kindOf(id)))) {
     const epochs = [...leaders.values()].filter((id) => nodes.kindOf(id) === kind).length;
     checks.check(
@@ -85,7 +85,7 @@ function checkLeaders(checks: Checks, nodes: Nodes): void {
   checks.check(`${count} different voters have led`, count > 1 ? undefined : 'the run is too short to replace a leader');
 }
 
-async function run(nodes: Nodes): Promise<void> {
+async function run(nodes: NetworkedNodes): Promise<void> {
   const end = Date.now() + Number(values.seconds) * 1000;
   const leftOut = new LeftOutMarkers(nodes.brokerIds.map((id) => join(folder, String(id))));
   for (let round = 1; Date.now() < end - 3000; round++) {
@@ -126,7 +126,7 @@ await enterNamespace();
 console.log(`seed ${seed}, ${values.seconds} s`);
 const folder = temporaryFolder('consistency');
 const jars = values['apache-kafka'];
-const nodes = await Nodes.start(folder, {
+const nodes = await NetworkedNodes.start(folder, {
   sessionMs: Number(values['session-ms']),
   brokers: Number(values.brokers),
   controllers: Number(values.controllers),

@@ -13,7 +13,7 @@ import type { Battlefield, ClusterFaults } from './cluster-faults.ts';
 import { Connection, GaveUp } from './connection.ts';
 import { type Judged, Libraries, type Programs } from './libraries.ts';
 import { compareMetadataLogs, type MetadataLogs } from './metadata-logs.ts';
-import type { Nodes } from './nodes.ts';
+import type { NetworkedNodes } from './networked-nodes.ts';
 import { type Assignment, compareReplicas } from './replicas.ts';
 import { createTopics, type Field, partitionsOf, type Round, runRound } from './round.ts';
 import { ClusterRoute } from './route.ts';
@@ -21,7 +21,7 @@ import { lastAnswer } from '../until.ts';
 import type { Partition } from './transactional-producer.ts';
 
 export interface ClusterRoundOptions {
-  readonly nodes: Nodes;
+  readonly nodes: NetworkedNodes;
   readonly round: number;
   readonly seed: number;
   readonly seconds: number;
@@ -66,7 +66,7 @@ const TRANSACTION_TIMEOUT_MS = 10_000;
 const TRANSACTION_TIMEOUT_OF_APACHE_KAFKA_MS = 120_000;
 
 export async function clusterRound({ nodes, restMs, faults, programs, ...options }: ClusterRoundOptions): Promise<ClusterRound> {
-  const hasApacheKafka = nodes.brokerIds.some((id) => nodes.isApacheKafka(id));
+  const hasApacheKafka = nodes.brokerIds.some((id) => nodes.kindOf(id) === 'Apache Kafka');
   const route = new ClusterRoute(nodes.brokers, hasApacheKafka);
   const connect = (clientId: string, patienceMs: number): Connection =>
     new Connection(route, clientId, (patienceMs * nodes.sessionMs) / USUAL_SESSION_MS);
@@ -74,7 +74,7 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
   const admin = connect('admin', 5000);
   await createTopics(admin, [...(programs ?? new Map()).keys()].map(topicOf), REPLICAS, ONE_SEGMENT);
   await Promise.all(nodes.brokers.map((address) => knowsTopics(address, [...(programs ?? new Map()).keys()], options.round)));
-  const bootstrap = nodes.brokers.map(({ host, port }) => `${host}:${port}`).join();
+  const { bootstrap } = nodes;
   // With brokers of Apache Kafka, producers may have only one request in flight. After a kill, Apache Kafka knows only the last
   // batch of each producer: see FINDINGS.md.
   const others = new Libraries(programs ?? new Map(), topicOf, bootstrap, hasApacheKafka ? 1 : undefined);
@@ -95,10 +95,14 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
     const libraries = await others.judged(admin);
     const { assigned, behind } = await replicasAfter(admin);
     admin.cut();
-    const ids = [...nodes.controllerIds, ...nodes.brokerIds];
-    const committed = await replicatedOffset(nodes.controllers, ids);
+    const { ids } = nodes;
+    const committed = await replicatedOffset(nodes.controllers(), ids);
     await nodes.stopAll();
-    const metadata = compareMetadataLogs(new NodeFiles(), new Map(ids.map((id) => [id, nodes.dataDirs(id)[0] ?? ''])), committed);
+    const metadata = compareMetadataLogs(
+      new NodeFiles(),
+      new Map(ids.map((id) => [id, nodes.directoryOf(id).dataDirs[0] ?? ''])),
+      committed,
+    );
     const { equal, differences, damage } = await compareFiles(nodes, assigned);
     return { ...round, libraries, equal, differences: [...behind, ...differences], damage, metadata };
   } finally {
@@ -107,9 +111,12 @@ export async function clusterRound({ nodes, restMs, faults, programs, ...options
 }
 
 /** Compares the data directories of all nodes, which must be stopped. */
-async function compareFiles(nodes: Nodes, assigned: Assignment): Promise<Pick<ClusterRound, 'equal' | 'differences' | 'damage'>> {
+async function compareFiles(
+  nodes: NetworkedNodes,
+  assigned: Assignment,
+): Promise<Pick<ClusterRound, 'equal' | 'differences' | 'damage'>> {
   const files = new NodeFiles();
-  const dataDirs = new Map(nodes.brokerIds.map((id) => [id, nodes.dataDirs(id)]));
+  const dataDirs = new Map(nodes.brokerIds.map((id) => [id, nodes.directoryOf(id).dataDirs]));
   const { equal, differences } = compareReplicas(files, dataDirs, assigned, (topic) => topic.startsWith('__'));
   const damage: string[] = [];
   for (const [id, paths] of dataDirs) {
@@ -118,7 +125,7 @@ async function compareFiles(nodes: Nodes, assigned: Assignment): Promise<Pick<Cl
       for (const { isHarmless, path: file, what } of all) {
         // Apache Kafka writes wrong transaction indexes while it is a follower, so errors in these files are ignored: see
         // FINDINGS.md.
-        const isKnown = nodes.isApacheKafka(id) && file.endsWith(TRANSACTION_INDEX_SUFFIX);
+        const isKnown = nodes.kindOf(id) === 'Apache Kafka' && file.endsWith(TRANSACTION_INDEX_SUFFIX);
         if (!isHarmless && !isKnown) damage.push(`${path}/${file}: ${what}`);
       }
     }
@@ -140,7 +147,7 @@ type Connect = (clientId: string, patienceMs: number) => Connection;
 
 /** Implements `pair` of Battlefield. */
 async function pairIn(
-  { brokerIds }: Nodes,
+  { brokerIds }: NetworkedNodes,
   connect: Connect,
   events: Field['events'],
   chance: Chance,

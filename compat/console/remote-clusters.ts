@@ -5,8 +5,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PLAIN_MODULE } from '../apache-kafka/secured-directory.ts';
-import { type Broker, FEW_INTERNAL_PARTITIONS, newNode, startApacheKafka, startBlumfeld, THREE_BROKERS } from '../brokers.ts';
+import { type Broker, FEW_INTERNAL_PARTITIONS, newNode, startApacheKafka, THREE_BROKERS } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
+import { FIRST_IS_CONTROLLER, Nodes } from '../nodes.ts';
 import { startOlderKafka } from '../older-releases/kafka.ts';
 import { makeCertificates, STORE_PASSWORD } from '../security/certificates.ts';
 import { type ProxyTls, RequestProxy } from './request-proxy.ts';
@@ -143,21 +144,23 @@ export async function startOlder(folder: string, jars: string, isSecured: boolea
 /** Starts three brokers of Blumfeld, with TLS and SASL. The first one is also the controller. */
 export async function startThree(folder: string): Promise<RemoteCluster> {
   const all = [await newPorts(), await newPorts(), await newPorts()];
-  const controllerPort = await freePort();
-  const controllers = `127.0.0.1:${controllerPort}`;
   const security = await securityIn(folder);
-  const brokers: Broker[] = [];
-  for (const [i, ports] of all.entries()) {
-    const isFirst = i === 0;
-    const node = { id: i + 1, port: ports.own, controllers, ...(isFirst ? { controllerPort } : {}) };
-    const directory = newNode(folder, node, [
+  const portsOf = (id: number): Ports => all[id - 1] as Ports;
+  const nodes = await new Nodes('', folder, {
+    ...FIRST_IS_CONTROLLER,
+    brokers: ['Blumfeld', 'Blumfeld'],
+    placeOf: (id) => ({ port: portsOf(id).own }),
+    settingsOf: ({ id, controllers }) => [
       ...THREE_BROKERS,
       'broker.session.timeout.ms=3000',
       'broker.heartbeat.interval.ms=500',
-      ...listenersOf(ports, true, isFirst ? `,CONTROLLER://${controllers}` : ''),
+      ...listenersOf(portsOf(id), true, id === 1 ? `,CONTROLLER://${controllers}` : ''),
       ...security.settings,
-    ]);
-    brokers.push(await startBlumfeld(directory));
-  }
-  return clusterOf(all, brokers, security);
+    ],
+  }).open();
+  return clusterOf(
+    all,
+    nodes.ids.map((id) => nodes.processOf(id)),
+    security,
+  );
 }

@@ -9,10 +9,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
-import { Nodes } from '../cluster/nodes.ts';
+import { allOf, type Cluster, CommandCluster, Nodes } from '../nodes.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { BlumfeldCluster, type Cluster } from './blumfeld-cluster.ts';
 import { Client } from './client.ts';
 import { isAcknowledged, type Log } from './history.ts';
 import { faultsOfReads, faultsOfWrites, longestGapMs } from './judge.ts';
@@ -38,8 +38,12 @@ interface Event {
 
 async function startCluster(folder: string, jars: string | undefined): Promise<Cluster> {
   return jars === undefined
-    ? BlumfeldCluster.start(folder, SETTINGS)
-    : Nodes.start('Apache Kafka', jars, folder, [...SETTINGS, ...SESSION]);
+    ? CommandCluster.start(folder, SETTINGS)
+    : new Nodes(jars, folder, {
+        ...allOf('Apache Kafka'),
+        startsInOrder: true,
+        settingsOf: () => [...THREE_BROKERS, 'replica.lag.time.max.ms=4000', ...SETTINGS, ...SESSION],
+      }).open();
 }
 
 async function wentOn(clients: readonly Client[], sinceMs: number): Promise<ReadonlySet<string>> {

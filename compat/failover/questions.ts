@@ -3,7 +3,7 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { NoAnswer, PlainClient } from '../../test/support/plain-client.ts';
 import { Connection } from '../consistency/connection.ts';
 import { committedOffset, endOf, fetchCommitted } from '../consistency/reader.ts';
-import type { Cluster } from './blumfeld-cluster.ts';
+import type { Cluster } from '../nodes.ts';
 import type { Log } from './history.ts';
 import { until } from '../until.ts';
 

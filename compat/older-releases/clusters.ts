@@ -11,9 +11,10 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
-import { type Broker, FEW_INTERNAL_PARTITIONS, newNode, startBlumfeld } from '../brokers.ts';
+import { type Broker, FEW_INTERNAL_PARTITIONS, runBlumfeld } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { freePort } from '../free-port.ts';
+import { FIRST_IS_CONTROLLER, Nodes } from '../nodes.ts';
 import { until } from '../until.ts';
 import { addScramUser, startOlderKafka } from './kafka.ts';
 import { ENABLED_MECHANISMS, loginsAt, TOPIC_OF_USER, USER, writeJaasFile } from './logins.ts';
@@ -171,29 +172,29 @@ export async function compareClusters(folder: string, jars: string, like: string
   const blumfeld: Broker[] = [];
   try {
     const zooKeeperPort = await freePort();
-    const controllerPort = await freePort();
     const jaasFlag = writeJaasFile(folder);
-    const saslPorts = { kafka: 0, blumfeld: 0 };
+    // Release 0.11 cannot respond to Metadata on a listener that another broker lacks.
+    const saslPorts = [await freePort(), await freePort()] as const;
+    let kafkaSaslPort = 0;
     for (const id of BROKER_IDS) {
-      // Release 0.11 cannot respond to Metadata on a listener that another broker lacks.
-      saslPorts.kafka = await freePort();
-      saslPorts.blumfeld = await freePort();
+      kafkaSaslPort = await freePort();
       const zooKeeper = { port: zooKeeperPort, isRunning: id > 1 };
       const port = await freePort();
-      const ofKafka = [...settings, listenersAt(port, saslPorts.kafka), `broker.id=${id}`];
+      const ofKafka = [...settings, listenersAt(port, kafkaSaslPort), `broker.id=${id}`];
       kafka.push(await startOlderKafka(join(folder, `kafka-${id}`), jars, port, ofKafka, zooKeeper, [jaasFlag]));
-      const node = {
-        id,
-        port: await freePort(),
-        controllers: `127.0.0.1:${controllerPort}`,
-        ...(id === 1 && { controllerPort }),
-      };
-      const listeners = listenersAt(node.port, saslPorts.blumfeld) + (id === 1 ? `,CONTROLLER://${node.controllers}` : '');
-      const directory = newNode(join(folder, 'cluster'), node, [...settings, listeners]);
-      blumfeld.push(await startBlumfeld(directory, [], { BLUMFELD_LIKE: like, KAFKA_OPTS: jaasFlag }));
     }
+    const nodes = await new Nodes('', join(folder, 'cluster'), {
+      ...FIRST_IS_CONTROLLER,
+      brokers: ['Blumfeld'],
+      settingsOf: ({ id, port, controllers }) => [
+        ...settings,
+        id === 1 ? `${listenersAt(port, saslPorts[0])},CONTROLLER://${controllers}` : listenersAt(port, saslPorts[1]),
+      ],
+      run: (args) => runBlumfeld(args, { BLUMFELD_LIKE: like, KAFKA_OPTS: jaasFlag }),
+    }).open();
+    blumfeld.push(...BROKER_IDS.map((id) => nodes.processOf(id)));
     await addScramUser(jars, zooKeeperPort, USER.name, USER.password);
-    const [theirs, own] = await Promise.all([resultsOf(kafka, saslPorts.kafka), resultsOf(blumfeld, saslPorts.blumfeld)]);
+    const [theirs, own] = await Promise.all([resultsOf(kafka, kafkaSaslPort), resultsOf(blumfeld, saslPorts[1])]);
     for (const [name, expected] of theirs) {
       const shown = `Apache Kafka: ${JSON.stringify(expected)}\nBlumfeld: ${JSON.stringify(own.get(name))}`;
       checks.check(`in a secured cluster: ${name}`, isDeepStrictEqual(expected, own.get(name)) ? undefined : shown);

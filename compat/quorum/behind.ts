@@ -9,7 +9,7 @@ import { NodeFiles } from '../../src/world/node-files.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
 const SLOW = 3;
@@ -19,7 +19,7 @@ const SETTINGS = ['metadata.log.max.record.bytes.between.snapshots=2000', 'metad
 
 export async function behind(checks: Checks, jars: string, folder: string): Promise<void> {
   const brokers = ['Blumfeld', 'Blumfeld', 'Blumfeld'] as const;
-  const nodes = await Nodes.start(jars, folder, { controllers: 1, brokers, settings: SETTINGS });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, brokers, settings: SETTINGS }).open();
   const admin = new Admin(nodes);
   const files = new NodeFiles();
   const metadataOf = (id: number): string => `${nodes.directoryOf(id).dataDirs[0]}/${METADATA_DIRECTORY}`;

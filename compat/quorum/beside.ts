@@ -8,7 +8,7 @@ import { median } from '../bench/samples.ts';
 import type { BrokerName } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { Ledger } from './ledger.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { commitChange, electedLeader, replicatedOffset } from './voters.ts';
 
 interface Figures {
@@ -40,7 +40,7 @@ export async function beside(checks: Checks, jars: string, folder: string): Prom
 
 async function measure(kind: BrokerName, jars: string, folder: string): Promise<Figures> {
   const shape = { controllers: [kind, kind, kind], brokers: [], isCombined: true, hasListedVoters: true };
-  const nodes = await Nodes.prepare(jars, folder, { ...shape, java: { isServer: true } });
+  const nodes = await nodesOf(jars, folder, { ...shape, javaOf: () => ({ isServer: true }) }).prepare();
   const ledger = new Ledger(nodes);
   const failoverMs = async (end: (id: number) => void | Promise<void>, restore: (id: number) => void | Promise<void>) => {
     await commitChange(nodes.controllers());
@@ -59,7 +59,7 @@ async function measure(kind: BrokerName, jars: string, folder: string): Promise<
     await nodes.startAll();
     const startMs = performance.now() - begun;
     await ledger.open();
-    const residentMb = nodes.controllerIds.reduce((sum, id) => sum + residentMbOf(nodes.pidOf(id)), 0);
+    const residentMb = nodes.controllerIds.reduce((sum, id) => sum + residentMbOf(nodes.processOf(id).pid), 0);
     const killedMs: number[] = [];
     const silentMs: number[] = [];
     for (let death = 0; death < DEATHS; death++) {

@@ -4,11 +4,11 @@
  */
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
 export async function combined(checks: Checks, jars: string, folder: string): Promise<void> {
-  const nodes = await Nodes.prepare(jars, folder, { controllers: 1, isCombined: true, brokers: ['Blumfeld', 'Blumfeld'] });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, isCombined: true, brokers: ['Blumfeld', 'Blumfeld'] }).prepare();
   const [both = 0] = nodes.controllerIds;
   const admin = new Admin(nodes);
   const topics = new Set(['of-all']);

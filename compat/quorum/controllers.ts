@@ -10,7 +10,8 @@ import { NodeFiles } from '../../src/world/node-files.ts';
 import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
-import { directoryIdOf, Nodes } from './nodes.ts';
+import { directoryIdOf, type Nodes } from '../nodes.ts';
+import { nodesOf } from './shape.ts';
 import { pause, until } from '../until.ts';
 
 const LATE = 3;
@@ -19,7 +20,7 @@ const SNAPSHOTS = ['metadata.log.max.record.bytes.between.snapshots=2000'];
 
 export async function threeControllers(checks: Checks, jars: string, toolJars: string, folder: string): Promise<void> {
   const brokers = ['Blumfeld', 'Blumfeld', 'Blumfeld'] as const;
-  const nodes = await Nodes.prepare(jars, folder, { controllers: 3, brokers, settings: SNAPSHOTS });
+  const nodes = await nodesOf(jars, folder, { controllers: 3, brokers, settings: SNAPSHOTS }).prepare();
   const admin = new Admin(nodes);
   const early = nodes.brokerIds.filter((id) => id !== LATE);
   const metadataOf = (id: number): string => `${nodes.directoryOf(id).dataDirs[0]}/${METADATA_DIRECTORY}`;
@@ -85,7 +86,7 @@ async function withoutControllers(checks: Checks, nodes: Nodes, admin: Admin): P
 
 /** Runs kafka-metadata-quorum with a connection to the first broker. Returns its exit code and output. */
 export async function quorumTool(tools: ToolServer, nodes: Nodes, args: readonly string[]): Promise<string> {
-  const all = ['--bootstrap-server', `127.0.0.1:${nodes.directoryOf(1).port}`, ...args];
+  const all = ['--bootstrap-server', `127.0.0.1:${nodes.portOf(1)}`, ...args];
   const { code, stdout, stderr } = await tools.run('org.apache.kafka.tools.MetadataQuorumCommand', all);
   return `exit code ${code}: ${stdout}${stderr}`;
 }

@@ -9,7 +9,8 @@ import { type Broker, type ClusterNode, type Directory, newNode, startBlumfeld }
 import type { Checks } from '../checks.ts';
 import { freePort } from '../free-port.ts';
 import { Admin } from './admin.ts';
-import { Nodes, SETTINGS } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
+import { nodesOf, SETTINGS } from './shape.ts';
 
 const ORDERS = { topic: 'orders', index: 0 };
 
@@ -20,7 +21,12 @@ export async function exported(checks: Checks, jars: string, folder: string): Pr
 
 /** Moves the metadata of a single broker to three controllers, and then back to the broker. */
 async function singleBroker(checks: Checks, jars: string, folder: string): Promise<void> {
-  const nodes = await Nodes.prepare(jars, folder, { controllers: 3, brokers: ['Blumfeld'], settings: ALONE, formatting: 'none' });
+  const nodes = await nodesOf(jars, folder, {
+    controllers: 3,
+    brokers: ['Blumfeld'],
+    settings: ALONE,
+    formatting: 'none',
+  }).prepare();
   const broker = nodes.directoryOf(1);
   const controllerPort = await freePort();
   const own = withoutQuorum(folder, { ...placeOf(nodes, 1), controllers: `127.0.0.1:${controllerPort}`, controllerPort });
@@ -48,7 +54,7 @@ async function singleBroker(checks: Checks, jars: string, folder: string): Promi
  */
 async function smallCluster(checks: Checks, jars: string, folder: string): Promise<void> {
   const brokers = ['Blumfeld', 'Blumfeld'] as const;
-  const nodes = await Nodes.prepare(jars, folder, { controllers: 1, brokers, settings: ALONE, formatting: 'none' });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, brokers, settings: ALONE, formatting: 'none' }).prepare();
   const controllerPort = await freePort();
   const controllers = `127.0.0.1:${controllerPort}`;
   const controller = withoutQuorum(folder, { id: 100, port: controllerPort, controllers, isController: true });
@@ -114,7 +120,7 @@ async function exportQuorum(args: readonly string[]): Promise<void> {
 
 /** Moves the exported folder of each controller to the path in its settings. */
 async function toControllers(nodes: Nodes, from: string, folder: string): Promise<void> {
-  const named = nodes.controllerIds.map((id) => `${id}@127.0.0.1:${nodes.directoryOf(id).port}`).join();
+  const named = nodes.controllerIds.map((id) => `${id}@127.0.0.1:${nodes.portOf(id)}`).join();
   const to = join(folder, 'controllers');
   await exportQuorum([from, '--controllers', named, '--to', to]);
   for (const id of nodes.controllerIds) renameSync(join(to, `controller-${id}`), dataOf(nodes, id));

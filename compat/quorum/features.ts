@@ -4,7 +4,7 @@
  */
 import { startToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
 const TOOL = 'org.apache.kafka.tools.FeatureCommand';
@@ -15,7 +15,7 @@ export async function features(checks: Checks, jars: string, toolJars: string, f
     'transaction.state.log.replication.factor=1',
     'transaction.state.log.min.isr=1',
   ];
-  const nodes = await Nodes.prepare(jars, folder, { controllers: 1, brokers: ['Blumfeld'], settings, formatting: [] });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, brokers: ['Blumfeld'], settings, formatting: [] }).prepare();
   const tools = startToolServer(toolJars);
   const run = async (args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await tools.run(TOOL, args);

@@ -10,7 +10,7 @@ import { endOf, fetchCommitted } from '../consistency/reader.ts';
 import { ClusterRoute } from '../consistency/route.ts';
 import { TransactionalProducer } from '../consistency/transactional-producer.ts';
 import { Admin } from './admin.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
 const COORDINATOR = 1;
@@ -36,7 +36,7 @@ const expected = (found: readonly string[], wanted: readonly string[]): string |
 
 /** Aborts one transaction and commits another. Returns the records that a `read_committed` consumer then reads. */
 async function committedWith(kind: BrokerName, jars: string, folder: string): Promise<readonly string[]> {
-  const nodes = await Nodes.start(jars, folder, { controllers: 1, brokers: [kind, kind], settings: SETTINGS });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, brokers: [kind, kind], settings: SETTINGS }).open();
   const admin = new Admin(nodes);
   const connection = new Connection(new ClusterRoute([COORDINATOR, LEADER].map((id) => nodes.addressOf(id))), 'leaderless', 5000);
   try {

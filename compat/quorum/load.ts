@@ -12,7 +12,7 @@ import { runRound } from '../consistency/round.ts';
 import { ClusterRoute } from '../consistency/route.ts';
 import type { Partition } from '../consistency/transactional-producer.ts';
 import { Admin } from './admin.ts';
-import type { Nodes } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
 
 export interface Act {
   readonly title: string;

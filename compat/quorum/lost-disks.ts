@@ -5,7 +5,8 @@ import { formatAs } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { until } from '../until.ts';
 import { Admin } from './admin.ts';
-import { Nodes, type Shape } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
+import { nodesOf, type QuorumShape } from './shape.ts';
 
 const RECORDS = 20;
 const SETTINGS = ['broker.session.timeout.ms=1500', 'broker.heartbeat.interval.ms=200'];
@@ -18,8 +19,8 @@ interface Round {
   readonly emptyId: number;
 }
 
-export async function lostDisks(checks: Checks, jars: string, folder: string, seed: number, shape: Shape): Promise<void> {
-  const nodes = await Nodes.start(jars, folder, { ...shape, settings: SETTINGS, hasListedVoters: true });
+export async function lostDisks(checks: Checks, jars: string, folder: string, seed: number, shape: QuorumShape): Promise<void> {
+  const nodes = await nodesOf(jars, folder, { ...shape, settings: SETTINGS, hasListedVoters: true }).open();
   const admin = new Admin(nodes);
   const random = new SeededRandom(seed);
   try {

@@ -10,7 +10,8 @@ import { until } from '../until.ts';
 import { Admin } from './admin.ts';
 import { quorumTool } from './controllers.ts';
 import { Ledger } from './ledger.ts';
-import { Nodes, type Shape } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
+import { nodesOf, type QuorumShape } from './shape.ts';
 import { commitChange, electedLeader, quorumStatus, replicatedOffset } from './voters.ts';
 
 const MOST_ELECTIONS = 3;
@@ -59,10 +60,10 @@ async function checkMetadataLogs(checks: Checks, nodes: Nodes): Promise<void> {
 async function withThreeNodes(
   jars: string,
   folder: string,
-  shape: Pick<Shape, 'controllers' | 'hasListedVoters'>,
+  shape: Pick<QuorumShape, 'controllers' | 'hasListedVoters'>,
   test: (nodes: Nodes, ledger: Ledger) => Promise<void>,
 ): Promise<void> {
-  const nodes = await Nodes.start(jars, folder, { ...shape, isCombined: true, brokers: [], settings: SNAPSHOTS });
+  const nodes = await nodesOf(jars, folder, { ...shape, isCombined: true, brokers: [], settings: SNAPSHOTS }).open();
   const ledger = new Ledger(nodes);
   try {
     await ledger.open();
@@ -149,7 +150,7 @@ export function swappedNodes(checks: Checks, jars: string, folder: string, hasLi
 /** A controller of Apache Kafka is the only voter at first. It adds two Blumfeld controllers, and at last removes itself. */
 export async function changedVoters(checks: Checks, jars: string, toolJars: string, folder: string): Promise<void> {
   const controllers = ['Apache Kafka', 'Blumfeld', 'Blumfeld'] as const;
-  const nodes = await Nodes.start(jars, folder, { controllers, initialVoters: 1, brokers: ['Blumfeld'], settings: SNAPSHOTS });
+  const nodes = await nodesOf(jars, folder, { controllers, initialVoters: 1, brokers: ['Blumfeld'], settings: SNAPSHOTS }).open();
   const tools = startToolServer(toolJars);
   const voters = async () => (await until('a leader', () => quorumStatus(nodes.controllers()))).currentVoters;
   const add = async (id: number): Promise<string> => {

@@ -8,7 +8,8 @@ import type { BrokerName } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
 import { type Act, underLoad } from './load.ts';
-import { Nodes } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
+import { nodesOf } from './shape.ts';
 
 export interface ReplicatedOptions {
   /** The number of controllers. Default: 1. */
@@ -32,7 +33,7 @@ export async function replicated(
 ): Promise<void> {
   const { isQuick = false, hasListedVoters = false, raisesMetadata = false, formatting = [] } = o;
   const { controllers = 1, brokers = ['Apache Kafka', 'Blumfeld', 'Blumfeld'] } = o;
-  const nodes = await Nodes.start(jars, folder, { controllers, brokers, hasListedVoters, formatting });
+  const nodes = await nodesOf(jars, folder, { controllers, brokers, hasListedVoters, formatting }).open();
   const admin = new Admin(nodes);
   const losses = nodes.brokerIds.map((id) => lossesOf(nodes, admin, id));
   const chosen = isQuick ? losses.map((acts, i) => acts.slice(i % acts.length, (i % acts.length) + 1)) : losses;

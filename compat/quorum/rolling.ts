@@ -8,7 +8,7 @@ import { startToolServer } from '../apache-kafka/tool-server.ts';
 import type { BrokerName } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { type Act, underLoad } from './load.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
 const GUIDE = 'docs/cluster.md';
@@ -26,14 +26,14 @@ function guide(): readonly (readonly string[])[] {
 
 export async function rolling(checks: Checks, jars: string, toolJars: string, folder: string, seed: number): Promise<void> {
   const commands = guide();
-  const nodes = await Nodes.start(jars, folder, { controllers: 1, brokers: ['Apache Kafka', 'Apache Kafka', 'Apache Kafka'] });
+  const nodes = await nodesOf(jars, folder, { controllers: 1, brokers: ['Apache Kafka', 'Apache Kafka', 'Apache Kafka'] }).open();
   const tools = startToolServer(toolJars);
 
   const follow = async (command: string, id: number): Promise<void> => {
     if (command === 'kafka-server-stop.sh' || command === 'kill -TERM PID') return nodes.stop(id);
     if (command === 'blumfeld start broker-1.properties --like-production') return nodes.start(id, 'Blumfeld');
     if (command === 'kafka-server-start.sh -daemon broker-1.properties') return nodes.start(id, 'Apache Kafka');
-    const [tool, ...args] = command.replace('broker-1:9092', `127.0.0.1:${nodes.directoryOf(id).port}`).split(' ');
+    const [tool, ...args] = command.replace('broker-1:9092', `127.0.0.1:${nodes.portOf(id)}`).split(' ');
     if (tool !== 'kafka-topics.sh') throw new Error(`${GUIDE} has a command that this suite cannot follow: ${command}`);
     await until(`nothing said by ${command}`, async () => {
       const { code, stdout } = await tools.run('org.apache.kafka.tools.TopicCommand', args);

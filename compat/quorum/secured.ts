@@ -5,7 +5,7 @@ import { runCommand } from '../../test/support/child-broker.ts';
 import type { Checks } from '../checks.ts';
 import { makeCertificates, STORE_PASSWORD } from '../security/certificates.ts';
 import { Admin } from './admin.ts';
-import { Nodes } from './nodes.ts';
+import { nodesOf } from './shape.ts';
 
 const PREFIX = 'listener.name.controller';
 
@@ -60,10 +60,10 @@ export async function secured(checks: Checks, jars: string, folder: string): Pro
 
 async function play(checks: Checks, jars: string, folder: string, certificates: string, way: Way): Promise<void> {
   const { protocol, principal, settings, wrong, says } = way;
-  const nodes = await Nodes.start(jars, folder, {
+  const nodes = await nodesOf(jars, folder, {
     controllers: 1,
     brokers: ['Apache Kafka', 'Blumfeld', 'Blumfeld'],
-    hasTls: true,
+    placeOf: (id) => ({ hasTls: id > 100 }),
     settings: [
       `listener.security.protocol.map=CONTROLLER:${protocol},PLAINTEXT:PLAINTEXT`,
       // The controller authorizes the client that has sent a request, and also the broker that forwards it.
@@ -72,7 +72,7 @@ async function play(checks: Checks, jars: string, folder: string, certificates: 
       ...storesOf(certificates, 'broker'),
       ...settings,
     ],
-  });
+  }).open();
   const admin = new Admin(nodes);
   const step = async (title: string, run: () => Promise<void>): Promise<void> => {
     try {

@@ -9,8 +9,10 @@ import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import { startToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
+import { freePort } from '../free-port.ts';
 import { Admin } from './admin.ts';
-import { loginOf, Nodes } from './nodes.ts';
+import type { Nodes } from '../nodes.ts';
+import { nodesOf } from './shape.ts';
 import { type Asked, ASKED, REQUESTS } from './tool-steps.ts';
 import { pause } from '../until.ts';
 
@@ -23,12 +25,43 @@ const PLACES = [
   { at: 2, digit: '2' },
 ] as const;
 
+/** These users can authenticate. Their password is the same as their name. Clients that do not authenticate are super users. */
+const USERS = ['alice', 'carol'] as const;
+
+const module = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
+
+/** Returns the settings for a client that authenticates as `user`. */
+const loginOf = (user: string): readonly string[] => [
+  'security.protocol=SASL_PLAINTEXT',
+  'sasl.mechanism=PLAIN',
+  `sasl.jaas.config=${module} username="${user}" password="${user}";`,
+];
+
+/** Settings with which brokers authenticate to the controllers. */
+const ACCESS = [
+  'listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT',
+  'sasl.mechanism.controller.protocol=PLAIN',
+  'listener.name.controller.sasl.enabled.mechanisms=PLAIN',
+  `listener.name.controller.plain.sasl.jaas.config=${module} username="node" password="node" user_node="node";`,
+  'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users=User:ANONYMOUS;User:node',
+  'delegation.token.secret.key=of-all-nodes',
+];
+
+const withUsers = (port: number, securedPort: number): readonly string[] => [
+  `listeners=PLAINTEXT://127.0.0.1:${port},SASL_PLAINTEXT://127.0.0.1:${securedPort}`,
+  'sasl.enabled.mechanisms=PLAIN',
+  `listener.name.sasl_plaintext.plain.sasl.jaas.config=${module} ${USERS.map((user) => `user_${user}="${user}"`).join(' ')};`,
+];
+
 export async function tools(checks: Checks, jars: string, toolJars: string, folder: string): Promise<void> {
-  const nodes = await Nodes.start(jars, folder, {
+  const securedPorts = [await freePort(), await freePort(), await freePort()];
+  const nodes = await nodesOf(jars, folder, {
     controllers: 1,
     brokers: ['Apache Kafka', 'Blumfeld', 'Blumfeld'],
-    hasUsers: true,
-  });
+    settings: ACCESS,
+    settingsOf: ({ id, port, isController }) => (isController === true ? [] : withUsers(port, securedPorts[id - 1] ?? 0)),
+  }).open();
   const server = startToolServer(toolJars);
   const admin = new Admin(nodes);
   const run = async (asked: Asked, at: number, digit: string): Promise<string> => {
@@ -38,15 +71,14 @@ export async function tools(checks: Checks, jars: string, toolJars: string, fold
     if (asked.file !== undefined) writeFileSync(file, asked.file.replaceAll('through-N', `through-${digit}`));
     const login = join(folder, 'login.properties');
     if (asked.user !== undefined) writeFileSync(login, loginOf(asked.user).join('\n'));
-    const port = asked.user === undefined ? nodes.directoryOf(at).port : nodes.securedPorts.get(at);
+    const port = asked.user === undefined ? nodes.portOf(at) : securedPorts[at - 1];
     const args = asked.args.map((arg) =>
       arg === 'AT' ? `127.0.0.1:${port}` : arg === 'FILE' ? file : arg === 'LOGIN' ? login : own(arg),
     );
     const { code, stdout, stderr } = await server.run(`org.apache.kafka.tools.${asked.main}`, args);
     const lines = `exit code ${code}\n${stdout}${stderr}`.split('\n').filter((line) => !/^\s+at /.test(line));
     let text = lines.map(readable).join('\n');
-    for (const id of [...nodes.brokerIds, ...nodes.controllerIds])
-      text = text.replaceAll(`:${nodes.directoryOf(id).port}`, `:PORT-${id}`);
+    for (const id of [...nodes.brokerIds, ...nodes.controllerIds]) text = text.replaceAll(`:${nodes.portOf(id)}`, `:PORT-${id}`);
     for (const [pattern, instead] of MASKS) text = text.replaceAll(pattern, instead);
     for (const mask of asked.masks ?? []) text = text.replaceAll(mask, 'MASKED');
     return text.split('\n').sort().join('\n');

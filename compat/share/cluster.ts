@@ -10,7 +10,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { NoAnswer } from '../../test/support/plain-client.ts';
 import { Checks } from '../checks.ts';
-import { BlumfeldCluster } from '../failover/blumfeld-cluster.ts';
+import { CommandCluster } from '../nodes.ts';
 import { allInSync, BROKER_IDS, coordinatorOf, logOf, placesOf } from '../failover/questions.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { faultsOf, faultsOfQueue, summary } from './judge.ts';
@@ -55,27 +55,27 @@ async function prepare(broker: string): Promise<void> {
 }
 
 /** Returns the leader of partition 0. */
-async function leaderOf(cluster: BlumfeldCluster, name: string): Promise<number> {
+async function leaderOf(cluster: CommandCluster, name: string): Promise<number> {
   return (await placesOf(cluster)).find(({ topic, partition }) => topic === name && partition === 0)?.leaderId ?? -1;
 }
 
 /** Returns a leader of the topic. If possible, this broker is neither the group coordinator nor the share coordinator. */
-async function otherLeader(cluster: BlumfeldCluster): Promise<number> {
+async function otherLeader(cluster: CommandCluster): Promise<number> {
   const coordinators = [await coordinatorOf(cluster, GROUP), await leaderOf(cluster, '__share_group_state')];
   const leaders = (await placesOf(cluster)).filter(({ topic }) => topic === TOPIC).map(({ leaderId }) => leaderId);
   return leaders.find((id) => !coordinators.includes(id)) ?? leaders[0] ?? -1;
 }
 
-const VICTIMS: readonly (readonly [string, (cluster: BlumfeldCluster) => Promise<number>])[] = [
+const VICTIMS: readonly (readonly [string, (cluster: CommandCluster) => Promise<number>])[] = [
   ['a leader of the topic', otherLeader],
   ['the coordinator of the group', (cluster) => coordinatorOf(cluster, GROUP)],
   ['the leader of __share_group_state', (cluster) => leaderOf(cluster, '__share_group_state')],
 ];
 
-const addressOf = (cluster: BlumfeldCluster, id: number): string => `localhost:${cluster.portOf(id)}`;
+const addressOf = (cluster: CommandCluster, id: number): string => `localhost:${cluster.portOf(id)}`;
 
 /** Returns the lag of each partition. Returns undefined after a failure, until another coordinator has taken over. */
-async function lags(cluster: BlumfeldCluster): Promise<readonly number[]> {
+async function lags(cluster: CommandCluster): Promise<readonly number[]> {
   try {
     return await lagsOf(addressOf(cluster, await coordinatorOf(cluster, GROUP)), GROUP, TOPIC, PARTITIONS);
   } catch (error) {
@@ -85,7 +85,7 @@ async function lags(cluster: BlumfeldCluster): Promise<readonly number[]> {
 }
 
 /** Kills a broker while the members process records. They must finish all records before the broker restarts. */
-async function strike(cluster: BlumfeldCluster, members: readonly Sharer[], index: number): Promise<void> {
+async function strike(cluster: CommandCluster, members: readonly Sharer[], index: number): Promise<void> {
   const [what, find] = VICTIMS[index] ?? ['nobody', () => Promise.resolve(0)];
   const first = index * RECORDS_A_KILL;
   const brokers = BROKER_IDS.map((id) => addressOf(cluster, id));
@@ -114,14 +114,14 @@ async function strike(cluster: BlumfeldCluster, members: readonly Sharer[], inde
 }
 
 /** Waits until the dead-letter queue contains all rejected records, and returns their values. */
-async function queued(cluster: BlumfeldCluster): Promise<readonly number[]> {
+async function queued(cluster: CommandCluster): Promise<readonly number[]> {
   const places = (await placesOf(cluster)).filter(({ topic }) => topic === QUEUE);
   return (await Promise.all(places.map((place) => logOf(cluster, place)))).flat().map(Number);
 }
 
 mkdirSync(KEPT, { recursive: true });
 const folder = temporaryFolder('share-cluster');
-const cluster = await BlumfeldCluster.start(folder, [...ONE_COORDINATOR, ...SETTINGS]);
+const cluster = await CommandCluster.start(folder, [...ONE_COORDINATOR, ...SETTINGS]);
 const members: Sharer[] = [];
 try {
   await prepare(addressOf(cluster, 1));

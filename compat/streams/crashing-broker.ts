@@ -3,7 +3,7 @@
  * brokers, and APACHE_KAFKA=JARS starts Apache Kafka. BOOTSTRAP uses an existing broker, which is never killed.
  */
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld } from '../brokers.ts';
-import { BlumfeldCluster } from '../failover/blumfeld-cluster.ts';
+import { CommandCluster } from '../nodes.ts';
 import { allInSync, BROKER_IDS, placesOf } from '../failover/questions.ts';
 import { until } from '../until.ts';
 
@@ -44,7 +44,7 @@ export async function startedIn(folder: string): Promise<CrashingBroker> {
 
 /** Starts a cluster. A crash kills the coordinator of all groups, and the other brokers continue without it for a while. */
 async function clusterIn(folder: string): Promise<CrashingBroker> {
-  const cluster = await BlumfeldCluster.start(folder, ['offsets.topic.num.partitions=1', ...SHORT_SESSIONS]);
+  const cluster = await CommandCluster.start(folder, ['offsets.topic.num.partitions=1', ...SHORT_SESSIONS]);
   const coordinator = async (): Promise<number> =>
     (await placesOf(cluster)).find(({ topic }) => topic === '__consumer_offsets')?.leaderId ?? -1;
   return {

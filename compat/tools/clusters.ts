@@ -6,8 +6,9 @@ import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { OLDER_RELEASES } from '../../src/wire/generated/older/releases.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
 import { jarsOf } from '../apache-kafka/java.ts';
-import { type Broker, format, newDirectory, newNode, startApacheKafka, startBlumfeld, THREE_BROKERS } from '../brokers.ts';
+import { type Broker, type BrokerName, newDirectory, startBlumfeld, THREE_BROKERS } from '../brokers.ts';
 import { freePort } from '../free-port.ts';
+import { allOf, Nodes } from '../nodes.ts';
 import { startOlderKafka, startZooKeeper } from '../older-releases/kafka.ts';
 import { until } from '../until.ts';
 
@@ -81,27 +82,22 @@ async function startWithZooKeeper(processes: Processes, folder: string, version:
   );
 }
 
-/** Starts Apache Kafka from `jars`, or else Blumfeld. */
-async function startWithKraft(processes: Processes, folder: string, jars?: string): Promise<void> {
-  const controllerPort = await freePort();
-  const controllers = `127.0.0.1:${controllerPort}`;
-  const start = async (id: number): Promise<Broker> => {
-    const isController = id === CONTROLLER_ID;
-    const port = isController ? controllerPort : await freePort();
-    const directory = newNode(folder, { id, port, controllers, isController, patienceMs: START_MS }, [...SETTINGS, ...OF_KRAFT]);
-    if (jars === undefined) return startBlumfeld(directory);
-    await format(jars, directory, [isController ? '--standalone' : '--no-initial-controllers']);
-    return startApacheKafka(directory, jars);
-  };
-  processes.controllers.push(await start(CONTROLLER_ID));
-  await startAll(processes, start);
+async function startWithKraft(processes: Processes, folder: string, jars: string, kind: BrokerName): Promise<void> {
+  const nodes = await new Nodes(jars, folder, {
+    ...allOf(kind),
+    firstControllerId: CONTROLLER_ID,
+    placeOf: () => ({ patienceMs: START_MS }),
+    settingsOf: () => [...SETTINGS, ...OF_KRAFT],
+  }).open();
+  processes.controllers.push(nodes.processOf(CONTROLLER_ID));
+  processes.brokers.push(...BROKER_IDS.map((id) => nodes.processOf(id)));
 }
 
 async function start(processes: Processes, name: string, folder: string, jars: string): Promise<void> {
   const version = WITH_ZOOKEEPER[name];
   if (version !== undefined) await startWithZooKeeper(processes, folder, version);
-  else if (name === NEWEST) await startWithKraft(processes, folder, jars);
-  else if (name === 'blumfeld') await startWithKraft(processes, folder);
+  else if (name === NEWEST) await startWithKraft(processes, folder, jars, 'Apache Kafka');
+  else if (name === 'blumfeld') await startWithKraft(processes, folder, jars, 'Blumfeld');
   else if (LIKES.includes(name))
     processes.brokers.push(await startBlumfeld(await newDirectory(folder, CLEANER), [], { BLUMFELD_LIKE: name }));
   else throw new Error(`unknown part ${name}: use calls, ${CLUSTERS.join(', ')}, like, or one of ${LIKES.join(', ')}`);
