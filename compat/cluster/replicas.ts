@@ -106,6 +106,8 @@ async function nearest(nodes: Nodes): Promise<readonly string[]> {
 const BULK_BATCHES = 200;
 const BULK_BATCH_BYTES = 100_000;
 const RATE = 1_000_000;
+/** Apache Kafka measures the rate over 11 seconds, and sends the bytes of all these seconds at once when they begin. */
+const BURST_SECONDS = 11;
 
 /** Measures how many seconds an empty replica needs to catch up while the leader or the follower is throttled. */
 async function secondsToCatchUp(nodes: Nodes, side: 'leader' | 'follower'): Promise<number> {
@@ -143,7 +145,8 @@ function throttled(side: 'leader' | 'follower'): PlayedStep {
       const seconds = await secondsToCatchUp(nodes, side);
       const expected = (BULK_BATCHES * BULK_BATCH_BYTES) / RATE;
       if (process.env['SHOW'] !== undefined) console.log(`${seconds.toFixed(1)} s`);
-      return [Math.abs(seconds - expected) <= 0.2 * expected ? 'at its rate' : `in ${seconds.toFixed(1)} s`];
+      const least = nodes.kindOf(1) === 'Apache Kafka' ? expected - BURST_SECONDS : 0.8 * expected;
+      return [seconds >= least && seconds <= 1.2 * expected ? 'at its rate' : `in ${seconds.toFixed(1)} s`];
     },
   };
 }
@@ -172,6 +175,6 @@ async function consumed(nodes: Nodes, jars: string): Promise<readonly string[]> 
 export const REPLICAS: readonly PlayedStep[] = [
   { title: 'Fetches with racks, from the leader and from a follower', play: nearest },
   { title: 'Java consumers with client.rack', play: consumed },
-  throttled('leader'),
-  throttled('follower'),
+  // These steps measure durations, and other suites run beside a turn of CI.
+  ...(process.env['COMPAT_PART'] === 'turn' ? [] : [throttled('leader'), throttled('follower')]),
 ];
