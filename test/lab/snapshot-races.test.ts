@@ -5,6 +5,7 @@ import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
+import { Log } from '../../src/log/log.ts';
 import { writePartitionMetadata } from '../../src/log/partition-metadata.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -42,7 +43,7 @@ async function produce(broker: Node, name: string, index: number, value: string)
   expect(responses[0]?.partitionResponses[0]?.errorCode).to.equal(ErrorCode.NONE);
 }
 
-type Step = 'receive' | 'hold' | 'former';
+type Step = 'copyEarly' | 'receive' | 'hold' | 'former';
 
 /** Calls `run` once, when the first node has finished the step. */
 function afterStep(step: Step, run: () => Promise<unknown>): void {
@@ -245,6 +246,19 @@ describe('a snapshot', () => {
 
   it('has a deletion that began before it', async () => {
     await Promise.all([remove(broker, 'many'), broker.snapshot('after')]);
+    await broker.restore('after');
+    expect(topicsOf(broker)).to.deep.equal([]);
+  });
+
+  it('succeeds if a client deletes a topic while its records are being synced', async () => {
+    const log = broker.services.partitions.find('many', MANY - 1)?.log as Log;
+    const flushAfterDeletion = async (): Promise<void> => {
+      await remove(broker, 'many');
+      while (!log.isClosed) await turn();
+      return Log.prototype.flush.call(log);
+    };
+    afterStep('copyEarly', async () => mock.method(log, 'flush', flushAfterDeletion));
+    await broker.snapshot('after');
     await broker.restore('after');
     expect(topicsOf(broker)).to.deep.equal([]);
   });

@@ -126,7 +126,12 @@ const LONGEST_HOLD_MS = 600_000;
 const PART_FILE = /^\d+-(?:transactions|others)\.json$/;
 
 const flushed = async (partition: Partition): Promise<void> => {
-  if (partition.failure === ErrorCode.NONE) await partition.log.flush();
+  if (partition.failure !== ErrorCode.NONE) return;
+  const { log } = partition;
+  await log.flush().catch((error: unknown) => {
+    // Clients are not held yet, and may delete the partition.
+    if (!log.isClosed) throw error;
+  });
 };
 
 /** Returns the first offset of the batch that contains `offset`. */
