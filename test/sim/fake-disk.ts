@@ -14,6 +14,8 @@ const TORN_AT_BYTES = [512, 4096] as const;
 export interface FileNode {
   readonly kind: 'file';
   readonly inode: number;
+  /** True if the file may have several names. */
+  wasLinked?: boolean;
   modifiedMs: number;
   bytes: Buffer;
   synced: Buffer;

@@ -26,6 +26,14 @@ function split(path: string): [directory: string, name: string] {
   return [path.slice(0, at), path.slice(at + 1)];
 }
 
+/** The folder that `FakeFiles.shared` provides. */
+export const SHARED = '/shared';
+
+function linksTo(file: FileNode, node: Node): number {
+  if (node.kind === 'file') return Number(node === file);
+  return [...node.entries.values()].reduce((sum, entry) => sum + linksTo(file, entry), 0);
+}
+
 export interface FakeFilesHooks {
   /** Determines how long asynchronous operations take. By default, they take one turn of the microtask queue. */
   readonly pause?: () => Promise<void>;
@@ -40,6 +48,8 @@ export class FakeFiles implements Files {
   private readonly now: () => number;
   /** The open files. Tests check that the broker closes all of them. */
   readonly openFiles = new Set<OpenFile>();
+  /** Another disk, which is mounted at `SHARED`. No crash of this disk changes it. */
+  shared: FakeFiles | undefined;
   /** The number of operations so far. */
   operations = 0;
   private failAt: { readonly operation: number; readonly code: string; readonly forever: boolean } | undefined;
@@ -78,7 +88,7 @@ export class FakeFiles implements Files {
   }
 
   private find(path: string): Node | undefined {
-    let node: Node | undefined = this.root;
+    let node: Node | undefined = (path.startsWith(SHARED) && this.shared?.root) || this.root;
     for (const name of path === '/' ? [] : path.split('/').slice(1))
       node = node?.kind === 'directory' ? node.entries.get(name) : undefined;
     return node;
@@ -180,7 +190,9 @@ export class FakeFiles implements Files {
     this.operate('stat', path);
     const node = this.find(path);
     if (node?.kind === 'directory') return { size: 0, directory: true, modifiedMs: 0, inode: 0 };
-    return node && { size: node.bytes.length, directory: false, modifiedMs: node.modifiedMs, inode: node.inode };
+    if (node === undefined) return undefined;
+    const links = node.wasLinked ? linksTo(node, this.root) : 1;
+    return { size: node.bytes.length, directory: false, modifiedMs: node.modifiedMs, inode: node.inode, links };
   }
 
   realPath(path: string): string {
@@ -237,6 +249,16 @@ export class FakeFiles implements Files {
       [name, undefined],
       [newName, node],
     ]);
+  }
+
+  hardLink(from: string, to: string): boolean {
+    this.operate('link', from);
+    if (from.startsWith(SHARED) || to.startsWith(SHARED)) return false;
+    const file = this.file(from);
+    if (file === undefined || this.find(to) !== undefined) throw new StorageFailure('link', from, file ? 'EEXIST' : 'ENOENT');
+    file.wasLinked = true;
+    this.link(to, file, 'link');
+    return true;
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -313,6 +335,7 @@ export class FakeFiles implements Files {
     const next = new FakeFiles(this.now, hooks);
     next.nextInode = this.nextInode;
     next.root = root;
+    next.shared = this.shared;
     return next;
   }
 }
