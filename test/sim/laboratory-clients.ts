@@ -1,0 +1,69 @@
+/** Clients that stay connected while the laboratory replaces the topics. They know topics only by name, and accept any error. */
+import { batchesOf, wholeBatches } from '../../src/wire/record-batch.ts';
+import { buildBatch } from '../../src/wire/record-batch-builder.ts';
+import type { Client } from './client.ts';
+import { type LaboratoryChecker, nameOfBatch, nameOfCommit } from './laboratory-checker.ts';
+
+const GZIP = 1;
+/** The event loop leaves a gzip batch of this size to the worker thread. */
+const LARGE_BYTES = 2_200_000;
+const TIMEOUT_MS = 2000;
+const GROUP = 'billing';
+/** The brokers start with the first topic. Metadata requests create the others. */
+export const TOPICS = ['orders', 'automatic', 'compacted'] as const;
+
+async function somePartition(client: Client) {
+  const name = client.random.pick(TOPICS);
+  const answer = await client.askAny('metadata', 9, { topics: [{ name }], allowAutoTopicCreation: true });
+  const { partitionIndex: index = 0, leaderId } = answer?.topics[0]?.partitions[client.random.below(2)] ?? {};
+  return { name, index, leader: client.world.brokers.find(({ id }) => id === leaderId) };
+}
+
+export async function write(client: Client, mayBeLarge: boolean): Promise<void> {
+  const { random, world } = client;
+  const { name, index, leader } = await somePartition(client);
+  if (leader === undefined) return;
+  const sent = Array.from({ length: random.between(1, 3) }, () => {
+    const isLarge = mayBeLarge && random.oneIn(6);
+    const value = Buffer.concat([random.bytes(12), Buffer.alloc(isLarge ? LARGE_BYTES : 0)]);
+    const record = { key: Buffer.from('key'), value, timestamp: world.scheduler.wallMs() };
+    const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, codec: isLarge ? GZIP : 0, records: [record] });
+    const topicData = [{ name, partitionData: [{ index, records }] }];
+    return client.askNode(leader, 'produce', 8, { acks: random.pick([1, -1]), timeoutMs: TIMEOUT_MS, topicData });
+  });
+  await Promise.all(sent);
+}
+
+/** Reads a partition from its start, and reads and replaces the offset of the group. */
+export async function consume(client: Client, checker: LaboratoryChecker): Promise<void> {
+  const { name, index: partitionIndex, leader } = await somePartition(client);
+  if (leader === undefined) return;
+  const see = checker.watch();
+  const partition = leader.broker?.services.partitions.find(name, partitionIndex);
+  const fetchOffset = partition?.failure === 0 ? partition.log.logStartOffset : 0;
+  const topics = [{ topic: name, partitions: [{ partition: partitionIndex, fetchOffset, partitionMaxBytes: 100_000 }] }];
+  const fetched = await client.askNode(leader, 'fetch', 11, { maxWaitMs: 100, minBytes: 1, maxBytes: 100_000, topics });
+  see(batchesOf(wholeBatches(fetched?.responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))).map(nameOfBatch));
+  const coordinator = await client.find({ group: GROUP });
+  if (coordinator === undefined) return;
+  const asked = { groupId: GROUP, topics: [{ name, partitionIndexes: [partitionIndex] }] };
+  const stored = await client.askNode(coordinator.node, 'offsetFetch', 5, asked);
+  see(stored?.topics[0]?.partitions.map(({ committedOffset }) => nameOfCommit(committedOffset)) ?? []);
+  if (stored?.errorCode !== 0) client.refreshMetadata();
+  const partitions = [{ partitionIndex, committedOffset: 1e6 + client.random.below(2 ** 30), committedMetadata: '' }];
+  const commit = { groupId: GROUP, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name, partitions }] };
+  await client.askNode(coordinator.node, 'offsetCommit', 7, commit);
+}
+
+/** The directories of a topic with more than 50 partitions are created and renamed after the reply. */
+export async function administrate(client: Client, mayBeWide: boolean): Promise<void> {
+  const { random } = client;
+  const name = random.pick([...TOPICS.slice(1), ...(mayBeWide ? ['wide', 'wide'] : [])]);
+  const numPartitions = name === 'wide' ? random.between(51, 55) : random.between(1, 3);
+  const configs = name === 'compacted' ? [{ name: 'cleanup.policy', value: 'compact' }] : [];
+  const topics = [{ name, numPartitions, replicationFactor: -1, assignments: [], configs }];
+  const added = { topics: [{ name, count: 4, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
+  if (random.oneIn(4)) await client.askAny('createPartitions', 3, added);
+  else if (random.oneIn(2)) await client.askAny('deleteTopics', 5, { topicNames: [name], timeoutMs: TIMEOUT_MS });
+  if (!random.oneIn(3)) await client.askAny('createTopics', 7, { topics, timeoutMs: TIMEOUT_MS });
+}
