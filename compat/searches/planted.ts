@@ -1,30 +1,51 @@
 /**
- * Plants a mistake, and runs the seeds of its workload until the simulation finds it. `SEED` is the first seed.
- * `MISTAKE=NAME node build/compat/searches/planted.js`; without a name, it prints all names.
+ * Plants mistakes in a copy of the compiled code, and runs the simulation until it finds each. `SEED` is the first seed.
+ * `node build/compat/searches/planted.js [NAME...]`; by default, all of them.
  */
-import { register } from 'node:module';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { messageOf } from '../../src/basics/thrown.ts';
-import { MISTAKES } from './mistakes.ts';
+import { simulate, workloadOf } from '../../test/sim/simulation.ts';
+import { Checks } from '../checks.ts';
+import { type Mistake, MISTAKES } from './mistakes.ts';
 
 const MOST_SEEDS = 1000;
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-async function search(name: string, workload: string): Promise<string> {
-  register('./plant.js', import.meta.url);
-  const { simulate, workloadOf } = await import('../../test/sim/simulation.ts');
-  for (let seed = Number(process.env['SEED'] ?? 1), count = 1; count <= MOST_SEEDS; seed++) {
-    if (workloadOf(seed) !== workload) continue;
-    try {
-      await simulate(seed);
-      count++;
-    } catch (error) {
-      return `ok ${name} is found after ${count} seeds: ${messageOf(error).split('\n')[0]?.slice(0, 200)}`;
-    }
+/** A hook of the module loader would make `import()` wait for another thread, and the simulated time would go on. */
+async function planted({ changes }: Mistake, folder: string): Promise<typeof simulate> {
+  const filter = (path: string): boolean => !/\.(map|d\.ts|test\.js)$|\/build\/(bin|compat|release)$/.test(path);
+  for (const name of ['build', 'package.json']) cpSync(join(ROOT, name), join(folder, name), { recursive: true, filter });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  for (const [file, text, replacement] of changes) {
+    const path = join(folder, 'build/src', file);
+    const parts = readFileSync(path, 'utf8').split(text);
+    if (parts.length !== 2) throw new Error(`${file} contains this text ${parts.length - 1} times, and not once: ${text}`);
+    writeFileSync(path, parts.join(replacement));
   }
-  return `not ok ${name} is not found in ${MOST_SEEDS} seeds`;
+  const { href } = pathToFileURL(join(folder, 'build/test/sim/simulation.js'));
+  return ((await import(href)) as { simulate: typeof simulate }).simulate;
 }
 
-const name = process.env['MISTAKE'];
-const mistake = MISTAKES[name ?? ''];
-console.log(
-  name === undefined || mistake === undefined ? Object.keys(MISTAKES).join('\n') : await search(name, mistake.workload),
-);
+async function search(name: string, folder: string): Promise<void> {
+  const mistake = MISTAKES[name];
+  if (mistake === undefined) throw new Error(`unknown mistake ${name}; choose from ${Object.keys(MISTAKES).join()}`);
+  const simulateMistake = await planted(mistake, folder);
+  for (let seed = Number(process.env['SEED'] ?? 1), count = 0; count < MOST_SEEDS; seed++) {
+    if (workloadOf(seed) !== mistake.workload) continue;
+    count++;
+    const finding = await simulateMistake(seed).then(() => undefined, messageOf);
+    if (finding === undefined) continue;
+    // Otherwise, the failure would have another cause.
+    await simulate(seed);
+    return checks.check(`${name} is found after ${count} seeds: ${finding.split('\n')[0]?.slice(0, 200)}`, undefined);
+  }
+  checks.check(name, `not found in ${MOST_SEEDS} seeds`);
+}
+
+const checks = new Checks();
+const chosen = process.argv.slice(2).concat(process.env['MISTAKE'] ?? []);
+for (const name of chosen.length > 0 ? chosen : Object.keys(MISTAKES))
+  await checks.inFolder(name, (folder) => search(name, folder));
+checks.end();
