@@ -22,7 +22,7 @@ interface Committed {
   newestEpoch: number;
   /** True if another replica has committed batches since the newest leader was last checked. */
   isInDoubt: boolean;
-  /** The highest log start offset of any replica. Records before it have been deleted. */
+  /** Some replica may have deleted or compacted the records before this offset. */
   startOffset: number;
 }
 
@@ -82,10 +82,9 @@ export class ReplicaChecker implements Checker {
   /** Describes the first committed batch that the replica lacks. */
   missingIn(partition: Partition): string | undefined {
     const { batches, startOffset } = this.knownOf(partition);
-    const fromOffset = Math.max(startOffset, firstUncompacted(partition.log));
-    const has = new Map([...batchesIn(partition.log, BEGINNING)].map(({ baseOffset, is }) => [baseOffset, is]));
+    const has = new Map([...batchesIn(partition.log, BEGINNING, startOffset)].map(({ baseOffset, is }) => [baseOffset, is]));
     const missing = [...batches].find(
-      ([baseOffset, { lastOffset, is }]) => lastOffset >= fromOffset && has.get(baseOffset) !== is,
+      ([baseOffset, { lastOffset, is }]) => lastOffset >= startOffset && has.get(baseOffset) !== is,
     );
     return missing && `the committed batch at ${missing[0]} to ${missing[1].lastOffset} (${missing[1].is})`;
   }
@@ -112,11 +111,13 @@ export class ReplicaChecker implements Checker {
     const { highWatermark, logEndOffset } = partition.log;
     const leaderEpoch = partition.isLeader ? partition.leaderEpoch : -1;
     const seen = this.seen.get(partition);
+    const known = seen?.known ?? this.knownOf(partition);
+    known.startOffset = Math.max(known.startOffset, partition.log.logStartOffset, firstUncompacted(partition.log));
     demand(
-      seen === undefined || logEndOffset >= seen.heldTo || seen.known.startOffset >= seen.heldTo,
+      seen === undefined || logEndOffset >= seen.heldTo || known.startOffset >= seen.heldTo,
       () => `${placeOf(replica)} had the committed records up to ${seen?.heldTo}, and ends at ${logEndOffset}`,
     );
-    const isInDoubt = seen?.known.isInDoubt === true && leaderEpoch === seen.known.newestEpoch;
+    const isInDoubt = known.isInDoubt && leaderEpoch === known.newestEpoch;
     const isSameRole = seen?.leaderEpoch === leaderEpoch && !isInDoubt;
     if (isSameRole && seen.highWatermark === highWatermark) return;
     demand(
@@ -125,7 +126,6 @@ export class ReplicaChecker implements Checker {
     );
     const isLonger = isSameRole && highWatermark > seen.highWatermark;
     const { compared, heldTo } = isLonger ? this.compare(replica, seen.compared) : this.look(replica);
-    const known = this.knownOf(partition);
     this.seen.set(partition, { highWatermark, leaderEpoch, compared, heldTo: Math.max(heldTo, seen?.heldTo ?? 0), known });
   }
 
@@ -150,9 +150,8 @@ export class ReplicaChecker implements Checker {
   private compare(replica: Replica, from: Place): Pick<Seen, 'compared' | 'heldTo'> {
     const { highWatermark, log, isLeader, leaderEpoch } = replica.partition;
     const known = this.knownOf(replica.partition);
-    known.startOffset = Math.max(known.startOffset, log.logStartOffset);
     const result = { compared: from, heldTo: 0 };
-    for (const { baseOffset, lastOffset, is, next } of batchesIn(log, from)) {
+    for (const { baseOffset, lastOffset, is, next } of batchesIn(log, from, known.startOffset)) {
       const there = known.batches.get(baseOffset);
       // A replica may not know yet that a batch is committed.
       if (lastOffset >= highWatermark && there?.is !== is) break;
@@ -188,12 +187,10 @@ const placeOf = ({ node, partition }: Replica): string => `${partition.name} on 
 const firstUncompacted = (log: Log): number =>
   log.config.cleanupPolicy.includes('compact') ? ([...log.segmentList()].at(-1)?.baseOffset ?? 0) : 0;
 
-function* batchesIn(log: Log, from: Place) {
-  const firstOffset = firstUncompacted(log);
+function* batchesIn(log: Log, from: Place, startOffset: number) {
   for (const segment of log.segmentList()) {
     const { path } = segment;
-    if (segment.baseOffset < firstOffset || (from.path !== '' && segment.baseOffset < from.offset && path !== from.path))
-      continue;
+    if (from.path !== '' && segment.baseOffset < from.offset && path !== from.path) continue;
     if (log.writtenOffset <= segment.baseOffset) return;
     const file = segment.handles.file(path);
     const start = path === from.path ? from.position : 0;
@@ -203,7 +200,7 @@ function* batchesIn(log: Log, from: Place) {
     for (const batch of batchesOf(bytes)) {
       const { baseOffset, lastOffset } = batch;
       position += batch.sizeInBytes;
-      if (lastOffset < log.logStartOffset) continue;
+      if (lastOffset < startOffset) continue;
       if (baseOffset >= log.writtenOffset) return;
       const is = `epoch ${batch.partitionLeaderEpoch}, checksum ${batch.crc}`;
       yield { baseOffset, lastOffset, is, next: { offset: lastOffset + 1, path, position } };

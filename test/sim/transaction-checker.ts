@@ -168,10 +168,10 @@ export class TransactionChecker implements Checker {
       const spans = spansOf(log, highWatermark);
       const unstable = Math.min(highWatermark, firstUnstable(spans));
       const where = `${name} on node ${node.id}`;
-      demand(
-        log.lastStableOffset === unstable,
-        () => `${where}: the last stable offset is ${log.lastStableOffset}, in the files ${unstable}`,
-      );
+      // A restart forgets the ended transactions whose markers are not committed yet, as in Apache Kafka.
+      const open = Math.min(highWatermark, firstUnstable(spansOf(log, log.writtenOffset)));
+      const isRight = log.lastStableOffset >= unstable && log.lastStableOffset <= open;
+      demand(isRight, () => `${where}: the last stable offset is ${log.lastStableOffset}, in the files ${unstable}`);
       const aborted = log.abortedTransactions(0, highWatermark).filter(({ lastOffset }) => lastOffset < highWatermark);
       const found = JSON.stringify(aborted.map((one) => [one.producerId, one.firstOffset, one.lastOffset, one.lastStableOffset]));
       const wanted = JSON.stringify(abortedIn(spans));
