@@ -30,11 +30,17 @@ function isMade({ world }: Client, what: string, found: Result | undefined, ...r
   return true;
 }
 
-/** Creates a topic with a replica on every broker, and retries until it exists. */
-export async function createTopic(client: Client, name: string, numPartitions: number, own: Settings): Promise<TopicModel> {
+/** Creates a topic, by default with a replica on every broker, and retries until it exists. */
+export async function createTopic(
+  client: Client,
+  name: string,
+  numPartitions: number,
+  own: Settings,
+  replicationFactor = client.world.brokers.length,
+): Promise<TopicModel> {
   const { world } = client;
   const configs = Object.entries(own).map(([config, value]) => ({ name: config, value }));
-  const topics = [{ name, numPartitions, replicationFactor: world.brokers.length, assignments: [], configs }];
+  const topics = [{ name, numPartitions, replicationFactor, assignments: [], configs }];
   // Only a single broker may lose acknowledged records.
   const isDurable = !world.isSingle || world.syncsEverything || own['flush.messages'] === '1';
   for (let isFirst = true; ; isFirst = false) {
@@ -53,7 +59,7 @@ async function idOf(client: Client, name: string): Promise<string | undefined> {
 }
 
 /** Retries until the topic is deleted. A late request by name could delete its successor, so only a single broker gets those. */
-async function deleteTopic(client: Client, { name, id }: TopicModel): Promise<void> {
+export async function deleteTopic(client: Client, { name, id }: TopicModel): Promise<void> {
   const { model, isSingle } = client.world;
   model.topics.delete(name);
   for (let isFirst = true; ; isFirst = false) {
@@ -84,7 +90,7 @@ async function createAndDelete(client: Client, name: string): Promise<void> {
   if (client.world.model.topics.size > 5 || !random.oneIn(3)) await deleteTopic(client, topic);
 }
 
-async function addPartition(client: Client, { topic }: Target): Promise<void> {
+export async function addPartition(client: Client, { topic }: Target): Promise<void> {
   if (topic.partitionsAtMost >= 5 || topic.partitionsAtMost !== topic.partitionCount) return;
   const count = ++topic.partitionsAtMost;
   const request = { topics: [{ name: topic.name, count, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
@@ -128,8 +134,11 @@ export async function finalize(client: Client, feature: string, maxVersionLevel:
   while (!isMade(client, `${feature}=${maxVersionLevel}`, await attempt())) await client.pause(100);
 }
 
-/** Deletes records up to a random offset. The leader responds when all live replicas have moved their log start offset. */
-export async function deleteRecords(client: Client, target: Target): Promise<void> {
+/**
+ * Deletes records up to a random offset. The leader responds when all live replicas have moved their log start offset. Returns
+ * false without a response.
+ */
+export async function deleteRecords(client: Client, target: Target): Promise<boolean> {
   const { random, world } = client;
   const model = modelOf(target);
   const { losses } = model;
@@ -142,11 +151,13 @@ export async function deleteRecords(client: Client, target: Target): Promise<voi
   if (found?.errorCode !== ErrorCode.NONE) {
     const isKnown = found === undefined || found.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || RETRIABLE.has(found.errorCode);
     demand(isKnown, () => `deleting records of ${model.name} returned error ${found?.errorCode}`);
-    return client.refreshMetadata();
+    client.refreshMetadata();
+    return found !== undefined;
   }
   const isDeleted = Number(found.lowWatermark) >= offset || losses !== model.losses;
   demand(isDeleted, () => `${model.name} begins at ${found.lowWatermark} after all before ${offset} was deleted`);
   world.count('records deleted');
+  return true;
 }
 
 interface Place {
@@ -161,7 +172,7 @@ async function assign(client: Client, { topic: { name }, index }: Place, replica
 }
 
 /** Removes one replica, and then adds it again. */
-async function reassign(client: Client, place: Place): Promise<void> {
+export async function reassign(client: Client, place: Place): Promise<void> {
   const { random, world } = client;
   const ids = world.brokers.map(({ id }) => id);
   const last = random.pick(ids);
@@ -173,7 +184,7 @@ async function reassign(client: Client, place: Place): Promise<void> {
 }
 
 /** Makes another replica the preferred leader, and then elects it. */
-async function moveLeader(client: Client, place: Place): Promise<void> {
+export async function moveLeader(client: Client, place: Place): Promise<void> {
   const { name } = place.topic;
   const [first, ...others] = client.world.image?.partition(name, place.index)?.replicas ?? [];
   if (first === undefined || !(await assign(client, place, [...others, first]))) return;
