@@ -24,4 +24,36 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'records',
     changes: [['client/connections/channel.js', 'network.lookUp === undefined', 'true']],
   },
+  'successor-inherits-cleaner-offset': {
+    workload: 'topics',
+    changes: [
+      [
+        'log/checkpoints.js',
+        'new WeakMap()',
+        `Object.fromEntries(['get', 'set', 'delete'].map((method) =>
+          [method, (log, offset) => this.cleanerOffsets[method](log.topic + '-' + log.partition, offset)]))`,
+      ],
+    ],
+  },
+  'successor-inherits-group-offsets': {
+    workload: 'topics',
+    changes: [
+      ['machine/group/group-machine.js', 'removeOffsetsOfDeleted(turn);', ''],
+      ['machine/group/offsets.js', 'isOfOtherTopic(offset, id)', 'isOfOtherTopic(offset, topicId)'],
+    ],
+  },
+  'fetch-sessions-hold-deleted-topics': {
+    workload: 'topics',
+    changes: [['partition/fetch-sessions.js', 'this.#search !== undefined', 'true']],
+  },
+  'deletion-removes-name-of-successor': {
+    workload: 'topics',
+    changes: [
+      [
+        'partition/partitions.js',
+        'const deleted = changes.flatMap(',
+        "changes = changes.filter((one) => one.kind === 'topicDeleted' || !this.#showNow(one)); const deleted = changes.flatMap(",
+      ],
+    ],
+  },
 };

@@ -37,9 +37,9 @@ export async function underFaults(
 export async function recover(world: SimulatedWorld): Promise<void> {
   const { scheduler, nodes } = world;
   await world.until(() => nodes.every(({ hasFault }) => !hasFault));
-  const sinceMs = scheduler.nowMs;
+  const sinceMs = scheduler.busyMs;
   while (!world.isWhole) {
-    demand(scheduler.nowMs < sinceMs + RECOVERY_TIMEOUT_MS, () => `the cluster does not recover: ${shown(world)}`);
+    demand(scheduler.busyMs < sinceMs + RECOVERY_TIMEOUT_MS, () => `the cluster does not recover: ${shown(world)}`);
     for (const node of nodes) node.start();
     await scheduler.sleep(20, 'looks');
     if (nodes.every(({ state }) => state === 'up')) await electMissingLeader(world);

@@ -5,10 +5,17 @@ import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { QUORUM } from './quorum-simulation.ts';
 import { RECORDS } from './records.ts';
 import { SeededRandom } from './seeded-random.ts';
+import { TOPICS } from './topics.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import type { SimulatedWorld } from './world.ts';
 
-export const WORKLOADS = { records: RECORDS, transactions: TRANSACTIONS, quorum: QUORUM, 'own client': OWN_CLIENT };
+export const WORKLOADS = {
+  records: RECORDS,
+  transactions: TRANSACTIONS,
+  topics: TOPICS,
+  quorum: QUORUM,
+  'own client': OWN_CLIENT,
+};
 
 /** Consecutive seeds take these in turn. */
 const TURNS: readonly (keyof typeof WORKLOADS)[] = [
@@ -19,6 +26,7 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
   'quorum',
   'records',
   'own client',
+  'topics',
 ];
 
 export const workloadOf = (seed: number): keyof typeof WORKLOADS => TURNS[seed % TURNS.length] ?? 'records';
