@@ -193,7 +193,8 @@ function* batchesIn(log: Log, from: Place, startOffset: number) {
     if (from.path !== '' && segment.baseOffset < from.offset && path !== from.path) continue;
     if (log.writtenOffset <= segment.baseOffset) return;
     const file = segment.handles.file(path);
-    const start = path === from.path ? from.position : 0;
+    // The cleaner may have replaced the file.
+    const start = path === from.path && segment.baseOffset >= startOffset ? from.position : 0;
     const bytes = Buffer.alloc(file.size() - start);
     file.read(bytes, start);
     let position = start;
