@@ -97,21 +97,28 @@ const FAULTS = { ...OF_ANY_NODE, ...OF_CLUSTERS, ...OF_CLIENTS };
 
 type FaultName = keyof typeof FAULTS;
 
+/** These sometimes last longer than the bound for progress. */
+const LASTING: readonly FaultName[] = ['kill', 'pause', 'hanging disk', 'slow disk', 'isolation', 'name fails slowly'];
+
 export const NODE_FAULTS = Object.keys(OF_ANY_NODE) as FaultName[];
 export const CLUSTER_FAULTS = Object.keys(OF_CLUSTERS) as FaultName[];
 export const CLIENT_FAULTS = Object.keys(OF_CLIENTS) as FaultName[];
 
-/** Makes a few faults of the plan happen. Some last longer than the bound for progress. */
+/** Makes a few faults of the plan happen. */
 export async function injectFaults(world: SimulatedWorld, random: SeededRandom, isOver: () => boolean): Promise<void> {
   const { scheduler, plan } = world;
   for (let left = plan.faults.length === 0 ? 0 : random.between(1, 8); left > 0; left--) {
     await scheduler.sleep(random.between(1, random.oneIn(4) ? 3000 : 300), 'fault');
     if (isOver()) return;
     const leader = world.controllers.find(({ broker }) => broker?.services.controller.isActive);
-    const node = (random.oneIn(3) && leader) || random.pick(world.nodes);
-    const forMs = random.oneIn(12) ? random.between(15_000, 25_000) : random.between(1, random.pick([300, 300, 5000]));
+    const node = (random.oneIn(2) && leader) || random.pick(world.nodes);
+    const name = random.pick(plan.faults) as FaultName;
+    const isLong = LASTING.includes(name) && random.oneIn(3);
+    const forMs = isLong ? random.between(15_000, 20_000) : random.between(1, random.pick([300, 300, 5000]));
     node.sicken(forMs);
-    await strike(random.pick(plan.faults) as FaultName, { world, random, node, forMs });
+    await strike(name, { world, random, node, forMs });
+    // Another fault would often take the majority, and no progress would be due.
+    if (isLong && !random.oneIn(3)) await scheduler.sleep(forMs, 'fault');
   }
 }
 

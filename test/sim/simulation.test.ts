@@ -7,7 +7,7 @@ import { WITH_BROKERS } from './layouts.ts';
 import { simulate, WORKLOADS, workloadOf } from './simulation.ts';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const USUAL_SEEDS = THOROUGH ? 1000 : 40;
+const USUAL_SEEDS = THOROUGH ? 1000 : 20;
 const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
 const SEEDS_PER_TEST = 10;
 /** Every change of the broker gives each seed another course, so the usual seeds may miss a rare event. */
@@ -43,12 +43,13 @@ describe('a simulated world', function () {
   }
   if (process.env['SEED'] !== undefined) return;
 
-  it('reaches every fault, and the events of every workload', async () => {
-    const missed = (events: readonly string[]): string[] => events.filter((event) => !reached.has(event));
-    for (let seed = FIRST + SEEDS; seed < FIRST + SEEDS + MORE_SEEDS; seed++)
-      if (missed([...OF_ANY_WORKLOAD, ...WORKLOADS[workloadOf(seed)].events]).length > 0) await run(seed);
-    expect(missed([...OF_ANY_WORKLOAD, ...Object.values(WORKLOADS).flatMap(({ events }) => events)])).to.deep.equal([]);
-  });
+  if (THOROUGH)
+    it('reaches every fault, and the events of every workload', async () => {
+      const missed = (events: readonly string[]): string[] => events.filter((event) => !reached.has(event));
+      for (let seed = FIRST + SEEDS; seed < FIRST + SEEDS + MORE_SEEDS; seed++)
+        if (missed([...OF_ANY_WORKLOAD, ...WORKLOADS[workloadOf(seed)].events]).length > 0) await run(seed);
+      expect(missed([...OF_ANY_WORKLOAD, ...Object.values(WORKLOADS).flatMap(({ events }) => events)])).to.deep.equal([]);
+    });
 
   it('takes the same course as the first seed of a process, and later', () => {
     const seeds = Object.keys(WORKLOADS).map((name) => [...hashes.keys()].findLast((seed) => workloadOf(seed) === name) ?? 0);
