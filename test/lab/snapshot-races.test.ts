@@ -43,7 +43,7 @@ async function produce(broker: Node, name: string, index: number, value: string)
   expect(responses[0]?.partitionResponses[0]?.errorCode).to.equal(ErrorCode.NONE);
 }
 
-type Step = 'copyEarly' | 'receive' | 'hold' | 'former';
+type Step = 'copyEarly' | 'receive' | 'hold' | 'former' | 'replaceTopics';
 
 /** Calls `run` once, when the first node has finished the step. */
 function afterStep(step: Step, run: () => Promise<unknown>): void {
@@ -214,6 +214,25 @@ describe('a cluster', () => {
     await saved;
     await cluster.restore('again');
     expect(await valuesOf(cluster, 'orders')).to.deep.equal([]);
+  });
+
+  it('gives the logs of a restore not to the topics of an earlier one that has failed', async () => {
+    const other = cluster.brokers[1] as Node;
+    const assignments = [{ partitionIndex: 0, brokerIds: [other.services.nodeId] }];
+    const topics = [{ ...topicOf('saved', -1), replicationFactor: -1, assignments }];
+    await client.call('createTopics', { topics, timeoutMs: 30_000 }, 7, 'test');
+    while (other.services.partitions.find('saved', 0)?.isLeader !== true) await turn();
+    await produce(other, 'saved', 0, 'kept');
+    await cluster.snapshot('twice');
+    let restored: Promise<void> | undefined;
+    await (other.services.controller as RemoteController).hold(async () => {
+      afterStep('replaceTopics', () => Promise.reject(new Error('interrupted')));
+      expect(await cluster.restore('twice').catch(String)).to.equal('Error: interrupted');
+      restored = cluster.restore('twice');
+      await patiently();
+    });
+    await restored;
+    expect(await valuesOf(cluster, 'saved')).to.deep.equal(['kept']);
   });
 });
 

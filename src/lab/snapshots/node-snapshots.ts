@@ -206,6 +206,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#endRemembering?.();
     this.#endRemembering = undefined;
     this.#earlyCopies = new Map();
+    this.#isReplaced = false;
     this.#letGo();
     const { received } = this.#services.partitions;
     const unused = [...received.values()].flatMap((logs) => [...logs.values()]);

@@ -134,6 +134,8 @@ export class Snapshots implements SnapshotStore {
       const nodes = await this.#nodes();
       await this.#inSlices(checkReplicas(contents, nodes));
       await released(nodes, async () => {
+        // A broker that has yet to create the same topics for a failed restore would give the logs to those.
+        await settled(nodes);
         const places: Places = {};
         await each(nodes.brokers, async (broker) => void Object.assign(places, await broker.receive(folders)));
         await replace(nodes, () => nodes.controller.replaceTopics(folders, places));
