@@ -13,8 +13,8 @@ import type { Partition } from '../../src/partition/partition.ts';
 import type { OffsetCommitRequest } from '../../src/wire/generated/offset-commit.ts';
 import type { ProduceRequest } from '../../src/wire/generated/produce.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
-import type { Checker } from './checker.ts';
-import type { FakeFiles } from './fake-files.ts';
+import type { Checker, Observed } from './checker.ts';
+import { FakeFiles, SHARED } from './fake-files.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { batchesBetween } from './transaction-log.ts';
 import { demand } from './violation.ts';
@@ -32,13 +32,14 @@ export interface Saved {
   readonly logs: ReadonlyMap<string, SavedLog>;
   /** The batches and commits that may appear after a restore. */
   readonly visible: ReadonlySet<string>;
+  readonly powerCuts: number;
 }
 
 export const nameOfBatch = ({ crc }: { readonly crc: number }): string => `the batch with checksum ${crc}`;
 export const nameOfCommit = (offset: bigint): string => `the commit of offset ${offset}`;
 
-const topicsIn = ({ topicsByName }: MetadataImage): string =>
-  [...topicsByName.values()]
+const topicsIn = (image: MetadataImage | undefined): string =>
+  [...(image?.topicsByName.values() ?? [])]
     .flatMap(({ name, partitions }) => (name.startsWith('__') ? [] : `${name} with ${partitions.size} partitions`))
     .sort()
     .join(', ');
@@ -55,7 +56,7 @@ function contentOf({ log }: Partition): SavedLog {
 }
 
 /** The names and checksums of all files below the folder. */
-export const filesIn = (files: FakeFiles, folder: string): string[] =>
+const filesIn = (files: FakeFiles, folder: string): string[] =>
   (files.stat(folder) === undefined ? [] : files.list(folder)).flatMap(({ name, directory }) =>
     directory
       ? filesIn(files, `${folder}/${name}`)
@@ -63,28 +64,35 @@ export const filesIn = (files: FakeFiles, folder: string): string[] =>
   );
 
 export class LaboratoryChecker implements Checker {
-  /** The complete snapshots by name. */
   readonly snapshots = new Map<string, Saved & { readonly files: readonly string[] }>();
+  /** The disk on which a cluster keeps its snapshots. */
+  readonly shared = new FakeFiles();
+  readonly dataDir: string;
   /** True once retention may have deleted any record. */
   hasJumped = false;
-  powerCuts = 0;
-  /** Counts the attempts to replace the topics. */
-  replacements = 0;
   /** True from the first attempt to replace the topics until one has succeeded. */
   isReplacing = false;
+  private replacements = 0;
+  private powerCuts = 0;
   /** The batches and commits that a broker has begun to handle. */
   private readonly begun = new Set<string>();
   private former = new Set<string>();
-  private readonly isSingle: boolean;
+  private readonly world: Observed;
 
-  constructor(isSingle: boolean) {
-    this.isSingle = isSingle;
+  constructor(world: Observed) {
+    this.world = world;
+    this.dataDir = world.isSingle ? '/data' : `${SHARED}/cluster`;
+    this.shared.makeDirectory(SHARED);
   }
 
-  /** A snapshot is not synced, so the manual promises nothing for it after a power cut. */
+  get files(): FakeFiles {
+    return (this.world.isSingle && this.world.nodes[0]?.files) || this.shared;
+  }
+
   onReady({ broker, lastEnd }: SimulatedNode): void {
     void broker?.laboratory.then(({ running }) => running.intercept(this.noteRequests));
-    if (lastEnd !== 'power cut' || !this.isSingle) return;
+    // The manual promises only that a snapshot survives a kill.
+    if (lastEnd !== 'power cut' || !this.world.isSingle) return;
     this.powerCuts++;
     this.snapshots.clear();
   }
@@ -109,41 +117,70 @@ export class LaboratoryChecker implements Checker {
     };
   }
 
-  /** The brokers must hold their clients. */
-  save(image: MetadataImage, brokers: readonly Services[]): Saved {
-    return {
-      topics: topicsIn(image),
-      logs: new Map(ledBy(brokers).map((partition) => [partition.name, contentOf(partition)])),
-      visible: new Set([...this.begun].filter((one) => !this.former.has(one))),
-    };
+  save(): Saved {
+    const logs = this.reading(() => new Map(ledBy(this.services).map((partition) => [partition.name, contentOf(partition)])));
+    const visible = new Set([...this.begun].filter((one) => !this.former.has(one)));
+    return { topics: topicsIn(this.world.image), logs, visible, powerCuts: this.powerCuts };
   }
 
-  /** Called when the topics are replaced, while the brokers still hold their clients. A reset has no snapshot. */
-  replaced(saved: Saved | undefined): void {
+  /** An interrupted snapshot is either complete, or the previous one remains. */
+  async keep(name: string, saved: Saved, isDone: boolean): Promise<void> {
+    const files = await this.filesOf(name);
+    const isNew = isDone || files.join() !== (this.snapshots.get(name)?.files ?? []).join();
+    if (isNew && saved.powerCuts === this.powerCuts) this.snapshots.set(name, { ...saved, files });
+  }
+
+  async checkFiles(): Promise<void> {
+    for (const [name, { files }] of this.snapshots) {
+      const now = await this.filesOf(name);
+      const changed = files.find((one) => !now.includes(one)) ?? now.find((one) => !files.includes(one));
+      demand(changed === undefined || !this.snapshots.has(name), () => `snapshot ${name} has changed: ${changed}`);
+    }
+  }
+
+  beginReplacing(): void {
+    this.replacements++;
+    this.isReplacing = true;
+  }
+
+  /** Describes what is wrong with the new topics. A reset has no snapshot. */
+  replaced(saved: Saved | undefined): string | undefined {
     this.former = new Set([...this.begun].filter((one) => saved?.visible.has(one) !== true));
+    return this.difference(saved, this.world.image, this.services);
   }
 
-  compare(image: MetadataImage, brokers: readonly Services[], { topics, logs }: Pick<Saved, 'topics' | 'logs'>): void {
-    demand(topicsIn(image) === topics, () => `the topics are ${topicsIn(image)}, and should be ${topics}`);
+  difference(saved: Saved | undefined, image: MetadataImage | undefined, brokers: readonly Services[]): string | undefined {
+    const topics = saved?.topics ?? 'orders with 2 partitions';
+    if (topicsIn(image) !== topics) return `the topics are ${topicsIn(image)}, and should be ${topics}`;
     for (const partition of ledBy(brokers)) {
-      const { batches = [], certainTo = Infinity } = logs.get(partition.name) ?? {};
+      const { batches = [], certainTo = Infinity } = saved?.logs.get(partition.name) ?? {};
       const { logStartOffset, config } = partition.log;
-      const found = contentOf(partition).batches.filter(({ offset }) => offset < certainTo);
-      const foreign = found.find(({ offset, is }) => !batches.some((one) => one.offset === offset && one.is === is));
-      demand(foreign === undefined, () => `${partition.name} has ${foreign?.is} at ${foreign?.offset}, and should not`);
-      const owed = (config.cleanupPolicy.includes('compact') ? batches.slice(-1) : batches).filter(
-        ({ offset }) => offset < certainTo && !(this.hasJumped && offset < logStartOffset),
+      const found = this.reading(() => contentOf(partition)).batches;
+      const foreign = found.find(
+        ({ offset, is }) => offset < certainTo && !batches.some((one) => one.offset === offset && one.is === is),
       );
-      const missing = owed.find(({ offset }) => !found.some((one) => one.offset === offset));
-      demand(missing === undefined, () => `${partition.name} lacks ${missing?.is} at ${missing?.offset}`);
+      if (foreign !== undefined) return `${partition.name} has ${foreign.is} at ${foreign.offset}`;
+      const missing = (config.cleanupPolicy.includes('compact') ? batches.slice(-1) : batches)
+        .filter(({ offset }) => offset < certainTo && !(this.hasJumped && offset < logStartOffset))
+        .find(({ offset }) => !found.some((one) => one.offset === offset));
+      if (missing !== undefined) return `${partition.name} lacks ${missing.is} at ${missing.offset}`;
     }
+    return undefined;
   }
 
-  checkFiles(files: FakeFiles, folderOf: (name: string) => string): void {
-    for (const [name, { files: before }] of this.snapshots) {
-      const now = filesIn(files, folderOf(name));
-      const changed = before.find((one) => !now.includes(one)) ?? now.find((one) => !before.includes(one));
-      demand(changed === undefined, () => `snapshot ${name} has changed: ${changed}`);
-    }
+  private get services(): Services[] {
+    return this.world.brokers.flatMap(({ broker }) => broker?.services ?? []);
+  }
+
+  private async filesOf(name: string): Promise<string[]> {
+    await this.world.until(() => !this.world.isSingle || this.services.length > 0);
+    return this.reading(() => filesIn(this.files, `${this.dataDir}.snapshots/${name}`));
+  }
+
+  private reading<T>(read: () => T): T {
+    this.world.isChecking = true;
+    const result = read();
+    this.world.isChecking = false;
+    return result;
   }
 }

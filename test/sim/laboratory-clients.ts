@@ -9,8 +9,10 @@ const GZIP = 1;
 const LARGE_BYTES = 2_200_000;
 const TIMEOUT_MS = 2000;
 const GROUP = 'billing';
-/** The brokers start with the first topic. Metadata requests create the others. */
-export const TOPICS = ['orders', 'automatic', 'compacted'] as const;
+/** Metadata requests create the topics that the brokers do not start with. */
+const TOPICS = ['orders', 'automatic', 'compacted'] as const;
+
+export const ORDERS = { name: 'orders', partitions: 2, replicationFactor: -1, configs: {} };
 
 async function somePartition(client: Client) {
   const name = client.random.pick(TOPICS);
@@ -55,15 +57,20 @@ export async function consume(client: Client, checker: LaboratoryChecker): Promi
   await client.askNode(coordinator.node, 'offsetCommit', 7, commit);
 }
 
-/** The directories of a topic with more than 50 partitions are created and renamed after the reply. */
-export async function administrate(client: Client, mayBeWide: boolean): Promise<void> {
-  const { random } = client;
-  const name = random.pick([...TOPICS.slice(1), ...(mayBeWide ? ['wide', 'wide'] : [])]);
-  const numPartitions = name === 'wide' ? random.between(51, 55) : random.between(1, 3);
+function create(client: Client, name: string, numPartitions: number): Promise<unknown> {
   const configs = name === 'compacted' ? [{ name: 'cleanup.policy', value: 'compact' }] : [];
   const topics = [{ name, numPartitions, replicationFactor: -1, assignments: [], configs }];
+  return client.askAny('createTopics', 7, { topics, timeoutMs: TIMEOUT_MS });
+}
+
+/** The directories of more than 50 partitions are created and renamed after the reply. */
+export const createWide = (client: Client): Promise<unknown> => create(client, 'wide', client.random.between(51, 55));
+
+export async function administrate(client: Client): Promise<void> {
+  const { random } = client;
+  const name = random.pick(['automatic', 'compacted', 'compacted', 'wide']);
   const added = { topics: [{ name, count: 4, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
   if (random.oneIn(4)) await client.askAny('createPartitions', 3, added);
-  else if (random.oneIn(2)) await client.askAny('deleteTopics', 5, { topicNames: [name], timeoutMs: TIMEOUT_MS });
-  if (!random.oneIn(3)) await client.askAny('createTopics', 7, { topics, timeoutMs: TIMEOUT_MS });
+  else await client.askAny('deleteTopics', 5, { topicNames: [name], timeoutMs: TIMEOUT_MS });
+  if (name !== 'wide' && random.oneIn(2)) await create(client, name, random.between(1, 3));
 }

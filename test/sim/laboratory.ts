@@ -5,31 +5,40 @@ import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess } from '../../src/lab/broker-access.ts';
 import { NodeSnapshots, type SnapshotNode } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
-import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { Client } from './client.ts';
-import { FakeFiles, SHARED } from './fake-files.ts';
-import { filesIn, LaboratoryChecker, type Saved } from './laboratory-checker.ts';
-import { administrate, consume, TOPICS, write } from './laboratory-clients.ts';
-import { finish, restartOne, underFaults } from './operator.ts';
+import { LaboratoryChecker, type Saved } from './laboratory-checker.ts';
+import { administrate, consume, createWide, ORDERS, write } from './laboratory-clients.ts';
+import { finish, underFaults } from './operator.ts';
 import { SimulatedClock } from './scheduler.ts';
-import type { SeededRandom } from './seeded-random.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { demand } from './violation.ts';
 import { SimulatedWorld, type Workload } from './world.ts';
 
-const OPERATIONS = ['reset', 'clear', 'snapshot', 'restore', 'jump', 'restart', 'truncate', 'fork'] as const;
-const OF_SINGLE_BROKERS = ['truncate', 'fork'];
-const ORDERS = { name: TOPICS[0], partitions: 2, replicationFactor: -1, configs: {} };
-const EMPTY = { topics: 'orders with 2 partitions', logs: new Map() };
+interface Lab {
+  readonly world: SimulatedWorld;
+  readonly checker: LaboratoryChecker;
+  /** The first broker. */
+  readonly node: SimulatedNode;
+}
+
+type Use = (store: Snapshots) => Promise<unknown>;
+/** Called before the first step of this name on any node, while all clients are held. */
+type Hooks = Partial<Record<'copy' | 'release', () => void>>;
+
+const OF_CLUSTERS = { jump, snapshot, clear, reset, restore };
+const OPERATIONS = { ...OF_CLUSTERS, truncate, fork };
 const WEEK_MS = 7 * 86_400_000;
 /** A controller notices a fault only when a timeout has passed. */
 const AFTER_EFFECTS_MS = 5000;
 
+const ignore = (): void => undefined;
+const isActive = ({ broker }: SimulatedNode): boolean => broker?.services.controller.isActive === true;
+
 export const LABORATORY: Workload = {
   // `Cluster` starts no combined nodes, and these refuse to replace their topics.
   layouts: ['single broker', 'single broker', 'single broker', 'one controller', 'three controllers'],
-  events: [...OPERATIONS.map((name) => `laboratory: ${name}`), 'laboratory: interrupted'],
+  events: [...Object.keys(OPERATIONS), 'interrupted'].map((name) => `laboratory: ${name}`),
   run(plan, random) {
     const settings = {
       ...plan.settings,
@@ -40,302 +49,189 @@ export const LABORATORY: Workload = {
       'log.roll.ms': random.pick(['50', '500']),
       'log.cleaner.backoff.ms': '300',
     };
-    // A program stops a broker between two operations.
+    // No program stops its broker in the middle of an operation.
     const world = new SimulatedWorld({ ...plan, settings, faults: plan.faults.filter((name) => !name.includes('stop')) });
-    return world.run(() => scenario(world, random));
+    return world.run(() => scenario(world));
   },
 };
 
-async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<void> {
-  const laboratory = new Operations(world, random);
-  const possible = OPERATIONS.filter((name) => world.isSingle || !OF_SINGLE_BROKERS.includes(name));
-  const chosen = ['snapshot' as const, ...possible.filter(() => random.oneIn(2))];
+async function scenario(world: SimulatedWorld): Promise<void> {
+  const { random, scheduler, isSingle } = world;
+  const checker = new LaboratoryChecker(world);
+  const lab = { world, checker, node: world.brokers[0] as SimulatedNode };
+  world.checkers.push(checker);
+  const possible = Object.values(isSingle ? OPERATIONS : OF_CLUSTERS);
+  const chosen = [snapshot, ...possible.filter(() => !random.oneIn(3))];
+  const mayBeLarge = random.oneIn(2);
+  const wide = random.oneIn(isSingle ? 2 : 8) ? new Client(world, 'wide') : undefined;
+  let busyAtMs = 0;
   const operate = async (): Promise<void> => {
-    for (let left = random.between(4, world.isSingle ? 20 : 8); left > 0; left--) {
-      if (random.oneIn(2)) await world.scheduler.sleep(random.below(500));
-      await laboratory.run(random.pick(chosen));
+    for (let left = random.between(4, isSingle ? 16 : 8); left > 0; left--) {
+      busyAtMs = scheduler.nowMs;
+      await scheduler.sleep(random.below(200));
+      if (wide !== undefined && random.oneIn(4)) await createWide(wide);
+      // An operation meets the work that the previous one has left.
+      if (random.oneIn(3)) await reset(lab);
+      await random.pick(chosen)(lab);
+      await checker.checkFiles();
     }
   };
-  const mayBeLarge = random.oneIn(3);
-  const mayBeWide = random.oneIn(world.isSingle ? 2 : 8);
-  const mostPauseMs = world.isSingle ? 60 : 250;
-  await laboratory.run('reset');
-  await underFaults(world, random, [operate()], (isOver) => {
-    const repeat = async (name: string, act: (client: Client) => Promise<void>, mostMs = mostPauseMs): Promise<void> => {
-      for (const client = new Client(world, name); !isOver(); await client.pause(world.isWhole ? mostMs : 2000))
-        await act(client);
-    };
-    return [
-      repeat('writer', (client) => write(client, mayBeLarge)),
-      repeat('writer-too', (client) => write(client, false)),
-      repeat('consumer', (client) => consume(client, laboratory.checker)),
-      repeat('admin', (client) => administrate(client, mayBeWide), 6 * mostPauseMs),
-    ];
-  });
-  for (const name of possible.toReversed()) if (name !== 'restart') await laboratory.run(name);
+  const repeat = async (client: Client, mostPauseMs: number, act: (client: Client) => Promise<void>, isOver: () => boolean) => {
+    for (; !isOver(); await client.pause(Math.min(2000, mostPauseMs + ((scheduler.nowMs - busyAtMs) >> 3)))) await act(client);
+  };
+  await reset(lab);
+  await underFaults(world, random, [operate()], (isOver) => [
+    repeat(new Client(world, 'writer'), 20, (client) => write(client, mayBeLarge), isOver),
+    repeat(new Client(world, 'writer-too'), 20, (client) => write(client, false), isOver),
+    repeat(new Client(world, 'consumer'), 40, (client) => consume(client, checker), isOver),
+    repeat(new Client(world, 'admin'), 300, administrate, isOver),
+  ]);
+  for (const operation of possible.toReversed()) await operation(lab);
+  await checker.checkFiles();
   await finish(world);
 }
 
-/** Called before each step of a node. */
-type Hook = (step: string) => void;
-
-class Operations {
-  readonly checker: LaboratoryChecker;
-  private readonly world: SimulatedWorld;
-  private readonly random: SeededRandom;
-  /** The disk that all nodes of a cluster share. */
-  private readonly shared = new FakeFiles();
-  private forks = 0;
-
-  constructor(world: SimulatedWorld, random: SeededRandom) {
-    this.world = world;
-    this.random = random;
-    this.checker = new LaboratoryChecker(world.isSingle);
-    world.checkers.push(this.checker);
-    this.shared.makeDirectory(SHARED);
-  }
-
-  async run(name: (typeof OPERATIONS)[number]): Promise<void> {
-    await this.world.until(() => this.world.isWhole && !this.node.isFailing);
-    this.world.note(`laboratory: ${name}`);
-    await this[name]();
-    await this.settled(() => this.checker.checkFiles(this.files, this.folderOf));
-  }
-
-  private reset(): Promise<void> {
-    return this.replace('reset', undefined, (store) => store.reset());
-  }
-
-  private async restore(): Promise<void> {
-    const { snapshots } = this.checker;
-    if (snapshots.size === 0) return;
-    const [name, saved] = this.random.pick([...snapshots]);
-    await this.replace('restore', saved, (store) => (snapshots.has(name) ? store.restore(name) : Promise.resolve()));
-    if (this.checker.isReplacing) await this.reset();
-  }
-
-  /** Repeats an interrupted operation, as the manual advises. */
-  private async replace(what: string, saved: Saved | undefined, run: (store: Snapshots) => Promise<void>): Promise<void> {
-    const { checker } = this;
-    checker.replacements++;
-    checker.isReplacing = true;
-    await this.rewriting(async () => {
-      let verdict: (() => void) | undefined;
-      const onStep: Hook = (step) => {
-        if (step !== 'release' || verdict !== undefined) return;
-        checker.replaced(saved);
-        verdict = this.judge(() => checker.compare(this.image, this.services, saved ?? EMPTY));
-      };
-      const isDone = await this.attempt(what, run, onStep);
-      if (isDone && verdict !== undefined) checker.isReplacing = false;
-      if (isDone) verdict?.();
-      return isDone;
-    });
-  }
-
-  /** Repeats `attempt` until it succeeds. Meanwhile, committed records may change. */
-  private async rewriting(attempt: () => Promise<boolean>): Promise<void> {
-    const { checkers, replicaChecker } = this.world;
-    checkers.splice(checkers.indexOf(replicaChecker), 1);
-    replicaChecker.onLoss();
-    while (!(await attempt()));
-    checkers.push(replicaChecker);
-  }
-
-  private async snapshot(): Promise<void> {
-    const name = this.random.pick(['first', 'second']);
-    const { powerCuts } = this.checker;
-    let saved: Saved | undefined;
-    const isDone = await this.attempt(
-      'snapshot',
-      (store) => store.snapshot(name),
-      (step) => void (step === 'copy' && (saved ??= this.save())),
-    );
-    if (!isDone) while (!(await this.attempt('list', async (store) => void (await store.snapshots()))));
-    const files = await this.settled(() => filesIn(this.files, this.folderOf(name)));
-    // An interrupted snapshot is either complete, or the previous one remains.
-    const isNew = isDone || files.join() !== (this.checker.snapshots.get(name)?.files ?? []).join();
-    if (saved !== undefined && isNew && powerCuts === this.checker.powerCuts)
-      this.checker.snapshots.set(name, { ...saved, files });
-  }
-
-  private async clear(): Promise<void> {
-    const { world } = this;
-    const ends = world.replicas().map(({ partition }) => ({ partition, offset: partition.highWatermark }));
-    if (!(await this.attempt('clear', (store) => store.clear()))) return;
-    for (const { partition, offset } of ends) {
-      const isCleared =
-        partition.isInternal || partition.failure !== 0 || !partition.isLeader || partition.log.logStartOffset >= offset;
-      demand(isCleared, () => `${partition.name} still has records below offset ${offset} after clear`);
-    }
-  }
-
-  /** For the brokers and their clients, an advance looks as if the machine had been suspended. */
-  private jump(): void {
-    const { world, random } = this;
-    this.checker.hasJumped = true;
-    world.scheduler.skewMs += random.below(2 * WEEK_MS);
-    world.scheduler.stall(random.below(70_000));
-    for (const node of world.nodes) node.sicken(0);
-    world.count('laboratory: jump');
-  }
-
-  private async restart(): Promise<void> {
-    if (this.world.nodes.some(({ hasFault }) => hasFault)) return;
-    await restartOne(this.world, this.random);
-    this.world.count('laboratory: restart');
-  }
-
-  private truncate(): Promise<void> {
-    return this.rewriting(() => this.attempt('truncate', (store) => this.truncateOn(store, this.node.broker as Broker)));
-  }
-
-  private async truncateOn(store: Snapshots, { services }: Broker): Promise<void> {
-    const { logStartOffset = 0, logEndOffset = 0 } = services.partitions.find(ORDERS.name, 0)?.log ?? {};
-    const place = { topic: ORDERS.name, partition: 0, offset: this.random.between(logStartOffset, logEndOffset) };
-    await store.truncate(place).catch((error: unknown) => {
-      // Retention has deleted the offset meanwhile.
-      if (!(error instanceof Refusal && error.kind === 'invalid' && this.checker.hasJumped)) throw error;
-    });
-  }
-
-  /** The fork runs in the process of the broker. Its truncation must not reach the files that it shares. */
-  private async fork(): Promise<void> {
-    const { world, node, checker } = this;
-    let saved: Saved | undefined;
-    const run = async (store: Snapshots): Promise<void> => {
-      const dataDir = `/fork-${++this.forks}`;
-      const machine = { clock: node.clock, files: node.files, network: world.network, random: this.random.fork() };
-      const settings = { listeners: 'PLAINTEXT://127.0.0.1:0' };
-      const log = { error: ignore, warn: ignore, info: ignore, debug: ignore };
-      const fork = await Broker.start({ dataDir, settings, world: machine, log, onFatal: ignore });
-      const steps = await this.stepsOf(node, fork, () => undefined);
-      const other = new Snapshots(
-        node.files,
-        [dataDir],
-        () => Promise.resolve({ controller: steps, brokers: [steps] }),
-        node.clock,
-      );
-      await store.fork(other);
-      if (!node.isFailing) this.judge(() => checker.compare(fork.services.image, [fork.services], saved ?? EMPTY))();
-      await this.truncateOn(other, fork);
-      await fork.stop();
-    };
-    await this.attempt('fork', run, (step) => void (step === 'copy' && (saved ??= this.save())));
-  }
-
-  /** Returns false if a fault has interrupted the operation. It must not fail for any other reason. */
-  private async attempt(
-    what: string,
-    run: (store: Snapshots) => Promise<void>,
-    onStep: Hook = () => undefined,
-  ): Promise<boolean> {
-    const { world, node } = this;
-    await world.until(() => world.isWhole && !node.isFailing && world.controllers.some(isActive));
-    const sinceMs = world.scheduler.nowMs - (world.isSingle ? 0 : AFTER_EFFECTS_MS);
-    const before = world.nodes.map(({ broker }) => broker);
-    const isBroken = (): boolean => world.nodes.some(({ broker, isFailing }, at) => isFailing || broker !== before[at]);
-    const { clock } = node;
-    const outcome = async (): Promise<void> => {
-      const steps = new Map<SimulatedNode, SnapshotNode>();
-      for (const one of world.nodes) {
-        one.files.shared = this.shared;
-        steps.set(one, await this.stepsOf(one, one.broker as Broker, (step) => void (isBroken() || onStep(step))));
-      }
-      const of = (nodes: readonly SimulatedNode[]) => nodes.flatMap((one) => steps.get(one) ?? []);
-      const [controller, ...standbys] = of(world.controllers.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a))));
-      const nodes = { controller: controller as SnapshotNode, brokers: of(world.brokers), ...(!world.isSingle && { standbys }) };
-      const store = new Snapshots(this.files, [this.dataDir], () => Promise.resolve(nodes), world.isSingle ? clock : undefined);
-      await (world.isSingle ? Promise.race([run(store), clock.ended]) : run(store));
-    };
-    const error = await outcome().then(() => undefined, asError);
-    const isExcused =
-      isBroken() || (error instanceof Refusal && world.nodes.some(({ healthySinceMs }) => healthySinceMs > sinceMs));
-    demand(error === undefined || isExcused, () => `${what} fails without a fault: ${error?.stack}`);
-    const isDone = error === undefined && !isBroken();
-    world.note(`laboratory: ${what} ${isDone ? 'is done' : `is interrupted: ${error?.message}`}`);
-    world.count(`laboratory: ${isDone ? what : 'interrupted'}`);
-    return isDone;
-  }
-
-  /** The broker's own laboratory measures its timeouts in real time. A step fails if its node dies, as it does over HTTP. */
-  private async stepsOf({ id, clock, files }: SimulatedNode, broker: Broker, onStep: Hook): Promise<SnapshotNode> {
-    const { running, administered } = await broker.laboratory;
-    const machineClock = new SimulatedClock(this.world.scheduler, this.random);
-    const died = clock.ended.then(() => machineClock.stop()).then(() => Promise.reject(new Error(`node ${id} has died`)));
-    died.catch(() => undefined);
-    const create: BrokerAccess['createTopics'] = (others) => createTopics(running.services.controller, [ORDERS, ...others]);
-    const access: Partial<BrokerAccess> = {
-      running: () => running,
-      clock,
-      machineClock,
-      files,
-      administered,
-      createTopics: create,
-    };
-    const undo = () => Promise.resolve(void (this.world.scheduler.skewMs = 0));
-    return new Proxy(new NodeSnapshots(access as BrokerAccess, undo), {
-      get(steps, step: string) {
-        const member: unknown = Reflect.get(steps, step);
-        if (typeof member !== 'function') return member;
-        return async (...given: unknown[]): Promise<unknown> => {
-          onStep(step);
-          return Promise.race([member.apply(steps, given), died]);
-        };
-      },
-    });
-  }
-
-  private save(): Saved {
-    return this.reading(() => this.checker.save(this.image, this.services));
-  }
-
-  /** Runs a check now. The returned function throws its failure, which counts only if the operation succeeds. */
-  private judge(check: () => void): () => void {
-    try {
-      this.reading(check);
-      return () => undefined;
-    } catch (error) {
-      return () => this.world.fail(error);
-    }
-  }
-
-  private async settled<T>(read: () => T): Promise<T> {
-    await this.world.until(() => !this.world.isSingle || this.node.state === 'up');
-    return this.reading(read);
-  }
-
-  private reading<T>(read: () => T): T {
-    this.world.isChecking = true;
-    try {
-      return read();
-    } finally {
-      this.world.isChecking = false;
-    }
-  }
-
-  private get node(): SimulatedNode {
-    return this.world.brokers[0] as SimulatedNode;
-  }
-
-  private get image() {
-    return this.world.image as MetadataImage;
-  }
-
-  private get services() {
-    return this.world.brokers.flatMap(({ broker }) => broker?.services ?? []);
-  }
-
-  private get files(): FakeFiles {
-    return this.world.isSingle ? this.node.files : this.shared;
-  }
-
-  private get dataDir(): string {
-    return this.world.isSingle ? '/data' : `${SHARED}/cluster`;
-  }
-
-  private readonly folderOf = (name: string): string => `${this.dataDir}.snapshots/${name}`;
+/** For brokers and clients, an advance looks as if the machine had been suspended. */
+async function jump({ world, checker }: Lab): Promise<void> {
+  checker.hasJumped = true;
+  world.scheduler.skewMs += world.random.below(2 * WEEK_MS);
+  world.scheduler.stall(world.random.below(70_000));
+  for (const node of world.nodes) node.sicken(0);
+  world.count('laboratory: jump');
 }
 
-const ignore = (): void => undefined;
-const isActive = ({ broker }: SimulatedNode): boolean => broker?.services.controller.isActive === true;
+async function snapshot(lab: Lab): Promise<void> {
+  const name = lab.world.random.pick(['first', 'second']);
+  let saved: Saved | undefined;
+  const isDone = await attempt(lab, 'snapshot', (store) => store.snapshot(name), { copy: () => (saved = lab.checker.save()) });
+  // The next operation removes the remains.
+  if (!isDone) while (!(await attempt(lab, 'list', (store) => store.snapshots())));
+  if (saved !== undefined) await lab.checker.keep(name, saved, isDone);
+}
+
+async function clear(lab: Lab): Promise<void> {
+  const ends = lab.world.replicas().map(({ partition }) => ({ partition, offset: partition.highWatermark }));
+  if (!(await attempt(lab, 'clear', (store) => store.clear()))) return;
+  for (const { partition, offset } of ends) {
+    const isExempt = partition.isInternal || partition.failure !== 0 || !partition.isLeader;
+    demand(isExempt || partition.log.logStartOffset >= offset, () => `clear has left ${partition.name} below offset ${offset}`);
+  }
+}
+
+function reset(lab: Lab): Promise<void> {
+  return rewrite(lab, () => replace(lab, 'reset', (store) => store.reset()));
+}
+
+async function restore(lab: Lab): Promise<void> {
+  const { snapshots } = lab.checker;
+  if (snapshots.size === 0) return;
+  const [name, saved] = lab.world.random.pick([...snapshots]);
+  // A power cut may end the snapshot at any time.
+  const use: Use = (store) => (snapshots.has(name) ? store.restore(name) : store.reset());
+  await rewrite(lab, () => replace(lab, 'restore', use, () => (snapshots.has(name) ? saved : undefined)));
+}
+
+async function replace(lab: Lab, what: string, use: Use, saved: () => Saved | undefined = () => undefined): Promise<boolean> {
+  let problem: string | undefined = 'no broker was released';
+  lab.checker.beginReplacing();
+  if (!(await attempt(lab, what, use, { release: () => (problem = lab.checker.replaced(saved())) }))) return false;
+  demand(problem === undefined, () => `after a ${what}, ${problem}`);
+  lab.checker.isReplacing = false;
+  return true;
+}
+
+/** Repeats an interrupted operation, as the manual advises. Meanwhile, committed records may change. */
+async function rewrite({ world: { checkers, replicaChecker } }: Lab, run: () => Promise<boolean>): Promise<void> {
+  checkers.splice(checkers.indexOf(replicaChecker), 1);
+  replicaChecker.onLoss();
+  while (!(await run()));
+  checkers.push(replicaChecker);
+}
+
+function truncate(lab: Lab): Promise<void> {
+  return rewrite(lab, () => attempt(lab, 'truncate', (store) => truncateOn(lab, store, lab.node.broker)));
+}
+
+async function truncateOn({ world, checker }: Lab, store: Snapshots, broker: Broker | undefined): Promise<void> {
+  const { logStartOffset = 0, logEndOffset = 0 } = broker?.services.partitions.find(ORDERS.name, 0)?.log ?? {};
+  const place = { topic: ORDERS.name, partition: 0, offset: world.random.between(logStartOffset, logEndOffset) };
+  await store.truncate(place).catch((error: unknown) => {
+    // Retention has deleted the offset meanwhile.
+    if (!(error instanceof Refusal && error.kind === 'invalid' && checker.hasJumped)) throw error;
+  });
+}
+
+/** The fork runs in the process of the broker. Its truncation must not reach the files that it shares. */
+async function fork(lab: Lab): Promise<void> {
+  const { world, node, checker } = lab;
+  let saved: Saved | undefined;
+  const use: Use = async (store) => {
+    const { clock, files } = node;
+    const dataDir = `/fork-${world.random.below(2 ** 30)}`;
+    const log = { error: ignore, warn: ignore, info: ignore, debug: ignore };
+    const machine = { clock, files, network: world.network, random: world.random.fork() };
+    const settings = { listeners: 'PLAINTEXT://127.0.0.1:0' };
+    const other = await Broker.start({ dataDir, settings, world: machine, log, onFatal: ignore });
+    const steps = await stepsOf(lab, node, other, ignore);
+    const ofFork = new Snapshots(files, [dataDir], () => Promise.resolve({ controller: steps, brokers: [steps] }), clock);
+    await store.fork(ofFork);
+    const problem = checker.difference(saved, other.services.image, [other.services]);
+    demand(problem === undefined, () => `in a fork, ${problem}`);
+    await truncateOn(lab, ofFork, other);
+    await other.stop();
+  };
+  await attempt(lab, 'fork', use, { copy: () => (saved = checker.save()) });
+}
+
+/** Returns false if a fault has interrupted the operation. It must not fail for any other reason. */
+async function attempt(lab: Lab, what: string, use: Use, hooks: Hooks = {}): Promise<boolean> {
+  const { world, checker, node } = lab;
+  const { nodes, isSingle } = world;
+  await world.until(() => world.isWhole && nodes.every(({ isFailing }) => !isFailing) && world.controllers.some(isActive));
+  world.note(`laboratory: ${what}`);
+  const sinceMs = world.scheduler.nowMs - (isSingle ? 0 : AFTER_EFFECTS_MS);
+  const brokers = nodes.map(({ broker }) => broker as Broker);
+  const isBroken = (): boolean => nodes.some(({ broker, isFailing }, at) => isFailing || broker !== brokers[at]);
+  const unused = new Map(Object.entries(hooks));
+  const onStep = (step: string): void => {
+    if (!isBroken()) unused.get(step)?.();
+    unused.delete(step);
+  };
+  const steps = await Promise.all(nodes.map((one, at) => stepsOf(lab, one, brokers[at] as Broker, onStep)));
+  const of = (some: readonly SimulatedNode[]) => some.flatMap((one) => steps[nodes.indexOf(one)] ?? []);
+  const [controller, ...standbys] = of(world.controllers.toSorted((a, b) => Number(isActive(b)) - Number(isActive(a))));
+  const found = { controller: controller as SnapshotNode, brokers: of(world.brokers), ...(!isSingle && { standbys }) };
+  const store = new Snapshots(checker.files, [checker.dataDir], () => Promise.resolve(found), isSingle ? node.clock : undefined);
+  const error = await Promise.race([use(store), ...(isSingle ? [node.clock.ended] : [])]).then(() => undefined, asError);
+  // The controller refuses new topics while all brokers are fenced.
+  const isRefused = error instanceof Refusal || /fenced/.test(error?.message ?? '');
+  const isDisturbed = isRefused && nodes.some(({ healthySinceMs }) => healthySinceMs > sinceMs);
+  demand(error === undefined || isBroken() || isDisturbed, () => `${what} fails without a fault: ${error?.stack}`);
+  const isDone = error === undefined && !isBroken();
+  world.note(`laboratory: ${what} ${isDone ? 'is done' : `is interrupted: ${error?.message}`}`);
+  world.count(`laboratory: ${isDone ? what : 'interrupted'}`);
+  return isDone;
+}
+
+/** The broker's own laboratory measures its timeouts in real time. A step fails if its node dies, as it does over HTTP. */
+async function stepsOf({ world, checker }: Lab, node: SimulatedNode, broker: Broker, onStep: (step: string) => void) {
+  const { id, clock, files } = node;
+  files.shared = checker.shared;
+  const { running, administered } = await broker.laboratory;
+  const machineClock = new SimulatedClock(world.scheduler, world.random);
+  const died = clock.ended.then(() => machineClock.stop()).then(() => Promise.reject(new Error(`node ${id} has died`)));
+  died.catch(ignore);
+  const create: BrokerAccess['createTopics'] = (others) => createTopics(running.services.controller, [ORDERS, ...others]);
+  const access = { running: () => running, clock, machineClock, files, administered, createTopics: create };
+  const undo = () => Promise.resolve(void (world.scheduler.skewMs = 0));
+  return new Proxy<SnapshotNode>(new NodeSnapshots(access as Partial<BrokerAccess> as BrokerAccess, undo), {
+    get(steps, step: string) {
+      const member: unknown = Reflect.get(steps, step);
+      if (typeof member !== 'function') return member;
+      return async (...given: unknown[]): Promise<unknown> => {
+        onStep(step);
+        return Promise.race([member.apply(steps, given), died]);
+      };
+    },
+  });
+}
