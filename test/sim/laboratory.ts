@@ -5,6 +5,7 @@ import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess } from '../../src/lab/broker-access.ts';
 import { NodeSnapshots, type SnapshotNode } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
+import type { Partition } from '../../src/partition/partition.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { Client } from './client.ts';
 import { LaboratoryChecker, type Saved } from './laboratory-checker.ts';
@@ -64,6 +65,7 @@ async function scenario(world: SimulatedWorld): Promise<void> {
   const chosen = [snapshot, ...possible.filter(() => !random.oneIn(3))];
   const mayBeLarge = random.oneIn(2);
   const wide = random.oneIn(isSingle ? 2 : 8) ? new Client(world, 'wide') : undefined;
+  if (isSingle) scheduler.mostTurnMs = random.pick([0, 3, 10]);
   let busyAtMs = 0;
   const operate = async (): Promise<void> => {
     for (let left = random.between(4, isSingle ? 16 : 8); left > 0; left--) {
@@ -110,9 +112,13 @@ async function snapshot(lab: Lab): Promise<void> {
 }
 
 async function clear(lab: Lab): Promise<void> {
-  const ends = lab.world.replicas().map(({ partition }) => ({ partition, offset: partition.highWatermark }));
-  if (!(await attempt(lab, 'clear', (store) => store.clear()))) return;
-  for (const { partition, offset } of ends) {
+  const ends = new Map<Partition, number>();
+  const use: Use = (store) => {
+    for (const { partition } of lab.world.replicas()) ends.set(partition, partition.highWatermark);
+    return store.clear();
+  };
+  if (!(await attempt(lab, 'clear', use))) return;
+  for (const [partition, offset] of ends) {
     const isExempt = partition.isInternal || partition.failure !== 0 || !partition.isLeader;
     demand(isExempt || partition.log.logStartOffset >= offset, () => `clear has left ${partition.name} below offset ${offset}`);
   }

@@ -31,6 +31,8 @@ export class Scheduler {
   stalledMs = 0;
   /** The sum of all adjustments of the wall clock. */
   skewMs = 0;
+  /** The longest time that a turn computes. Without it, no disk operation ends in the middle of work in slices. */
+  mostTurnMs = 0;
   private readonly random: SeededRandom;
   private readonly trace: Trace;
   private readonly heap: Event[] = [];
@@ -99,6 +101,7 @@ export class Scheduler {
   private endTurn(): void {
     const runs = this.ending;
     this.ending = [];
+    if (this.mostTurnMs > 0) this.nowMs += this.random.below(this.mostTurnMs + 1);
     this.trace.record(this.nowMs, 'end of turn');
     for (const { clock, run } of runs) clock.run(run);
   }
