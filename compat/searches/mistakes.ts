@@ -56,4 +56,27 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
       ],
     ],
   },
+  'any-topic-takes-restored-logs': {
+    workload: 'laboratory',
+    changes: [
+      ['lab/snapshots/restore.js', 'partitions.received, topicId,', 'partitions.received, topic,'],
+      ['partition/partitions.js', 'this.received.get(change.topic.id)', 'this.received.get(change.topic.name)'],
+    ],
+  },
+  'reset-overtakes-begun-requests': {
+    workload: 'laboratory',
+    changes: [['lab/snapshots/holding.js', 'partitions.unfinished.size > 0', 'false']],
+  },
+  'snapshot-sees-deleted-partitions': {
+    workload: 'laboratory',
+    changes: [['partition/partitions.js', 'this.findById(partition.topicId, partition.index) === partition', 'true']],
+  },
+  'snapshot-syncs-deleted-partition': {
+    workload: 'laboratory',
+    changes: [['lab/snapshots/node-snapshots.js', '!log.isClosed', 'true']],
+  },
+  'truncation-changes-shared-segment': {
+    workload: 'laboratory',
+    changes: [['log/segment.js', '?.links ?? 1) > 1', '?.links ?? 1) < 1']],
+  },
 };

@@ -2,6 +2,7 @@
 import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
+import { LABORATORY } from './laboratory.ts';
 import { QUORUM } from './quorum-simulation.ts';
 import { RECORDS } from './records.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -15,6 +16,7 @@ export const WORKLOADS = {
   topics: TOPICS,
   quorum: QUORUM,
   'own client': OWN_CLIENT,
+  laboratory: LABORATORY,
 };
 
 /** Consecutive seeds take these in turn. */
@@ -27,6 +29,7 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
   'records',
   'own client',
   'topics',
+  'laboratory',
 ];
 
 export const workloadOf = (seed: number): keyof typeof WORKLOADS => TURNS[seed % TURNS.length] ?? 'records';
