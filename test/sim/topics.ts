@@ -18,6 +18,8 @@ import { SimulatedWorld, type Workload } from './world.ts';
 const LARGE = [55, 105, 205];
 /** Brokers delete old metadata once a minute, and release deleted topics within a minute. */
 const OVER_A_MINUTE_MS = 66_000;
+/** When a broker is killed, in relation to a deletion. */
+const KILLS = ['before', 'during', 'after', 'never', 'never'];
 
 export const TOPICS: Workload = {
   layouts: WITH_BROKERS,
@@ -54,6 +56,11 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
     random,
     owners.map((owner) => owner.work()),
   );
+  // Among other faults, a paused broker is often killed before it needs a snapshot.
+  if (!world.isSingle && !random.oneIn(3)) {
+    await owners[size === 1 ? 0 : 1]?.replaceDuringPause(true);
+    await recover(world);
+  }
   for (const owner of owners) await owner.useEveryPartition();
   if (!random.oneIn(4)) {
     for (let half = 0; half < 2; half++) await stall(world, OVER_A_MINUTE_MS / 2);
@@ -113,7 +120,7 @@ class Owner extends Client {
     await this.create();
     for (let left = size >= Math.min(...LARGE) ? 1 : random.between(1, 3); left > 0; left--) {
       await this.use();
-      await (world.isSingle || !random.oneIn(3) ? this.replace() : this.replaceDuringPause());
+      await (world.isSingle || !random.oneIn(3) ? this.replace() : this.replaceDuringPause(random.oneIn(4)));
       await this.checkOffset();
     }
     await this.use();
@@ -129,32 +136,30 @@ class Owner extends Client {
     this.checker.lives.set(this.name, this.life);
   }
 
-  private async replace(): Promise<void> {
+  private async replace(when = this.random.pick(KILLS)): Promise<void> {
     const { world, random, life } = this;
     world.check((checker) => checker === this.checker && this.checker.check(life));
     const kill = () => strike('kill', { world, random, node: random.pick(world.brokers), forMs: random.between(1, 1000) });
-    const when = random.pick(['before', 'during', 'after', 'never', 'never']);
     if (when === 'before') await kill();
     if (when === 'during') world.scheduler.at(random.below(30), 'fault', () => void world.supervise(kill()));
     await deleteTopic(this, life.topic);
     if (when === 'after') await kill();
-    await this.rest();
+    if (when !== 'never') await this.rest();
     await this.create();
     world.count('created again');
   }
 
   /** After a long pause, a broker learns from one snapshot of the deletion and the creation. It may have had no replica. */
-  private async replaceDuringPause(): Promise<void> {
+  async replaceDuringPause(isLong: boolean): Promise<void> {
     const { world, random } = this;
     const stranger = world.brokers.find(({ id }) => world.image?.partition(this.name, 0)?.replicas.includes(id) === false);
     const node = stranger ?? random.pick(world.brokers);
-    const isLong = stranger !== undefined || random.oneIn(3);
     const forMs = isLong ? OVER_A_MINUTE_MS : random.between(300, 2000);
     const endMs = world.scheduler.nowMs + forMs;
     node.sicken(forMs);
     await strike('pause', { world, random, node, forMs });
     // The response to its last fetch of metadata must not contain the deletion.
-    const replaced = this.pause(700).then(() => this.replace());
+    const replaced = world.scheduler.sleep(isLong ? 500 : 0).then(() => this.replace('never'));
     await Promise.race([replaced, world.scheduler.sleep(4000)]);
     if (isLong) await this.pause(300).then(() => stall(world, endMs - world.scheduler.nowMs - 1000));
     await replaced;
