@@ -117,7 +117,8 @@ async function compare(isAlone: boolean): Promise<void> {
       const damaged = damage(readFileSync(path));
       if (damaged === undefined) rmSync(path);
       else writeFileSync(path, damaged);
-      seen.push(await outcomeOf({ ...place, patienceMs: PATIENCE_MS }, owner, jars));
+      const mayHang = owner === 'Apache Kafka' && damage === emptied;
+      seen.push(await outcomeOf(mayHang ? { ...place, patienceMs: PATIENCE_MS } : place, owner, jars));
     }
     const reason = reasonToDiffer('damaged-snapshots', title);
     const isAsExpected = (seen[0] === seen[1]) === (reason === undefined);
