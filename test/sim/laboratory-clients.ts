@@ -66,11 +66,14 @@ function create(client: Client, name: string, numPartitions: number): Promise<un
 /** The directories of more than 50 partitions are created and renamed after the reply. */
 export const createWide = (client: Client): Promise<unknown> => create(client, 'wide', client.random.between(51, 55));
 
+export const remove = (client: Client, name: string): Promise<unknown> =>
+  client.askAny('deleteTopics', 5, { topicNames: [name], timeoutMs: TIMEOUT_MS });
+
 export async function administrate(client: Client): Promise<void> {
   const { random } = client;
   const name = random.pick(['automatic', 'compacted', 'compacted', 'wide']);
   const added = { topics: [{ name, count: 4, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false };
   if (random.oneIn(4)) await client.askAny('createPartitions', 3, added);
-  else await client.askAny('deleteTopics', 5, { topicNames: [name], timeoutMs: TIMEOUT_MS });
+  else await remove(client, name);
   if (name !== 'wide' && random.oneIn(2)) await create(client, name, random.between(1, 3));
 }

@@ -9,7 +9,7 @@ import type { Partition } from '../../src/partition/partition.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { Client } from './client.ts';
 import { LaboratoryChecker, type Saved } from './laboratory-checker.ts';
-import { administrate, consume, createWide, ORDERS, write } from './laboratory-clients.ts';
+import { administrate, consume, createWide, ORDERS, remove, write } from './laboratory-clients.ts';
 import { finish, underFaults } from './operator.ts';
 import { SimulatedClock } from './scheduler.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -64,16 +64,19 @@ async function scenario(world: SimulatedWorld): Promise<void> {
   const possible = Object.values(isSingle ? OPERATIONS : OF_CLUSTERS);
   const chosen = [snapshot, ...possible.filter(() => !random.oneIn(3))];
   const mayBeLarge = random.oneIn(2);
-  const wide = random.oneIn(isSingle ? 2 : 8) ? new Client(world, 'wide') : undefined;
+  const mayBeWide = random.oneIn(isSingle ? 2 : 8);
+  const own = new Client(world, 'test');
   if (isSingle) scheduler.mostTurnMs = random.pick([0, 3, 10]);
   let busyAtMs = 0;
   const operate = async (): Promise<void> => {
     for (let left = random.between(4, isSingle ? 16 : 8); left > 0; left--) {
       busyAtMs = scheduler.nowMs;
       await scheduler.sleep(random.below(200));
-      if (wide !== undefined && random.oneIn(4)) await createWide(wide);
-      // An operation meets the work that the previous one has left.
-      if (random.oneIn(3)) await reset(lab);
+      // An operation meets the work that a deletion has left, and clients that create the topics again.
+      const isWide = mayBeWide && random.oneIn(3);
+      if (isWide) await createWide(own);
+      if (random.oneIn(4)) await reset(lab);
+      else if (!random.oneIn(3)) await remove(own, isWide ? 'wide' : 'automatic');
       await random.pick(chosen)(lab);
       await checker.checkFiles();
     }
