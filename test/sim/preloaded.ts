@@ -7,7 +7,7 @@ import { loadZstd } from '../../src/wire/compression/zstd.ts';
 
 const SOURCES = new URL('../../src/', import.meta.url);
 /** No simulation uses these, and some of them do something when they are loaded. */
-const UNUSED = /^(cli|console|control|prove|registry|inspect|metrics)\/|\/(registry|auto)\/|\/node-/;
+const UNUSED = /^(cli|console|control|prove|registry|inspect|metrics)\/|\/(registry|auto)\/|\/node-(?!snapshots)/;
 
 const names = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' });
 for (const name of names.filter((one) => one.endsWith('.js') && !UNUSED.test(one)).sort()) {
