@@ -155,12 +155,16 @@ export class LaboratoryChecker implements Checker {
     for (const partition of ledBy(brokers)) {
       const { batches = [], certainTo = Infinity } = saved?.logs.get(partition.name) ?? {};
       const { logStartOffset, config } = partition.log;
-      const found = this.reading(() => contentOf(partition)).batches;
+      const isCompacted = config.cleanupPolicy.includes('compact');
+      // The cleaner may have removed an overwritten record after the early copy of its log.
+      const found = this.reading(() => contentOf(partition)).batches.filter(
+        ({ offset, is }) => !(isCompacted && saved?.visible.has(is) === true && offset < (batches.at(-1)?.offset ?? 0)),
+      );
       const foreign = found.find(
         ({ offset, is }) => offset < certainTo && !batches.some((one) => one.offset === offset && one.is === is),
       );
       if (foreign !== undefined) return `${partition.name} has ${foreign.is} at ${foreign.offset}`;
-      const missing = (config.cleanupPolicy.includes('compact') ? batches.slice(-1) : batches)
+      const missing = (isCompacted ? batches.slice(-1) : batches)
         .filter(({ offset }) => offset < certainTo && !(this.hasJumped && offset < logStartOffset))
         .find(({ offset }) => !found.some((one) => one.offset === offset));
       if (missing !== undefined) return `${partition.name} lacks ${missing.is} at ${missing.offset}`;
