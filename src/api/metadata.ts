@@ -8,7 +8,6 @@
  *   contains UNKNOWN_TOPIC_OR_PARTITION for the topic, as in Apache Kafka, or the error of the older release.
  * - A partition without a live leader has LEADER_NOT_AVAILABLE. If the leader lacks the client's listener, the error is
  *   LISTENER_NOT_FOUND (version 6).
- * - While all brokers are fenced, a response with topics lists this broker. Apache Kafka lists none.
  * - Version 0 omits replicas that are not alive, and returns REPLICA_NOT_AVAILABLE.
  * - Topics are listed in the order of the request. If all topics are requested, they are listed in the order of their creation.
  */
@@ -19,7 +18,7 @@ import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { CLUSTER_OPERATIONS, NOT_ASKED, TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import { createTopicsLater } from './shared/auto-topic-creation.ts';
-import type { Context, Endpoint, Request, Response } from './context.ts';
+import type { Context, Request, Response } from './context.ts';
 import { BrokerView, NO_BROKER, aliveBrokers, controllerFor } from './shared/partition-view.ts';
 import { sliced } from './shared/sliced.ts';
 
@@ -39,7 +38,7 @@ export const metadata = sliced<'metadata'>(function* (request, context) {
   const isForAll = request.topics === null || (apiVersion === 0 && request.topics.length === 0);
   const asked = isForAll ? undefined : yield* askedIn(request.topics ?? []);
   // Brokers and existing topics are read in one step, so that they show one state of the cluster.
-  const alive = aliveBrokers(context);
+  const brokers = aliveBrokers(context);
   const controllerId = controllerFor(context);
   const view = new BrokerView(context);
   const known = (topic: TopicImage): TopicAnswer => knownTopic(topic, view, apiVersion, operationsFor(request));
@@ -48,15 +47,8 @@ export const metadata = sliced<'metadata'>(function* (request, context) {
       ? Array.from(context.image.topicsByName.values(), known)
       : yield* withMissing(asked, existingOf(asked, context, known), request, context);
   const clusterOperations = request.includeClusterAuthorizedOperations && apiVersion <= 10 ? CLUSTER_OPERATIONS : NOT_ASKED;
-  const brokers = alive.length === 0 && topics.length > 0 ? thisBroker(context) : alive;
   return { brokers, clusterId: context.clusterId, controllerId, topics, clusterAuthorizedOperations: clusterOperations };
 });
-
-/** If a response has topics but no brokers, librdkafka forgets all addresses, and may never connect again. */
-function thisBroker(context: Context): readonly Endpoint[] {
-  const own = context.image.brokers.has(context.nodeId) ? context.endpointOf(context.nodeId, context.connection) : undefined;
-  return own === undefined ? [] : [own];
-}
 
 const operationsFor = (request: Request<'metadata'>): number =>
   request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NOT_ASKED;

@@ -135,20 +135,6 @@ describe('Metadata', () => {
     });
   });
 
-  it('lists this broker beside topics while all brokers are fenced, so that librdkafka keeps an address', async () => {
-    const { image } = broker.services;
-    const brokers = new Map([...image.brokers].map(([id, registered]) => [id, { ...registered, fenced: true }]));
-    const fenced = new Proxy(image, {
-      get: (target, name): unknown => (name === 'brokers' ? brokers : Reflect.get(target, name)),
-    });
-    const asked = handlersOf({ services: { ...broker.services, image: fenced } });
-    const answer = await asked('metadata', 13, named(13, 'returns'));
-    expect(answer.brokers.map(({ nodeId }) => nodeId)).to.deep.equal([1]);
-    expect(answer.controllerId).to.equal(-1);
-    expect(answer.topics[0]?.partitions[0]?.leaderId).to.equal(-1);
-    expect((await asked('metadata', 13, named(13))).brokers).to.deep.equal([]);
-  });
-
   it('creates no topic if auto.create.topics.enable is false', async () => {
     await using strict = await Broker.start({ port: 0, settings: { 'auto.create.topics.enable': false } });
     const asked = handlersOf(strict);
