@@ -195,7 +195,7 @@ function disconnect(world: SimulatedWorld, how: 'cut' | 'silence', from: Simulat
 /** The name of a container disappears with it. Sometimes only the name server is at fault. */
 function failName(strike: Strike, delayMs: number): void {
   const { world, random, node, forMs } = strike;
-  if (!random.oneIn(3)) die(strike, 'kill');
+  if (!random.oneIn(6)) die(strike, 'kill');
   node.sicken(forMs + delayMs);
   world.names.fail(hostOf(node.id), delayMs, world.scheduler.nowMs + forMs);
 }

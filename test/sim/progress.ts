@@ -1,6 +1,6 @@
 /**
  * Checks progress, whatever the other nodes do. A change of metadata succeeds within a bound while a broker and a majority of the
- * voters are healthy. So does a write with acks=all, if enough in-sync replicas are healthy, too.
+ * voters are healthy. So does a write with acks=all, if enough in-sync replicas are healthy. No healthy broker stays fenced.
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -52,11 +52,20 @@ export async function watchProgress(world: SimulatedWorld, isOver: () => boolean
     }
     return Math.max(canDecideSince(), nthOldest([...inSyncSince.values()], Math.min(brokers.length, MIN_INSYNC_REPLICAS)));
   };
+  const unfencedAt = new Map<SimulatedNode, number>();
+  const checkFencing = (): void => {
+    for (const node of brokers) {
+      if (world.image?.brokers.get(node.id)?.fenced !== true) unfencedAt.set(node, scheduler.nowMs);
+      const fencedMs = scheduler.nowMs - Math.max(unfencedAt.get(node) ?? 0, node.healthySinceMs, canDecideSince());
+      demand(fencedMs < BOUND_MS, () => `broker ${node.id} is healthy, and has been fenced for ${fencedMs} ms`);
+    }
+  };
   let changes = 0;
   const probe = async (what: string, possibleSince: () => number, attempt: (client: Client) => Promise<boolean>) => {
     const client = new Client(world, PROBE, () => brokers.filter(({ healthySinceMs }) => healthySinceMs <= scheduler.nowMs));
     for (let lastMs = scheduler.nowMs; !isOver(); ) {
       const isDone = await attempt(client);
+      checkFencing();
       if (isDone) lastMs = scheduler.nowMs;
       if (isDone && world.nodes.some(({ healthySinceMs }) => healthySinceMs > lastMs)) world.count(`${what} beside a sick node`);
       const waitedMs = scheduler.nowMs - Math.max(lastMs, possibleSince());
