@@ -62,7 +62,7 @@ class NameServer {
   /** How long a look-up takes to fail. Undefined if it succeeds. */
   failureMs(host: string, nowMs: number): number | undefined {
     const found = this.failures.get(host);
-    return found !== undefined && nowMs < found.untilMs ? found.delayMs : undefined;
+    return found !== undefined && nowMs < found.untilMs ? Math.min(found.delayMs, found.untilMs - nowMs) : undefined;
   }
 }
 

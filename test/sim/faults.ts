@@ -18,7 +18,6 @@ interface Strike {
 type Fault = (strike: Strike) => boolean | void | Promise<boolean | void>;
 
 const MINUTE_MS = 60_000;
-const SLOW_LOOK_UP_MS = 8000;
 const NEEDS_SPACE: ReadonlySet<string> = new Set(['write', 'sync', 'make directory']);
 
 const OF_ANY_NODE = {
@@ -73,7 +72,7 @@ const OF_CLUSTERS = {
     }
   },
   'name fails': (strike) => failName(strike, 0),
-  'name fails slowly': (strike) => failName(strike, SLOW_LOOK_UP_MS),
+  'name fails slowly': (strike) => failName(strike, strike.random.pick([8000, 20_000, 20_000])),
   'new address': (strike) => die(strike, 'kill') && strike.world.names.move(hostOf(strike.node.id)),
 } satisfies Record<string, Fault>;
 
@@ -196,7 +195,8 @@ function disconnect(world: SimulatedWorld, how: 'cut' | 'silence', from: Simulat
 function failName(strike: Strike, delayMs: number): void {
   const { world, random, node, forMs } = strike;
   if (!random.oneIn(6)) die(strike, 'kill');
-  node.sicken(forMs + delayMs);
+  // Nodes use the result of a look-up for a second.
+  node.sicken(forMs + 1000);
   world.names.fail(hostOf(node.id), delayMs, world.scheduler.nowMs + forMs);
 }
 
