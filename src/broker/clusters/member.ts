@@ -92,7 +92,7 @@ function describedToMember(options: StorageOptions): Promise<Described> {
   return withOtherVoters(options, voters, (others) =>
     remindWhile(options, describedCluster(options), async () => {
       const lost = lostMajority(voters, await silentAmong(others));
-      return `this broker waits for its controllers: ${lost ?? 'they have no cluster id yet, and their logs say why'}`;
+      return `this broker waits for its controllers: ${lost ?? 'they answer, but have not told it the cluster id yet; see their logs'}`;
     }),
   );
 }
