@@ -144,7 +144,10 @@ describe('a broker that receives invalid record batches', function () {
 
   after(async () => {
     const { code, stderr } = await victim.stop();
-    const otherLines = stderr.replaceAll(/^.* has more than 268435456 bytes after decompression.*\n/gm, '');
+    const otherLines = stderr.replaceAll(
+      /^.*( has more than 268435456 bytes after decompression| warn refused records of client hostile ).*\n/gm,
+      '',
+    );
     expect([code, otherLines]).to.deep.equal([0, '']);
   });
 
