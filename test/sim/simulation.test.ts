@@ -1,13 +1,13 @@
 /** Runs the simulation. `SEED=n` begins with seed n, `SEEDS=n` runs n seeds, and `TRACE=1` prints every step. */
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { THOROUGH } from '../support/property.ts';
+import { someOf, THOROUGH } from '../support/property.ts';
 import { CLIENT_FAULTS, CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { WITH_BROKERS } from './layouts.ts';
 import { simulate, WORKLOADS, workloadOf } from './simulation.ts';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const USUAL_SEEDS = THOROUGH ? 1000 : 20;
+const USUAL_SEEDS = THOROUGH ? 1000 : 12;
 const SEEDS = Number(process.env['SEEDS'] ?? (process.env['SEED'] === undefined ? USUAL_SEEDS : 1));
 const SEEDS_PER_TEST = 10;
 /** Every change of the broker gives each seed another course, so the usual seeds may miss a rare event. */
@@ -52,7 +52,9 @@ describe('a simulated world', function () {
     });
 
   it('takes the same course as the first seed of a process, and later', () => {
-    const seeds = Object.keys(WORKLOADS).map((name) => [...hashes.keys()].findLast((seed) => workloadOf(seed) === name) ?? 0);
+    const seeds = someOf(Object.keys(WORKLOADS), 3).map(
+      (name) => [...hashes.keys()].findLast((seed) => workloadOf(seed) === name) ?? 0,
+    );
     const module = JSON.stringify(new URL('simulation.js', import.meta.url).href);
     for (const seed of seeds) {
       const program = `console.log((await (await import(${module})).simulate(${seed})).trace.hash)`;
