@@ -20,13 +20,16 @@ export function createLogger(clock: Clock, write: (line: string) => void): Logge
     (level: LogLevel) =>
     (sentence: string, facts: Facts = {}): void => {
       try {
-        write(`${new Date(clock.now()).toISOString()} ${level} ${sentence}${shown(facts)}\n`);
+        write(`${new Date(clock.now()).toISOString()} ${level} ${inOneLine(sentence)}${shown(facts)}\n`);
       } catch {
         // The error cannot be reported anywhere, for example if the disk is full.
       }
     };
   return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };
 }
+
+/** A sentence may contain the text of a client, such as its id. */
+const inOneLine = (sentence: string): string => sentence.replaceAll('\r', '\\r').replaceAll('\n', '\\n');
 
 function shown(facts: Facts): string {
   return Object.entries(facts)

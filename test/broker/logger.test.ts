@@ -15,4 +15,12 @@ describe('A logger', () => {
     log.error('kept', { part: 'a b', count: 2 });
     expect(lines.map((line) => line.replace(/^\S+ /, ''))).to.deep.equal(['error kept part="a b" count=2\n']);
   });
+
+  it('writes one line, even if the text of a client has line breaks', () => {
+    const lines: string[] = [];
+    createLogger(new VirtualClock(), (line) => void lines.push(line)).warn('refused records of client a\r\nerror forged');
+    expect(lines.map((line) => line.replace(/^\S+ /, ''))).to.deep.equal([
+      'warn refused records of client a\\r\\nerror forged\n',
+    ]);
+  });
 });
