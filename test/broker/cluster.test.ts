@@ -187,6 +187,18 @@ describe('A cluster in a test', function () {
     );
   });
 
+  it('moves the leader of a topic that only the controller knows so far', async () => {
+    await using cluster = await Cluster.start({ topics: ORDERS, log: quiet });
+    await cluster.moveLeader('orders', 0, 1);
+    const assignments = [{ partitionIndex: 0, brokerIds: [3] }];
+    for (const name of ['a', 'b', 'c', 'd', 'e']) {
+      const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+      await cluster.controller.services.controller.submit('createTopics', { topics, timeoutMs: 5000, validateOnly: false });
+      await cluster.moveLeader(name, 0, 3);
+      expect(cluster.partition(name, 0).leader).to.equal(3);
+    }
+  });
+
   it('needs code that a single broker does not load', () => {
     const start = readFileSync('build/bin/parts/start.cjs', 'utf8');
     // The bundler breaks long lines after any token.

@@ -1,5 +1,6 @@
 /** Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then creates the topics. */
 import type * as clusterAdmin from '../../admin/cluster.ts';
+import { caughtUp } from '../../api/shared/caught-up.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -371,8 +372,10 @@ export class RunningCluster implements Restorable {
   /** `move` returns the topic whose leaders it has changed. */
   async #move(move: (admin: typeof clusterAdmin, kafka: Kafka) => Promise<string>): Promise<void> {
     const [admin, { laboratoriesOf }] = await Promise.all([import('../../admin/cluster.ts'), import('./cluster-queries.ts')]);
-    const [{ kafka }] = await laboratoriesOf(this.parts.brokers);
+    const [{ kafka, services }] = await laboratoriesOf(this.parts.brokers);
     if (this.parts.controllers.length > 1) await this.activeController();
+    // A client may have created the topic through another broker.
+    await this.within(Promise.resolve(caughtUp(services)));
     await this.known(await this.within(move(admin, kafka)));
   }
 
