@@ -19,6 +19,7 @@ const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
 ]);
 /** After these errors, the member joins the group again. */
 const REJOIN: ReadonlySet<number> = new Set([
