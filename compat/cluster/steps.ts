@@ -128,7 +128,7 @@ export const STEPS: readonly Step[] = [
 
   configs('B1', '--entity-type brokers --entity-name 2 --describe', { read: sorted }),
   configs('B1', '--entity-type brokers --entity-name 2 --alter --add-config background.threads=11'),
-  configs('B3', '--entity-type brokers --entity-name 2 --describe', { read: sorted, until: /background\.threads=11/ }),
+  configs('B3', '--entity-type brokers --entity-name 2 --describe', { read: sorted, until: /^ background\.threads=11/m }),
   configs('B3', '--entity-type brokers --entity-name 2 --alter --add-config log.cleaner.threads=nothing'),
   configs('B3', '--entity-type brokers --entity-name 9 --describe'),
   configs('B1', '--entity-type broker-loggers --entity-name 2 --alter --add-config kafka.network.SocketServer=ERROR'),
