@@ -12,6 +12,10 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'records',
     changes: [['machine/metadata/lost-replicas.js', 'return replicas.length > 1 &&', 'return false &&']],
   },
+  'empty-disk-with-old-id-is-elected': {
+    workload: 'records',
+    changes: [['broker/storage/known-directories.js', 'unusedIds.length === 0', 'true']],
+  },
   'leader-with-hanging-sync-stays': {
     workload: 'records',
     changes: [['machine/quorum/step.js', 'isOnlyVoter(q) ? Infinity', 'true ? Infinity']],

@@ -134,9 +134,9 @@ function die({ world, node, forMs }: Strike, kind: Death): boolean {
   return true;
 }
 
-function replaceDisk({ world, node }: Strike): boolean {
+function replaceDisk({ world, random, node }: Strike): boolean {
   if (node.state !== 'down' || !world.tolerance.allows(node, 'lost disk')) return false;
-  node.replaceDisk();
+  node.replaceDisk(random.oneIn(3));
   return true;
 }
 

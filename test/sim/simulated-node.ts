@@ -31,6 +31,7 @@ interface Promises {
 }
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
+const IDENTITY = '/data/meta.properties';
 
 export class SimulatedNode {
   readonly id: number;
@@ -177,10 +178,14 @@ export class SimulatedNode {
     this.process.kill(isSilent);
   }
 
-  /** The node must be down. */
-  replaceDisk(): void {
-    this.note('gets an empty disk');
-    this.files = new FakeFiles(() => this.clock.now());
+  /** The node must be down. `--initial-controllers` gives a new disk the directory id of the old one. */
+  replaceDisk(keepsId: boolean): void {
+    const identity = keepsId && this.files.stat(IDENTITY) !== undefined ? this.files.readFile(IDENTITY) : undefined;
+    this.note(`gets an empty disk${identity === undefined ? '' : ' with the old id'}`);
+    const files = new FakeFiles(() => this.clock.now());
+    this.files = files;
+    if (identity !== undefined && files.makeDirectory('/data'))
+      void Promise.all([files.syncDirectory(''), files.replaceFile(IDENTITY, identity)]);
     this.lastPromises = undefined;
     this.hooks.onHarm(this, 'lost disk');
   }
