@@ -13,7 +13,7 @@ public final class BlumfeldBuilder {
     private final List<String> command = new ArrayList<>();
     /** Passwords by user name. */
     final Map<String, String> users = new LinkedHashMap<>();
-    /** Passwords by variable, because other users of this machine could read them in the command. */
+    /** The broker's environment. It has the passwords, because other users of this machine could read them in the command. */
     private final Map<String, String> variables = new LinkedHashMap<>();
 
     boolean hasTls;
@@ -46,9 +46,20 @@ public final class BlumfeldBuilder {
         return this;
     }
 
+    /** Returns a copy whose broker also gets these environment variables. */
+    BlumfeldBuilder withVariables(Map<String, String> more) {
+        BlumfeldBuilder copy = new BlumfeldBuilder(this);
+        copy.variables.putAll(more);
+        return copy;
+    }
+
+    boolean isCluster() {
+        return command.get(0).equals("cluster");
+    }
+
     /** The number of controllers of a cluster, 1 by default. With 3, the cluster survives the loss of any one node. */
     public BlumfeldBuilder controllers(int controllers) {
-        if (!command.get(0).equals("cluster"))
+        if (!isCluster())
             throw new IllegalStateException("a single broker is its own controller; use Blumfeld.cluster(brokers)");
         return flags("--controllers", String.valueOf(controllers));
     }
