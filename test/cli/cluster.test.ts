@@ -118,6 +118,18 @@ describe('blumfeld cluster', function () {
     expect(readdirSync(folder)).to.deep.equal(['Doe, Jane']);
   });
 
+  it('warns once of each --property that has no effect, and applies the others', async () => {
+    const properties = ['num.partition=1', 'node.id=7', 'num.partitions=2'].flatMap((line) => ['--property', line]);
+    const child = runCommand(['cluster', '--port', '0', '--temporary', '--brokers', '1', '--topic', 'orders', ...properties]);
+    const { topics } = await ask(await child.port(), '127.0.0.1', 'metadata', 12, { topics: null });
+    expect(topics.map(({ partitions }) => partitions.length)).to.deep.equal([2]);
+    child.process.kill('SIGTERM');
+    expect((await child.ended).stderr.match(/(?<= warn ).*no effect.*/g)).to.deep.equal([
+      'node.id (--property) has no effect: the cluster sets it for each node',
+      'Apache Kafka has no such settings, so these have no effect: num.partition (did you mean num.partitions?)',
+    ]);
+  });
+
   it('refuses a list of directories and an invalid setting, and creates no directory', async () => {
     const list = `${folder}/a,${folder}/b`;
     expect(await runCommand(['cluster', '--port', '0', '--data-dir', list]).ended).to.include({

@@ -46,6 +46,42 @@ describe('blumfeld run', () => {
     expect([code, stdout]).to.deep.equal([0, '[["orders",3]]\n']);
   });
 
+  it('starts a cluster with its topics, schema registry and control interface, and leaves no data behind', async function () {
+    this.timeout(60_000);
+    const shown = `
+const { KAFKA_BOOTSTRAP_SERVERS, SCHEMA_REGISTRY_URL, BLUMFELD_CONTROL, BLUMFELD_CONTROL_TOKEN } = process.env;
+const brokers = KAFKA_BOOTSTRAP_SERVERS.split(',');
+const admin = new (require('kafkajs').Kafka)({ brokers: [brokers[0]], logLevel: 0 }).admin();
+admin.connect().then(async () => {
+  const { topics } = await admin.fetchTopicMetadata({ topics: ['orders'] });
+  await admin.disconnect();
+  const subjects = await (await fetch(SCHEMA_REGISTRY_URL + '/subjects')).text();
+  const headers = { authorization: 'Bearer ' + BLUMFELD_CONTROL_TOKEN };
+  const { ok } = await fetch(BLUMFELD_CONTROL + '/api/clear', { method: 'POST', headers });
+  console.log([brokers.length, topics[0].partitions[0].replicas.length, subjects, ok].join(' '));
+  process.exitCode = 7;
+});`;
+    const { code, stdout, stderr } = await run(
+      '--brokers',
+      '3',
+      '--topic',
+      'orders',
+      '--control',
+      '0',
+      process.execPath,
+      '-e',
+      shown,
+    );
+    expect([code, stdout], stderr).to.deep.equal([7, '3 3 [] true\n']);
+    expect(readdirSync(folder)).to.deep.equal([]);
+  });
+
+  it('listens on --port', async () => {
+    const port = await freePort();
+    const { stdout } = await run('--port', String(port), process.execPath, '-p', 'process.env.KAFKA_BOOTSTRAP_SERVERS');
+    expect(stdout).to.equal(`127.0.0.1:${port}\n`);
+  });
+
   it('starts a broker like an older release, with the defaults of production', async () => {
     const shown = `
 const { Kafka, ConfigResourceTypes: { BROKER } } = require('kafkajs');

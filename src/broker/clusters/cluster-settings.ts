@@ -1,6 +1,7 @@
 /** Settings of the nodes of a cluster on one machine: ids, addresses, and replication that tolerates the loss of one broker. */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { BrokerOptions } from '../options.ts';
+import type { SettingsSource } from '../settings/settings.ts';
 
 /** The node id of the first controller. Further controllers have the next ids, and brokers have 1, 2, 3 and so on. */
 export const CONTROLLER_ID = 100;
@@ -43,6 +44,16 @@ export function checkShared(settings: Iterable<string>, origin: string): void {
     if (OF_EACH_NODE.has(name))
       throw new SettingsError(`${name} (${origin}) differs between nodes and is set by the cluster; leave it out`);
   }
+}
+
+/** Replaces the settings that must differ between nodes with warnings. */
+export function onlyShared(source: SettingsSource): SettingsSource {
+  const names = [...source.values.keys()].filter((name) => OF_EACH_NODE.has(name));
+  return {
+    ...source,
+    values: new Map([...source.values].filter(([name]) => !names.includes(name))),
+    warnings: names.map((name) => `${name} (${source.origin}) has no effect: the cluster sets it for each node`),
+  };
 }
 
 export interface ClusterSecurityOptions {

@@ -63,6 +63,10 @@ export class ClusterControl implements Restorable {
     return this.#open?.url;
   }
 
+  get token(): string | undefined {
+    return this.#open?.token;
+  }
+
   /** The control flags for the process of a node. */
   get flags(): readonly string[] {
     return this.#command.control === undefined ? ['--no-control'] : ['--control', '0'];

@@ -9,8 +9,10 @@ import {
   MOST_BROKERS,
   MOST_CONTROLLERS,
   type NodeCounts,
+  onlyShared,
 } from '../../broker/clusters/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
+import { withoutEffect } from '../../broker/settings/settings-remarks.ts';
 import { dataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -20,7 +22,7 @@ import type { Arguments } from '../arguments.ts';
 import { hostOf, portOf, single, wholeNumber } from '../flags.ts';
 import { controlConfigOf, ownRegistryOf } from '../start/control-options.ts';
 import { securityOptions } from '../start/security-options.ts';
-import { isTemporaryOf, likeOf, NODE_FLAGS, overrideOf } from '../start/options.ts';
+import { isTemporaryOf, likeOf, NODE_FLAGS, sourcesOfFlags } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
 
@@ -51,6 +53,8 @@ export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
   /** The topics to create, in the format of `blumfeld start --topic`. */
   readonly topics: readonly string[];
   readonly overrides: ReadonlyMap<string, string>;
+  /** One sentence for each setting that has no effect. */
+  readonly warnings: readonly string[];
   readonly likeProduction: boolean;
   readonly like?: string;
   readonly logLevel: string;
@@ -69,13 +73,16 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
     throw new SettingsError(`--port ${port} leaves no ports for ${brokers} brokers and ${ofControllers}; use a lower one`);
   const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = isTemporaryOf(values) ? temporaryDirectory() : oneDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
-  const overrides = new Map(values.override.map(overrideOf));
-  checkShared(overrides.keys(), '--override');
+  const [properties, overrides] = sourcesOfFlags(values);
+  checkShared(overrides.values.keys(), overrides.origin);
+  const shared = onlyShared(properties);
   // Validates the topics here, so that errors are reported before any broker starts.
   for (const text of topics) topicOfText(text, '--topic');
   const { host, 'like-production': likeProduction } = values;
   // Validates the settings here, so that an error is reported once and not by each process.
-  void new Settings([{ origin: '--override', values: overrides }], { likeProduction });
+  const settings = new Settings([shared, overrides], { likeProduction });
+  // These warnings depend on the listeners and the authorizer, which the cluster adds later.
+  const premature = withoutEffect(settings.explicit());
   const people = securityOptions(values, process.env, new NodeFiles());
   return {
     brokers,
@@ -86,7 +93,8 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
     stopAtEof: values['stop-at-eof'],
     requests: values.requests,
     topics,
-    overrides,
+    overrides: new Map([...shared.values, ...overrides.values]),
+    warnings: settings.warnings.filter((warning) => !premature.includes(warning)),
     likeProduction,
     ...likeOf(values.like, process.env),
     logLevel,

@@ -11,6 +11,7 @@ import {
   nodeSettings,
   nodesOf,
 } from '../../broker/clusters/cluster-settings.ts';
+import { createLogger } from '../../broker/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { sleep } from '../../basics/sleep.ts';
@@ -166,6 +167,8 @@ export class ClusterProcesses {
   static async start(command: ClusterCommand): Promise<ClusterProcesses> {
     const { dataDir } = command;
     const files = new NodeFiles();
+    const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
+    for (const warning of command.warnings) log.warn(warning);
     const clusterId = (await clusterIn(files, dataDir, command)) ?? randomUuid(new NodeRandom());
     const addresses = await freeAddresses(command);
     const unlock = await lockCluster(files, dataDir);
@@ -256,6 +259,7 @@ async function forkOf(command: ClusterCommand, store: Snapshots, token: string |
       port: 0,
       dataDir,
       topics: [],
+      warnings: [],
       control: { port: 0, token },
       ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, port: 0 } }),
     });

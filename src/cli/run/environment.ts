@@ -3,9 +3,15 @@ import type { Environment } from '../../basics/environment.ts';
 import type { Broker } from '../../broker/broker.ts';
 import type { RunOptions } from './options.ts';
 
+/** A running broker or cluster. */
+export type Started = Pick<
+  Broker,
+  'bootstrapServers' | 'ca' | 'caFile' | 'controlUrl' | 'controlToken' | 'schemaRegistryUrl' | 'stop'
+>;
+
 /** Adds the variables to those of this process. */
 export function environmentFor(
-  broker: Broker,
+  broker: Started,
   { variables, broker: { users } }: Pick<RunOptions, 'variables' | 'broker'>,
   environment: Environment,
 ): Environment {
@@ -23,7 +29,7 @@ export function environmentFor(
  * Environment variables for a secured broker: its CA certificate, which Node.js reads from a variable of its own, and the first
  * user.
  */
-function loginVariables({ ca, caFile }: Broker, users: Readonly<Record<string, string>> = {}): Record<string, string> {
+function loginVariables({ ca, caFile }: Started, users: Readonly<Record<string, string>> = {}): Record<string, string> {
   const [user] = Object.entries(users);
   if (ca === undefined && user === undefined) return {};
   return {
@@ -35,8 +41,8 @@ function loginVariables({ ca, caFile }: Broker, users: Readonly<Record<string, s
   };
 }
 
-const controlVariables = ({ controlUrl, controlToken }: Broker): Record<string, string | undefined> =>
+const controlVariables = ({ controlUrl, controlToken }: Started): Record<string, string | undefined> =>
   controlUrl === undefined ? {} : { BLUMFELD_CONTROL: controlUrl, BLUMFELD_CONTROL_TOKEN: controlToken };
 
-const registryVariables = ({ schemaRegistryUrl }: Broker): Record<string, string> =>
+const registryVariables = ({ schemaRegistryUrl }: Started): Record<string, string> =>
   schemaRegistryUrl === undefined ? {} : { SCHEMA_REGISTRY_URL: schemaRegistryUrl };

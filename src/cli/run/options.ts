@@ -1,12 +1,13 @@
 /** Parses arguments that end with a command, with or without `--` before it: those of `blumfeld run` and `blumfeld prove`. */
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../broker/broker.ts';
+import { MOST_BROKERS, MOST_CONTROLLERS } from '../../broker/clusters/cluster-settings.ts';
 import { topicOfText } from '../../broker/settings/environment.ts';
-import { type Flags, portOf, repeated, single, type Values } from '../flags.ts';
+import { type Flags, portOf, repeated, single, type Values, wholeNumber } from '../flags.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { CONTROL_FLAGS, controlConfigOf, schemasOf } from '../start/control-options.ts';
 import { securityOptions } from '../start/security-options.ts';
-import { BROKER_FLAGS, likeOf, overrideOf } from '../start/options.ts';
+import { BROKER_FLAGS, likeOf, sourceOfFlag } from '../start/options.ts';
 
 /** Flags of `blumfeld run` and `blumfeld prove`. */
 export const PROGRAM_FLAGS = {
@@ -17,6 +18,18 @@ export const PROGRAM_FLAGS = {
 
 export const RUN_FLAGS = {
   ...PROGRAM_FLAGS,
+  brokers: single('N', 'starts [a cluster](cluster.md) with this number of brokers', {
+    parse: wholeNumber(1, MOST_BROKERS),
+    otherwise: 'a single broker, or 3 with `--controllers`',
+  }),
+  controllers: single('N', 'starts a cluster with this number of controllers', {
+    parse: wholeNumber(1, MOST_CONTROLLERS),
+    otherwise: '1',
+  }),
+  port: single('N', "the first broker's port, for tests with a fixed address. A cluster's other nodes use the next ones", {
+    parse: portOf,
+    otherwise: 'free ports',
+  }),
   control: single(
     'PORT',
     'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and ' +
@@ -53,11 +66,11 @@ export function optionsFor(
       ...(control === undefined ? {} : { control }),
       ...likeOf(values.like, environment),
       likeProduction: values['like-production'],
-      port: 0,
+      port: values.port ?? 0,
       schemaRegistry: { port: 0, schemas: schemasOf(values.schema) },
       sources: [
         { origin: 'default', values: new Map([['listeners', 'PLAINTEXT://127.0.0.1:0']]) },
-        { origin: '--override', values: new Map(values.override.map(overrideOf)) },
+        sourceOfFlag('--override', values.override),
       ],
       topics: values.topic.map((text) => topicOfText(text, '--topic')),
     },

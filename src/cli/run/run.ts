@@ -5,7 +5,7 @@
 import { Broker } from '../../broker/broker.ts';
 import { type Program, runProgram, statusOf } from '../../world/node-program.ts';
 import { command } from '../command.ts';
-import { environmentFor } from './environment.ts';
+import { environmentFor, type Started } from './environment.ts';
 import { optionsFor, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
 
 /** This process forwards these signals to the command. */
@@ -16,17 +16,27 @@ const OF_KEYBOARD = ['SIGINT', 'SIGQUIT'] as const;
 export const RUN = command({
   usage: '[options] -- COMMAND',
   about:
-    "runs a command together with a temporary broker. `KAFKA_BOOTSTRAP_SERVERS` contains the broker's address, and " +
+    "runs a command together with a temporary broker or cluster. `KAFKA_BOOTSTRAP_SERVERS` contains the broker's address, and " +
     '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
   flags: RUN_FLAGS,
   split: splitAtCommand,
-  run: ({ values, positionals }, name) => run(optionsFor(name, values, positionals, process.env)),
+  run({ values, positionals }, name) {
+    const options = optionsFor(name, values, positionals, process.env);
+    if (values.brokers === undefined && values.controllers === undefined) return run(options, () => startBroker(options));
+    return run(options, async () => (await import('./cluster.ts')).startCluster(values));
+  },
 });
 
+const startBroker = ({ broker }: RunOptions): Promise<Started> =>
+  Broker.startFrom({
+    ...broker,
+    onFatal: (reason) => void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
+  });
+
 /** Returns the exit code of the command. */
-async function run(options: RunOptions): Promise<number> {
-  let broker: Broker | undefined;
+async function run(options: RunOptions, start: () => Promise<Started>): Promise<number> {
+  let broker: Started | undefined;
   let program: Program | undefined;
   let early: NodeJS.Signals | undefined;
   const pass = (signal: NodeJS.Signals): void => {
@@ -37,10 +47,7 @@ async function run(options: RunOptions): Promise<number> {
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
     for (const signal of FOR_COMMAND) process.on(signal, pass);
     for (const signal of OF_KEYBOARD) process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : pass(name)));
-    broker = await Broker.startFrom({
-      ...options.broker,
-      onFatal: (reason) => void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
-    });
+    broker = await start();
     // If a signal arrives during startup, the command does not run.
     if (early !== undefined) return statusOf(early);
     const [name] = options.command;

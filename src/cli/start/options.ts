@@ -19,7 +19,7 @@ import { hostInAddress } from '../../basics/host-and-port.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Arguments } from '../arguments.ts';
-import { hostOf, oneOf, portOf, repeated, single, toggle } from '../flags.ts';
+import { hostOf, oneOf, portOf, repeated, single, toggle, type Values } from '../flags.ts';
 import { publishedOf } from './container.ts';
 import { CONTROL_FLAGS, controlConfigOf, ownRegistryOf } from './control-options.ts';
 import { dataDirectory, volumeWarnings } from './data-volumes.ts';
@@ -46,6 +46,7 @@ export const NODE_FLAGS = {
   'stop-at-eof': toggle('also stops when standard input ends, and so with the program that started it'),
   requests: toggle('[records requests](testing.md#requests) from startup on, instead of from the first call that returns them'),
   ...BROKER_FLAGS,
+  property: repeated('KEY=VALUE', 'like a line of a properties file: an unknown setting causes only a warning'),
   'log-level': single('LEVEL', '`error`, `warn`, `info` or `debug`', { parse: oneOf(LOG_LEVELS), default: 'warn' }),
   ...CONTROL_FLAGS,
 };
@@ -82,7 +83,7 @@ export type StartOptions = BrokerSources & {
 export function startOptions({ values, positionals }: Arguments<typeof START_FLAGS>, environment: Environment): StartOptions {
   const { 'log-level': logLevel, 'like-production': likeProduction, port, 'in-container': isInContainer } = values;
   const files = new NodeFiles();
-  const written = sourcesOf(environment, positionals, values.override, isInContainer);
+  const written = sourcesOf(environment, positionals, values, isInContainer);
   const given = withProvidedValues(written, environment, files);
   const sources = [...withImageSecurity(withListeners(given, port), environment, files)];
   if (values.host !== undefined) sources.push(onHost(values.host, sources));
@@ -130,11 +131,11 @@ export function likeOf(flag: string | undefined, environment: Environment): Pick
 function sourcesOf(
   environment: Environment,
   positionals: readonly string[],
-  overrides: readonly string[],
+  flags: SettingFlags,
   isInContainer: boolean,
 ): SettingsSource[] {
   // Parses the overrides first, because a stray argument may be part of a secret, which error messages must not show.
-  const typed: SettingsSource = { origin: '--override', values: new Map(overrides.map(overrideOf)) };
+  const typed = sourcesOfFlags(flags);
   const files = new NodeFiles();
   const setting = positionals.find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)?.split('=')[0];
   if (setting !== undefined) throw new SettingsError(`${setting} is not a properties file; write --override ${setting}=VALUE`);
@@ -143,15 +144,26 @@ function sourcesOf(
   const read = file === undefined ? [] : [sourceOfFile(files, file)];
   const variables = sourceOfEnvironment(environment);
   // In images of Apache Kafka the variables override the mounted file.
-  return isInContainer ? [...read, variables, typed] : [variables, ...read, typed];
+  return isInContainer ? [...read, variables, ...typed] : [variables, ...read, ...typed];
 }
 
-/** A malformed override may contain a secret, so the error shows only its name. */
-export function overrideOf(text: string): [string, string] {
+type SettingFlags = Pick<Values<typeof NODE_FLAGS>, 'property' | 'override'>;
+
+export function sourcesOfFlags({ property, override }: SettingFlags): [properties: SettingsSource, overrides: SettingsSource] {
+  return [{ ...sourceOfFlag('--property', property), isFound: true }, sourceOfFlag('--override', override)];
+}
+
+export const sourceOfFlag = (flag: string, texts: readonly string[]): SettingsSource => ({
+  origin: flag,
+  values: new Map(texts.map((text) => settingOf(text, flag))),
+});
+
+/** A malformed setting may contain a secret, so the error shows only its name. */
+function settingOf(text: string, flag: string): [string, string] {
   const at = text.indexOf('=');
   if (at > 0) return [text.slice(0, at).trim(), text.slice(at + 1)];
   const name = /^[a-z]+(?:\.[a-z]+)+/.exec(text)?.[0];
-  throw new SettingsError(`--override ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`);
+  throw new SettingsError(`${flag} ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`);
 }
 
 /** Whether the data goes to a temporary directory. */
