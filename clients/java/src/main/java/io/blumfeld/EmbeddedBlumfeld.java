@@ -70,7 +70,10 @@ public @interface EmbeddedBlumfeld {
     /** The port of each broker, or 0 for free ports. A cluster needs ports without gaps, and the next one for its controller. */
     int[] ports() default {0};
 
-    /** Broker settings in the syntax of a properties file. {@link #settings} override them. {@code listeners} sets the port. */
+    /**
+     * Broker settings as in a properties file: an unknown name causes a warning. {@link #settings} override them.
+     * {@code listeners} sets the port.
+     */
     String[] brokerProperties() default {};
 
     /** A file with broker settings, such as {@code "classpath:broker.properties"}. {@link #brokerProperties} override them. */

@@ -50,7 +50,9 @@ final class EmbeddedBlumfeldBroker {
         Map<String, String> properties = brokerProperties();
         BlumfeldBuilder builder = brokers == 1 ? Blumfeld.broker() : Blumfeld.cluster(brokers);
         builder.flags("--port", String.valueOf(firstPort(properties.get("listeners"))));
-        builder.setting("num.partitions", options.partitions()).settings(properties);
+        if (brokers > 1) properties.remove("listeners");
+        builder.flags("--property", "num.partitions=" + options.partitions());
+        properties.forEach((name, value) -> builder.flags("--property", name + "=" + value));
         for (String topic : options.topics()) addTopic(builder, topic, properties.containsKey("num.partitions"));
         for (String setting : options.settings()) builder.flags("--override", placeholders.apply(setting));
         for (String schema : options.schemas()) builder.flags("--schema", placeholders.apply(schema));

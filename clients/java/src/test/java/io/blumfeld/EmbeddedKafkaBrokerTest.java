@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -45,6 +47,7 @@ import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 /** Runs small classes as they are written for {@code @EmbeddedKafka}. */
 class EmbeddedKafkaBrokerTest {
     private static final String BROKERS = "spring.embedded.kafka.brokers";
+    private static final ByteArrayOutputStream PRINTED = new ByteArrayOutputStream();
 
     /** Returns the messages of all failures, after this number of tests has passed. */
     private static List<String> failures(int passed, Class<?>... classes) {
@@ -212,7 +215,10 @@ class EmbeddedKafkaBrokerTest {
             }
         }
 
-        @EmbeddedBlumfeld(count = 2, topics = "payments")
+        @EmbeddedBlumfeld(
+                count = 2,
+                topics = "payments",
+                brokerProperties = {"no.such.setting=1", "log.dir=ignored"})
         @Nested
         class WithCluster {
             @Test
@@ -239,6 +245,27 @@ class EmbeddedKafkaBrokerTest {
         @Test
         void hasThePort(EmbeddedKafkaBroker broker) {
             assertEquals("127.0.0.1:" + System.clearProperty("app.port"), broker.getBrokersAsString());
+        }
+    }
+
+    @Test
+    void warnsOfAnUnknownBrokerProperty() {
+        PrintStream original = System.err;
+        PRINTED.reset();
+        System.setErr(new PrintStream(PRINTED, true));
+        try {
+            assertEquals(List.of(), failures(1, WithUnknownProperty.class));
+        } finally {
+            System.setErr(original);
+        }
+    }
+
+    @EmbeddedBlumfeld(brokerProperties = "num.partition=3")
+    static class WithUnknownProperty {
+        @Test
+        void runs(Blumfeld kafka) {
+            kafka.bootstrapServers();
+            kafka.waitFor(() -> PRINTED.toString().contains("num.partition (did you mean num.partitions?)"));
         }
     }
 
