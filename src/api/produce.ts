@@ -374,8 +374,7 @@ const WITHOUT_LOG_START: ReadonlySet<ErrorCode> = new Set([
 
 function nameOf(topic: { readonly name: string; readonly topicId: string }, context: Context): string {
   if (context.apiVersion < 13) return topic.name;
-  const { topicsById } = context.image;
-  return (topicsById.get(topic.topicId) ?? topicsById.get(context.partitions.newIds.get(topic.topicId) ?? ''))?.name ?? '';
+  return context.image.topicsById.get(topic.topicId)?.name ?? '';
 }
 
 function errorOfAbsent(topic: Topic, index: number, context: Context): ErrorCode {
@@ -393,7 +392,7 @@ function exists(topic: Topic, index: number, context: Context): boolean {
 function partitionOf(topic: Topic, index: number, context: Context): Partition | undefined {
   const { partitions } = context;
   if (context.apiVersion < 13) return partitions.find(topic.name, index);
-  return partitions.findById(topic.topicId, index) ?? partitions.findById(partitions.newIds.get(topic.topicId) ?? '', index);
+  return partitions.findById(topic.topicId, index);
 }
 
 type Refusal = (index: number) => Answer;

@@ -8,6 +8,7 @@ import { basename } from 'node:path';
 import type { Services } from '../api/context.ts';
 import { administeredRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
+import { checkArguments } from '../lab/arguments.ts';
 import { Faults } from '../lab/faults.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { Message, MessagesOptions, TailOptions } from '../lab/messages.ts';
@@ -15,7 +16,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
-import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
+import { readsState, unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
@@ -251,6 +252,14 @@ export class Broker {
     return this.#laboratory;
   }
 
+  /** The laboratory, once the broker shows all that its clients have been told is done. */
+  async #settled(topic?: string): Promise<Laboratory> {
+    const laboratory = await this.laboratory;
+    const warning = await laboratory.settle(topic);
+    if (warning !== undefined) process.emitWarning(warning, 'BlumfeldWarning');
+    return laboratory;
+  }
+
   /** Client requests, the newest last. Recording begins with the first call, or at startup if the option `requests` is true. */
   async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
     return (await (await this.laboratory).requests()).list(filter);
@@ -275,16 +284,18 @@ export class Broker {
    * producers, schemas and the changelogs of Kafka Streams stay.
    */
   async clear(): Promise<void> {
-    await (await this.laboratory).clear();
+    await (await this.#settled()).clear();
   }
 
   /** Messages of a topic as consumers get them: committed and decompressed, the newest last. */
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
-    return (await this.laboratory).messages(topic, options);
+    checkArguments('messages', topic);
+    return (await this.#settled(topic)).messages(topic, options);
   }
 
   /** Yields each message of the topic as soon as it is available to consumers, until the loop breaks or the signal aborts. */
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
+    checkArguments('tail', topic);
     yield* (await this.laboratory).tail(topic, options);
   }
 
@@ -294,16 +305,18 @@ export class Broker {
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
-    return (await this.laboratory).waitFor(condition, options);
+    return (await (readsState(condition) ? this.#settled() : this.laboratory)).waitFor(condition, options);
   }
 
   /** Saves all data of the running broker under a name, next to its data directory. */
   async snapshot(name: string): Promise<void> {
-    await (await (await this.laboratory).snapshotStore).snapshot(name);
+    checkArguments('snapshot', name);
+    await (await (await this.#settled()).snapshotStore).snapshot(name);
   }
 
   /** Restores a snapshot, any number of times. Clients stay connected. */
   async restore(name: string): Promise<void> {
+    checkArguments('restore', name);
     await (await (await this.laboratory).snapshotStore).restore(name);
   }
 
@@ -317,7 +330,8 @@ export class Broker {
    * transactionalId: 'payments' }` or `{ topic: 'orders' }`. The most likely cause comes first.
    */
   async explain(question: Question): Promise<Explanation> {
-    return (await this.laboratory).explain(question);
+    checkArguments('explain', question);
+    return (await this.#settled(question.topic)).explain(question);
   }
 
   /**
@@ -325,12 +339,14 @@ export class Broker {
    * group instance id or a client id. Default: all members.
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
-    return (await this.laboratory).expel(groupId, member);
+    checkArguments('expel', groupId);
+    return (await this.#settled()).expel(groupId, member);
   }
 
   /** Starts a rebalance of the group. Its members stay. Returns their number. */
   async rebalance(groupId: string): Promise<number> {
-    return (await this.laboratory).rebalance(groupId);
+    checkArguments('rebalance', groupId);
+    return (await this.#settled()).rebalance(groupId);
   }
 
   /**
@@ -338,7 +354,8 @@ export class Broker {
    * the offset of the next record.
    */
   async truncate(topic: string, partition: number, offset: number): Promise<number> {
-    return (await (await this.laboratory).snapshotStore).truncate({ topic, partition, offset });
+    checkArguments('truncate', topic, partition, offset);
+    return (await (await this.#settled(topic)).snapshotStore).truncate({ topic, partition, offset });
   }
 
   /** Faults to inject, such as `broker.faults.on('Produce').after().disconnect().once()`. */
@@ -401,7 +418,7 @@ export class Broker {
     const sources = forkedSources(this.#options, this.#machine.clock, options);
     const other = await Broker.startFrom(control === undefined ? sources : { ...sources, control });
     try {
-      await (await (await this.laboratory).snapshotStore).fork(await (await other.laboratory).snapshotStore);
+      await (await (await this.#settled()).snapshotStore).fork(await (await other.laboratory).snapshotStore);
       return other;
     } catch (error) {
       await other.stop();

@@ -6,6 +6,7 @@
  *     await cluster.brokers[1].kill();
  */
 import type { Coordinated } from '../admin/cluster.ts';
+import { checkArguments } from '../lab/arguments.ts';
 import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import type { ClusterBroker } from './clusters/cluster-broker.ts';
 import type { ClusterOptions } from './clusters/cluster-options.ts';
@@ -18,7 +19,7 @@ import type { Message, MessagesOptions } from '../lab/messages.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
-import { unknownProperties } from '../lab/waiting/unknown-properties.ts';
+import { readsState, unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 
 export type { ClusterBroker } from './clusters/cluster-broker.ts';
@@ -96,6 +97,13 @@ export class Cluster {
     return this.#running.parts.faults;
   }
 
+  /** Waits until the running brokers show all that their clients have been told is done. */
+  async #settle(topic?: string): Promise<void> {
+    const [first, ...others] = await Promise.all(this.brokers.flatMap(({ laboratory }) => laboratory ?? []));
+    const warning = await first?.settle(topic, others);
+    if (warning !== undefined) process.emitWarning(warning, 'BlumfeldWarning');
+  }
+
   /** Client requests to all running brokers, the newest last. */
   async requests(filter?: RequestFilter): Promise<readonly RecordedRequest[]> {
     const all = await Promise.all(this.brokers.map((broker) => broker.requests(filter)));
@@ -104,6 +112,8 @@ export class Cluster {
 
   /** Messages of a topic, read from the leaders of its partitions. Works like `messages` of `Broker`. */
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
+    checkArguments('messages', topic);
+    await this.#settle(topic);
     const { messagesOfCluster } = await import('./clusters/cluster-queries.ts');
     return messagesOfCluster(this.brokers, topic, options);
   }
@@ -111,30 +121,39 @@ export class Cluster {
   /** Resolves when one of the currently running brokers meets the condition. Works like `waitFor` of `Broker`. */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
+    if (readsState(condition)) await this.#settle();
     const { waitForCluster } = await import('./clusters/cluster-queries.ts');
     return waitForCluster(this.brokers, condition, options);
   }
 
   /** Explains why a consumer gets no records. The coordinator provides the explanation. Works like `explain` of `Broker`. */
   async explain(question: Question): Promise<Explanation> {
+    checkArguments('explain', question);
+    await this.#settle(question.topic);
     const { explainCluster } = await import('./clusters/cluster-queries.ts');
     return explainCluster(this.brokers, question);
   }
 
   /** Removes members from a group, as if their sessions had expired. Works like `expel` of `Broker`. */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
+    checkArguments('expel', groupId);
+    await this.#settle();
     const { coordinatorOf } = await import('./clusters/cluster-queries.ts');
     return (await coordinatorOf(this.brokers, groupId)).expel(groupId, member);
   }
 
   /** Starts a rebalance of the group. Works like `rebalance` of `Broker`. */
   async rebalance(groupId: string): Promise<number> {
+    checkArguments('rebalance', groupId);
+    await this.#settle();
     const { coordinatorOf } = await import('./clusters/cluster-queries.ts');
     return (await coordinatorOf(this.brokers, groupId)).rebalance(groupId);
   }
 
   /** Loses the newest records of a partition on all replicas. Works like `truncate` of `Broker`. */
   async truncate(topic: string, partition: number, offset: number): Promise<number> {
+    checkArguments('truncate', topic, partition, offset);
+    await this.#settle(topic);
     return (await this.#running.snapshotStore).truncate({ topic, partition, offset });
   }
 
@@ -145,6 +164,7 @@ export class Cluster {
 
   /** Leader, replicas and in-sync replicas of the partition. */
   partition(topic: string, partition: number): PartitionState {
+    checkArguments('partition', topic, partition);
     const found = this.#running.services.image.partition(topic, partition);
     if (found === undefined) throw new Error(`there is no partition ${topic}-${partition}`);
     const { leader, replicas, isr } = found;
@@ -157,7 +177,9 @@ export class Cluster {
   }
 
   /** Puts the replica first in the assignment and elects it. Resolves when the metadata of all running brokers has the change. */
-  moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
+  async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
+    checkArguments('moveLeader', topic, partition, brokerId);
+    await this.#settle(topic);
     return this.#running.moveLeader(topic, partition, brokerId);
   }
 
@@ -165,7 +187,8 @@ export class Cluster {
    * Makes the broker the coordinator of a group or a transactional id: `{ group: 'billing' }` or `{ transactionalId: 'payments'
    * }`. Resolves like `moveLeader`.
    */
-  moveCoordinator(of: Coordinated, brokerId: number): Promise<void> {
+  async moveCoordinator(of: Coordinated, brokerId: number): Promise<void> {
+    checkArguments('moveCoordinator', of, brokerId);
     return this.#running.moveCoordinator(of, brokerId);
   }
 
@@ -181,17 +204,21 @@ export class Cluster {
    * Deletes the records between two tests, moves all groups to the end, and removes faults. Offsets go on. Topics, members,
    * producers, schemas and the changelogs of Kafka Streams stay.
    */
-  clear(): Promise<void> {
+  async clear(): Promise<void> {
+    await this.#settle();
     return this.#running.clear();
   }
 
   /** Saves all data of the running cluster under a name, next to its directory. */
   async snapshot(name: string): Promise<void> {
+    checkArguments('snapshot', name);
+    await this.#settle();
     await (await this.#running.snapshotStore).snapshot(name);
   }
 
   /** Restores a snapshot, any number of times. All brokers have to be running. Clients stay connected. */
   async restore(name: string): Promise<void> {
+    checkArguments('restore', name);
     await (await this.#running.snapshotStore).restore(name);
   }
 
@@ -202,6 +229,7 @@ export class Cluster {
 
   /** Starts another cluster with a copy of this cluster's data, on other ports and in another directory. */
   async fork(options: ClusterForkOptions = {}): Promise<Cluster> {
+    await this.#settle();
     return new Cluster(await this.#running.fork(options));
   }
 

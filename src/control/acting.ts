@@ -1,9 +1,10 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
 import { PATIENCE_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
+import { SETTLING_MS, type SettlingScope, settleAll, warningOf } from '../lab/settling.ts';
 import { Failure, type FailureCode, failureOf } from './failure.ts';
 import type { Checked, Operation } from './operation.ts';
-import { CATCH_UP } from './operations/nodes.ts';
+import { CATCH_UP, FINISH_WORK, METADATA_OFFSET } from './operations/nodes.ts';
 
 /** A broker that the interface controls, in this process or another. */
 export interface Actor {
@@ -82,6 +83,27 @@ export async function catchUp(actors: readonly Actor[]): Promise<readonly number
   const input = { parameters: {}, body: undefined, signal: AbortSignal.timeout(PATIENCE_MS), accept: undefined };
   const acted = await Promise.all(actors.map((actor) => reported(actor, CATCH_UP, input)));
   return acted.filter(({ error }) => error !== undefined && error.code !== 'unavailable').map(({ broker }) => broker);
+}
+
+/** Resolves with a warning if work is unfinished. `isWhole`: the actors are all brokers of a cluster. */
+export async function settle(actors: readonly Actor[], isWhole: boolean, topic: string | undefined): Promise<string | undefined> {
+  const ask = (actor: Actor, operation: Operation, body: object, patienceMs: number): Promise<Acted> =>
+    reported(actor, operation, { parameters: {}, body, signal: AbortSignal.timeout(patienceMs), accept: undefined });
+  const silence = ({ broker, error }: Acted): readonly string[] =>
+    error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
+  const finish = async (actor: Actor, scope: SettlingScope): Promise<readonly string[]> => {
+    const acted = await ask(actor, FINISH_WORK, scope, SETTLING_MS + PATIENCE_MS);
+    return (acted.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ?? silence(acted);
+  };
+  if (!isWhole) return warningOf((await Promise.all(actors.map((actor) => finish(actor, { topic })))).flat());
+  const nodes = actors.map(async (actor) => {
+    const acted = await ask(actor, METADATA_OFFSET, {}, PATIENCE_MS);
+    if (acted.error?.code === 'unavailable') return [];
+    const { metadataOffset = 0 } = (acted.answer ?? {}) as { readonly metadataOffset?: number };
+    const settleOne = async (scope: SettlingScope) => (acted.error === undefined ? finish(actor, scope) : silence(acted));
+    return [{ id: actor.id, metadataOffset: () => metadataOffset, settle: settleOne }];
+  });
+  return settleAll((await Promise.all(nodes)).flat(), topic);
 }
 
 /** Runs the operation on the first available broker. */

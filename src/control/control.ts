@@ -5,7 +5,7 @@ import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
-import { type Actor, actorsOf, actTogether, catchUp } from './acting.ts';
+import { type Actor, actorsOf, actTogether, catchUp, settle } from './acting.ts';
 import { checkBody, checkedParameters } from './checking.ts';
 import { documentOf } from './document.ts';
 import { Failure, FAILURES, failureOf } from './failure.ts';
@@ -165,6 +165,26 @@ async function perform(
     signal: request.signal,
     accept: request.headers['accept'],
   };
+  const warning = await settledFor(operation, input, named, options);
+  const answer = await performed(operation, input, { request, named }, options);
+  if (warning === undefined) return answer;
+  return { ...answer, headers: { ...answer.headers, 'blumfeld-warning': warning.replaceAll(/[^ -~]/g, '?') } };
+}
+
+function settledFor(operation: Operation, { parameters }: Checked, named: string | undefined, options: ControlOptions) {
+  const { settles = operation.runsOn === 'kafka' || operation.runsOn === 'broker or kafka' } = operation;
+  if (options.anyKafka !== undefined || !(typeof settles === 'boolean' ? settles : settles(parameters))) return undefined;
+  const actors = actorsOf(options.actors, named).map((actor) => logging(actor, options));
+  return settle(actors, options.isCluster && named === undefined, (parameters as { readonly topic?: string }).topic);
+}
+
+/** `named`: the only broker that performs the operation. */
+async function performed(
+  operation: Operation,
+  input: Checked,
+  { request, named }: { readonly request: HttpRequest; readonly named: string | undefined },
+  options: ControlOptions,
+): Promise<HttpAnswer> {
   if (operation.runsOn === 'registry') return json(200, await operation.run(options.registry, input));
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
     if (named !== undefined)

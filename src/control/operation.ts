@@ -36,6 +36,11 @@ interface Described<P extends TProperties, B extends TSchema> {
   /** True if the controller stores the change. The response then waits until the brokers have received it. */
   readonly changesMetadata?: boolean;
   /**
+   * Whether the operation first waits until the brokers show all that clients have been told is done (`lab/settling.ts`).
+   * Default: true for the operations that work with any Kafka cluster, since they read its state.
+   */
+  readonly settles?: boolean | ((parameters: object) => boolean);
+  /**
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the metadata, which the controller does
    * for all. `in each process`: one broker of each process, for example to advance the clock. Default: all brokers.
    */

@@ -1,6 +1,7 @@
 /** A node in another process: sends the steps of resets and snapshots to its control interface. */
 import { basename } from 'node:path';
 import type { PartitionEnd } from '../lab/clearing/clearing.ts';
+import type { OpenWrite } from '../lab/snapshots/former-producers.ts';
 import type { Former, Places, SnapshotNode, StartState } from '../lab/snapshots/node-snapshots.ts';
 import type { Actor } from './acting.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
@@ -21,6 +22,7 @@ export function nodeElsewhere(actor: Actor, signal?: AbortSignal): SnapshotNode 
     id: actor.id,
     hold: (isReplaced) => ask('hold', { isReplaced }),
     former: () => ask<Former>('former'),
+    openWrites: async () => (await ask<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
     resume: (former) => ask('resume', former),
     release: () => ask('release'),
     copy: (folders, part) => ask('copy', { ...nameOf(folders), part }),

@@ -13,7 +13,7 @@ import { watchMembers } from './explain/members.ts';
 import { answerTo, checkQuestion, type Question } from '../inspect/explain/question.ts';
 import { Inquiry, type Insight } from '../inspect/explain/inquiry.ts';
 import { evictionsIn } from './explain/evictions.ts';
-import { formerMembers, withEffectsOfReset } from './explain/reset.ts';
+import { deletedTopic, formerMembers, withEffectsOfReset } from './explain/reset.ts';
 import { lastResetOf } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
@@ -71,6 +71,8 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
       );
     },
     cleared: (topic) => clearedOffsetsOf(running, topic),
+    isFormer: (topic) => reset?.formerTopics.has(topic) === true,
+    deleted: (topic) => deletedTopic(topic, running),
     evictions: (groupId) =>
       evictionsIn(
         groups.evicted.filter((one) => one.groupId === groupId && reset?.evicted.has(one) !== true),

@@ -7,6 +7,7 @@
 import type { Dispatch } from '../api/dispatching.ts';
 import {
   checkedApi,
+  spelledApi,
   checkedCount,
   checkedDelay,
   checkedError,
@@ -54,7 +55,10 @@ export class Faults {
     const pointOf = (isAfter: boolean): FaultPoint => {
       const often = (effect: FaultEffect): FaultFrequency => {
         const set = (first: number, last: number, probability = 1, seed = 1): Fault =>
-          this.#add({ api, name, scope: { ...scope }, isAfter, effect, frequency: { first, last, probability, seed } }, count);
+          this.#add(
+            { api: spelledApi(api), name, scope: { ...scope }, isAfter, effect, frequency: { first, last, probability, seed } },
+            count,
+          );
         return {
           once: () => set(1, 1),
           onCall: (n) => set(checkedCount(n), n),

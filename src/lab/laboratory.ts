@@ -16,6 +16,7 @@ import type { Snapshots } from './snapshots/snapshots.ts';
 import type { Message, MessagesOptions, TailOptions } from './messages.ts';
 import type { RunningBroker, BrokerAccess } from './broker-access.ts';
 import type { Condition, Met, WaitOptions } from './waiting/condition.ts';
+import { Settling, settleAll, warningOf } from './settling.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 
@@ -38,6 +39,7 @@ export class Laboratory {
   readonly faults: Faults;
   /** The configs, quotas, ACLs and users that existed after startup. */
   readonly administered: BrokerAccess['administered'];
+  readonly settling: Settling;
   readonly #undoes = new Set<() => Promise<void> | void>();
   readonly #ending = new AbortController();
   #metrics: Promise<Metrics> | undefined;
@@ -51,6 +53,7 @@ export class Laboratory {
     this.#broker = broker;
     this.faults = broker.faults;
     this.administered = broker.administered;
+    this.settling = new Settling(() => this.services, broker.machineClock);
     this.onReset(() => this.faults.clear());
   }
 
@@ -65,6 +68,18 @@ export class Laboratory {
 
   get nodeId(): number {
     return this.services.nodeId;
+  }
+
+  /**
+   * Waits until this broker and the `others` of its cluster show all that clients have been told is done. Resolves with a warning
+   * if they do not. `topic`: the only topic that the caller reads.
+   */
+  async settle(topic?: string, others?: readonly Laboratory[]): Promise<string | undefined> {
+    if (others === undefined) return warningOf(await this.settling.settle({ topic }));
+    return settleAll(
+      [this, ...others].map(({ settling }) => settling),
+      topic,
+    );
   }
 
   async identity(): Promise<Identity> {
@@ -229,7 +244,7 @@ export class Laboratory {
 
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
     const { tailOf } = await import('./messages.ts');
-    for await (const message of tailOf(this.services, topic, options)) {
+    for await (const message of tailOf(this.services, topic, () => this.settle(topic), options)) {
       if (options?.decoded === true) await this.#withDecoded(topic, [message]);
       yield message;
     }

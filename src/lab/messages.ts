@@ -139,9 +139,18 @@ export function ledPartitions(
   return wanted.map((each) => partitions.find(topic, each)).filter((each) => each?.isLeader === true) as Partition[];
 }
 
-export async function* tailOf(services: Services, topic: string, options: TailOptions = {}): AsyncGenerator<Message> {
+/** `settle` waits for the records that clients have completed, which are not new. Those that arrive meanwhile are new. */
+export async function* tailOf(
+  services: Services,
+  topic: string,
+  settle: () => Promise<unknown>,
+  options: TailOptions = {},
+): AsyncGenerator<Message> {
   const followed = followedHere(services, topic, options.partition);
-  for await (const { found } of foundLater(followed, options)) for (const one of found) yield messageOf(one);
+  const led = ledPartitions(services, topic, options.partition);
+  const latestStarts = new Map(led.map(({ index, log }) => [index, log.logEndOffset]));
+  if (options.from === undefined) await settle();
+  for await (const { found } of foundLater(followed, { ...options, latestStarts })) for (const one of found) yield messageOf(one);
 }
 
 /** The partitions that this broker leads. */

@@ -43,9 +43,10 @@ export async function waitFor<C extends Condition>(
       const check = await watched.check(isLast);
       if ('met' in check) return check.met as Met<C>;
       if (isLast) {
-        const reasons = [await heldBack(brokers, watched), await afterReset(brokers)].join(' ').trim();
+        const held = await heldBack(brokers, watched);
         const waited = `waited ${timeoutMs} ms for ${watched.wanted}; ${check.instead}`;
-        throw new Refusal('timeout', reasons === '' ? waited : `${waited}. ${reasons}`);
+        const lines = [await afterReset(brokers), held === '' ? waited : `${waited}. ${held}`];
+        throw new Refusal('timeout', lines.filter((line) => line !== '').join('\n'));
       }
       await changes.changed();
     }
@@ -80,13 +81,17 @@ async function afterReset(brokers: readonly RunningBroker[]): Promise<string> {
 function watchedOf(brokers: readonly RunningBroker[], machine: Clock, condition: Condition): Watched {
   const all = brokers.map(({ services }) => services);
   if (typeof condition === 'function') return functionCondition(condition, machine);
-  if (typeof condition === 'object' && 'messages' in condition) return messagesCondition(all, condition);
-  if (typeof condition === 'object' && 'group' in condition)
+  if (typeof condition !== 'object' || condition === null) throw unknownCondition();
+  if ('messages' in condition && typeof condition.topic === 'string') return messagesCondition(all, condition);
+  if ('group' in condition && typeof condition.group === 'string')
     return inAny(brokers.map((running) => groupCondition(running, condition, all.length === 1)));
-  if (typeof condition === 'object' && 'request' in condition)
-    return inAny(brokers.map((running) => requestCondition(running, condition)));
-  if (typeof condition === 'object' && 'fault' in condition) return faultCondition(condition);
-  throw new Refusal(
+  if ('request' in condition) return inAny(brokers.map((running) => requestCondition(running, condition)));
+  if ('fault' in condition) return faultCondition(condition);
+  throw unknownCondition();
+}
+
+function unknownCondition(): Refusal {
+  return new Refusal(
     'invalid',
     "waitFor takes { topic: 'orders', messages: 3 }, { group: 'billing', lag: 0 }, { request: 'Produce' }, { fault } or a function",
   );

@@ -107,10 +107,10 @@ export class Partitions {
   }
 
   /**
-   * The ids of topics that a reset or restore has created again, by their former ids. Producers that send topic ids continue with
-   * the new topic, like producers that send names. Otherwise, they would wait for `retry.backoff.ms` after each reset.
+   * Set by a reset or a restore. Returns where a share group that outlived it starts instead of the latest offset, so that it
+   * gets the records that the next test has written before its members are back.
    */
-  newIds: ReadonlyMap<string, string> = new Map();
+  endAtReset: ((groupId: string, partition: Partition) => number | undefined) | undefined;
   /** The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition that it gets otherwise. */
   readonly received = new Map<string, ReceivedLogs>();
   /** Work of requests that continues in a later turn of the event loop. Resets, snapshots and restores wait for it. */

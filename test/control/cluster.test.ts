@@ -61,7 +61,7 @@ describe('the control interface of a cluster', function () {
       const answered = control.ask(method, path, body).then(() => isKnownTo(slow));
       await (slow.controller as RemoteController).hold(async () => {
         await eventually(async () => first, isKnownTo);
-        await control.ask('GET', 'topic-names');
+        await control.ask('GET', 'broker');
       });
       expect(await answered, `${method} ${path}`).to.equal(true);
     }

@@ -91,7 +91,7 @@ describe('explain after a reset', function () {
     await metadata(plain, 'payments');
     await create('payments', 1);
     expect((await ofReset()).text).to.match(
-      /^The reset deleted the topic payments. till \(shop 1.2\) .* with 1 of its 3 partitions/,
+      /^Clients that outlived .* The reset deleted the topic payments. till \(shop 1.2\) .* with 1 of its 3 partitions/,
     );
   });
 
@@ -112,28 +112,20 @@ describe('explain after a reset', function () {
       .and.not.include('the reset');
     const { causes, text } = await ofReset();
     expect(causes).to.eql([]);
-    expect(text).to.equal('Clients that outlived the reset: till (shop 1.2, group billing).');
+    expect(text).to.match(/^Clients that outlived the reset: till \(shop 1.2, group billing\)\. .* Use clear\(\)[^.]*\.$/);
   });
 
-  it('advises clear() for a member that joins again on a new connection, like kafka-go', async () => {
-    const plain = await join(await connected('unknown'), 'orders');
+  it('first names any client that outlived the reset, and clear(), also if the client has gone since', async () => {
+    const plain = await connected();
     await broker.reset();
-    const beat = { groupId: 'billing', generationId: 1, memberId: MEMBER };
-    await broker.waitFor(async () => (await plain.call('heartbeat', beat, 0, 'till')).errorCode === ErrorCode.UNKNOWN_MEMBER_ID);
-    expect((await ofReset()).text).not.to.include('clear()');
     plain.close();
-    await broker.waitFor(async () => (await ofReset()).text.includes('context canceled'));
-    const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
-    const joining = {
-      groupId: 'billing',
-      sessionTimeoutMs: 1e4,
-      rebalanceTimeoutMs: 1e4,
-      memberId: '',
-      protocolType: 'consumer',
-      protocols,
-    };
-    await (await connected('unknown')).call('joinGroup', joining, 4, 'till');
-    expect((await ofReset()).text).to.match(/till \(group billing\).* "context canceled".* clear\(\)/);
+    const { running } = await broker.laboratory;
+    await broker.waitFor(() => [...running.connections()].length === 0);
+    const said = /^Clients that outlived the reset: till \(shop 1.2\)\. .* Use clear\(\)/;
+    expect((await ofReset()).text).to.match(said);
+    expect(await broker.waitFor(() => false, { timeoutMs: 1 }).catch(({ message }: Error) => message)).to.match(said);
+    await broker.reset();
+    expect((await ofReset()).text).to.equal('');
   });
 
   it('tells the errors that the reset has caused from others', async () => {
@@ -148,7 +140,7 @@ describe('explain after a reset', function () {
     expect(recoveries)
       .to.eql(requests.map(({ nodeId, id }) => ({ nodeId, id })))
       .and.have.length(1);
-    expect(text).to.include('Because of the reset, they received UNKNOWN_TOPIC_OR_PARTITION');
+    expect(text).to.include('Because of the reset, the clients received UNKNOWN_TOPIC_OR_PARTITION');
   });
 
   async function fetchAt(plain: PlainClient, fetchOffset: number): Promise<number | undefined> {
@@ -180,13 +172,29 @@ describe('explain after a reset', function () {
     expect(text).to.match(/^Because of clear\(\), till \(shop 1.2\) received OFFSET_OUT_OF_RANGE/);
   });
 
-  it('does not mention the reset for clients that connected after it', async () => {
+  it('suspects no misspelt name for a topic that the reset has deleted', async () => {
+    await create('order');
+    await broker.reset();
+    await metadata(await connected(), 'order');
+    expect(await textOf({ topic: 'order' }))
+      .to.include('A reset has deleted it')
+      .and.not.match(/correct its name/i);
+    await create('order');
+    for (const topic of ['order', 'orders'])
+      expect(await textOf({ topic }))
+        .to.include('is empty')
+        .and.not.include('misspelt');
+    await create('result');
+    expect(await textOf({ topic: 'result' })).to.include('misspelt');
+  });
+
+  it('does not name clients that connected after the reset', async () => {
     await create('payments');
     await broker.reset();
     await join(await connected(), 'payments');
     expect(await textOf({ group: 'billing' }))
-      .to.include('There is no topic payments')
-      .and.not.include('the reset');
+      .to.include('There is no topic payments. A reset has deleted it')
+      .and.not.match(/before the reset|correct its name/);
     expect(await ofReset()).to.eql({ text: '', causes: [], recoveries: [] });
   });
 });

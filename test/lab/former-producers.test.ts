@@ -145,12 +145,7 @@ for (const [name, start] of Object.entries(STARTS))
     after(() => whole.stop());
 
     const expectValues = async (...values: readonly string[]): Promise<void> => {
-      // The markers are written after the response to EndTxn.
-      const read = async () => (await whole.messages('orders')).map(({ value }) => value);
-      const deadlineMs = Date.now() + PATIENCE_MS;
-      while (!(await read()).includes(values.at(-1) ?? '') && Date.now() < deadlineMs)
-        await new Promise((resolve) => setImmediate(resolve));
-      expect(await read()).to.deep.equal(values);
+      expect((await whole.messages('orders')).map(({ value }) => value)).to.deep.equal(values);
     };
 
     for (const kind of ['idempotent', 'version 1', 'version 2'] as const) {
@@ -190,16 +185,31 @@ for (const [name, start] of Object.entries(STARTS))
 
       if (kind === 'idempotent') continue;
 
-      it(`${kind}: ends or continues a transaction that was open, whose records are gone`, async () => {
+      const lost = `endTxn failed with error ${kind === 'version 2' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.UNKNOWN_PRODUCER_ID}`;
+
+      it(`${kind}: cannot commit a transaction whose records are gone, and continues after an abort`, async () => {
         const producer = await started();
-        for (const finish of [() => producer.end(true), () => producer.end(false), () => Promise.resolve()]) {
-          await producer.send('open');
+        for (const commit of [() => producer.end(), () => producer.write('credit'), undefined]) {
+          await producer.send('debit');
           await whole.reset();
           await whole.restore('empty');
-          await finish();
+          if (commit !== undefined) expect(await failureOf(commit())).to.equal(lost);
+          await producer.end(false);
           await producer.write('after');
           await expectValues('after');
         }
+      });
+
+      it(`${kind}: cannot commit a transaction of which the snapshot has only a part`, async () => {
+        const producer = await started();
+        await producer.send('in the snapshot');
+        await whole.snapshot('part');
+        await producer.send('debit');
+        await whole.restore('part');
+        expect(await failureOf(producer.write('credit'))).to.equal(lost);
+        await producer.end(false);
+        await producer.write('after');
+        await expectValues('after');
       });
 
       it(`${kind}: finds a transaction of the snapshot open, and can end it each time`, async () => {

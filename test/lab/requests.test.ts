@@ -18,7 +18,7 @@ describe('recorded requests', () => {
 
   it('cannot be selected by an API that does not exist', async () => {
     broker = await Broker.start({ port: 0 });
-    expect(await broker.requests({ api: 'produce' }).catch(String)).to.include('did you mean Produce?');
+    expect(await broker.requests({ api: 'Produse' }).catch(String)).to.include('did you mean Produce?');
   });
 
   it('include all requests since startup if the option `requests` is set', async () => {

@@ -20,7 +20,7 @@ import { batchesBetween } from './transaction-log.ts';
 import { demand } from './violation.ts';
 
 interface SavedLog {
-  /** Each batch has one record, and all records have the same key. */
+  /** Each batch has one record, always with the same key. Markers are left out, since they come while clients are held. */
   readonly batches: readonly { readonly offset: number; readonly is: string }[];
   /** The records from this offset on were not committed, so the snapshot may lack them. */
   readonly certainTo: number;
@@ -48,7 +48,7 @@ const ledBy = (brokers: readonly Services[]): Partition[] =>
   brokers.flatMap(({ partitions }) => [...partitions.all()].filter((one) => one.isLeader && !one.isInternal && !one.failure));
 
 function contentOf({ log }: Partition): SavedLog {
-  const batches = [...batchesBetween(log, log.logStartOffset, Infinity)].filter(({ count }) => count > 0);
+  const batches = [...batchesBetween(log, log.logStartOffset, Infinity)].filter((one) => one.count > 0 && !one.isControl);
   return {
     batches: batches.map((batch) => ({ offset: batch.baseOffset, is: nameOfBatch(batch) })),
     certainTo: log.highWatermark < log.logEndOffset ? log.highWatermark : Infinity,

@@ -36,6 +36,31 @@ export async function write(client: Client, mayBeLarge: boolean): Promise<void> 
   await Promise.all(sent);
 }
 
+/** Commits a transaction with one record. Returns its place, or undefined if a step has failed. */
+export async function commit(client: Client): Promise<{ readonly name: string; readonly offset: number } | undefined> {
+  const transactionalId = 'payments';
+  const coordinator = await client.find({ transactionalId });
+  const { name, index, leader } = await somePartition(client);
+  if (coordinator === undefined || leader === undefined) return undefined;
+  const init = await client.askNode(coordinator.node, 'initProducerId', 4, { transactionalId, transactionTimeoutMs: TIMEOUT_MS });
+  if (init?.errorCode !== 0) return undefined;
+  const { producerId, producerEpoch } = init;
+  const record = { key: Buffer.from('key'), value: client.random.bytes(12), timestamp: client.world.scheduler.wallMs() };
+  const producer = { producerId: Number(producerId), producerEpoch, baseSequence: 0, transactional: true };
+  const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [record], ...producer });
+  const topicData = [{ name, partitionData: [{ index, records }] }];
+  const sent = await client.askNode(leader, 'produce', 12, { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData });
+  const written = sent?.responses[0]?.partitionResponses[0];
+  if (written?.errorCode !== 0) return undefined;
+  const ended = await client.askNode(coordinator.node, 'endTxn', 5, {
+    transactionalId,
+    producerId,
+    producerEpoch,
+    committed: true,
+  });
+  return ended?.errorCode === 0 ? { name: `${name}-${index}`, offset: Number(written.baseOffset) } : undefined;
+}
+
 /** Reads a partition from its start, and reads and replaces the offset of the group. */
 export async function consume(client: Client, checker: LaboratoryChecker): Promise<void> {
   const { name, index: partitionIndex, leader } = await somePartition(client);

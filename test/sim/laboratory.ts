@@ -3,13 +3,14 @@ import { asError } from '../../src/basics/thrown.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess } from '../../src/lab/broker-access.ts';
+import { Settling, settleAll } from '../../src/lab/settling.ts';
 import { NodeSnapshots, type SnapshotNode } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { Client } from './client.ts';
 import { LaboratoryChecker, type Saved } from './laboratory-checker.ts';
-import { administrate, consume, createWide, ORDERS, remove, write } from './laboratory-clients.ts';
+import { administrate, commit, consume, createWide, ORDERS, remove, write } from './laboratory-clients.ts';
 import { finish, underFaults } from './operator.ts';
 import { SimulatedClock } from './scheduler.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -27,7 +28,7 @@ type Use = (store: Snapshots) => Promise<unknown>;
 /** Called before the first step of this name on any node, while all clients are held. */
 type Hooks = Partial<Record<'copy' | 'release', () => void>>;
 
-const OF_CLUSTERS = { jump, snapshot, clear, reset, restore };
+const OF_CLUSTERS = { jump, settle, snapshot, clear, reset, restore };
 const OPERATIONS = { ...OF_CLUSTERS, truncate, fork };
 const WEEK_MS = 7 * 86_400_000;
 /** A controller notices a fault only when a timeout has passed. */
@@ -103,6 +104,35 @@ async function jump({ world, checker }: Lab): Promise<void> {
   world.scheduler.stall(world.random.below(70_000));
   for (const node of world.nodes) node.sicken(0);
   world.count('laboratory: jump');
+}
+
+/** After the wait, the leaders show a committed transaction and all earlier records, unless there is a warning. */
+async function settle(lab: Lab): Promise<void> {
+  const { world } = lab;
+  const client = new Client(world, 'transactional');
+  let problem: string | undefined;
+  const use: Use = async () => {
+    const committed = await commit(client);
+    const brokers = world.brokers.flatMap(({ broker }) => broker?.services ?? []);
+    const led = (): Partition[] => brokers.flatMap(({ partitions }) => [...partitions.all()].filter(({ isLeader }) => isLeader));
+    const ends = new Map(led().map((one) => [one, { epoch: one.leaderEpoch, offset: one.log.logEndOffset }]));
+    const clock = new SimulatedClock(world.scheduler, world.random);
+    const warning = await settleAll(brokers.map((services) => new Settling(() => services, clock)));
+    if (warning !== undefined) return world.note(`laboratory: ${warning}`);
+    for (const partition of led()) {
+      const { epoch, offset = 0 } = ends.get(partition) ?? {};
+      if (epoch !== partition.leaderEpoch) continue;
+      if (partition.highWatermark < offset) problem = `the high watermark of ${partition.name} is below ${offset}`;
+      if (partition.name !== committed?.name) continue;
+      // A truncation may have left an earlier transaction open.
+      const isEarlier = (first: number): boolean => first >= 0 && first < committed.offset;
+      const hasEarlier = [...partition.log.producerState.entries()].some((one) => isEarlier(one.currentTxnFirstOffset));
+      if (!hasEarlier && partition.log.lastStableOffset <= committed.offset)
+        problem = `${partition.name} hides the committed record at ${committed.offset}`;
+    }
+  };
+  if (await attempt(lab, 'settle', use)) demand(problem === undefined, () => `after the wait, ${problem}`);
+  client.close();
 }
 
 async function snapshot(lab: Lab): Promise<void> {

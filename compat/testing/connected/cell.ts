@@ -67,8 +67,10 @@ const write = (broker: Broker, batches: readonly Batch[]): Promise<void> =>
   });
 
 /** Writes records, and commits their end for the group of the application. */
-async function seed(broker: Broker, batches: readonly Batch[]): Promise<void> {
+async function seed(broker: Broker, batches: readonly Batch[], role: Role): Promise<void> {
   await write(broker, batches);
+  // A share group starts at the end, and cannot have committed offsets.
+  if (role === 'share') return;
   await withConnection(broker, async (connection) => {
     const partitions = batches.map(({ partition, values }) => ({
       partitionIndex: partition,
@@ -87,6 +89,7 @@ async function seed(broker: Broker, batches: readonly Batch[]): Promise<void> {
 async function untilRunning(broker: Broker, program: Program, role: Role): Promise<void> {
   await until('the start of the program', async () => {
     if (program.printed('ready').length === 0) return false;
+    if (role === 'share') return (await broker.requests({ api: 'ShareFetch' })).length > 1;
     return WRITERS.includes(role) || (await broker.requests({ api: 'Fetch' })).length > 0;
   });
 }
@@ -125,7 +128,7 @@ export async function runCell({ role, way }: Cell, command: readonly string[], t
   let step = 'before the first test';
   let slowestMs = 0;
   try {
-    if (way === 'restore') await seed(broker, stored).then(() => broker.snapshot('before-the-application'));
+    if (way === 'restore') await seed(broker, stored, role).then(() => broker.snapshot('before-the-application'));
     program = startProgram([...command, role, broker.bootstrapServers, broker.schemaRegistryUrl ?? '']);
     await untilRunning(broker, program, role);
     if (way === 'restore') await broker.snapshot('with-the-application');

@@ -7,6 +7,7 @@ export const CONSUMER_ROLES = ['consumer-earliest', 'consumer-latest'] as const;
 export const ROLES = [
   ...CLASSIC_ROLES,
   ...CONSUMER_ROLES,
+  'share',
   'producer',
   'transactional',
   'schemas',

@@ -21,7 +21,7 @@ const java =
 const go = (program: string) => (): string[] => [printedBy('compat/get', 'go', 'compat/go', `./connected/${program}`)];
 
 export const COMPILED_CLIENTS: Client[] = [
-  { name: 'java', roles: [...CONSUMERS_AND_PRODUCERS, 'schemas'], command: java('JavaClient') },
+  { name: 'java', roles: [...CONSUMERS_AND_PRODUCERS, 'share', 'schemas'], command: java('JavaClient') },
   { name: 'spring', roles: CONSUMERS_AND_PRODUCERS, command: java('SpringKafka') },
   { name: 'streams', roles: STREAMS_ROLES, command: java('Streams') },
   { name: 'streams-exactly-once', roles: STREAMS_ROLES, command: java('Streams', '-Dprocessing.guarantee=exactly_once_v2') },

@@ -84,6 +84,7 @@ export const TESTS: Readonly<Record<Role, (test: Test) => Promise<Outcome>>> = {
   'classic-latest': consumes,
   'consumer-earliest': consumes,
   'consumer-latest': consumes,
+  share: consumes,
   producer: produces,
   transactional: produces,
   schemas: serializes,

@@ -117,6 +117,8 @@ export const BROKERS_OPERATIONS = [
     path: 'brokers',
     summary: 'List all brokers with the number and size of their replicas',
     changes: false,
+    // The libraries ask whether a broker runs, which must not wait for an election.
+    settles: false,
     answer: BrokerList,
     run: (kafka) => clusterSummary(kafka),
     merge: (answers) => {

@@ -60,8 +60,34 @@ export const CATCH_UP = operation({
   },
 });
 
+export const METADATA_OFFSET = operation({
+  method: 'POST',
+  path: 'node/metadata-offset',
+  summary: 'Get the end of the applied metadata',
+  changes: true,
+  body: Nothing,
+  answer: Metadata,
+  run: ({ services }) => ({ metadataOffset: services.controller.appliedOffset }),
+});
+
+export const FINISH_WORK = operation({
+  method: 'POST',
+  path: 'node/finish-work',
+  summary: 'Wait for the work that follows the responses to clients, and list what is unfinished',
+  changes: true,
+  body: Type.Object({
+    metadataOffset: Type.Optional(Type.Integer()),
+    brokerIds: Type.Optional(Type.Array(Type.Integer())),
+    topic: Type.Optional(Type.String()),
+  }),
+  answer: Type.Object({ unfinished: Type.Array(Type.String()) }),
+  run: async ({ settling }, { body }) => ({ unfinished: await settling.settle(body) }),
+});
+
 export const NODE_OPERATIONS: readonly Operation[] = [
   CATCH_UP,
+  METADATA_OFFSET,
+  FINISH_WORK,
   step('hold', 'Hold the requests of clients', Type.Object({ isReplaced: Type.Boolean() }), (node, { isReplaced }) =>
     node.hold(isReplaced),
   ),
@@ -78,6 +104,13 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     ),
     maxBodyBytes: MAX_STATE_BYTES,
   },
+  step(
+    'open-writes',
+    'Get the latest writes of open transactions',
+    Nothing,
+    async (node) => ({ writes: [...(await node.openWrites())] }),
+    Type.Object({ writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })) }),
+  ),
   step('release', 'Release the requests of clients', Nothing, (node) => node.release()),
   step(
     'copy',
@@ -146,12 +179,5 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     Nothing,
     async (node) => ({ epoch: await node.activeEpoch() }),
     Epoch,
-  ),
-  step(
-    'metadata-offset',
-    'Get the end of the applied metadata',
-    Nothing,
-    async (node) => ({ metadataOffset: await node.metadataOffset() }),
-    Metadata,
   ),
 ];

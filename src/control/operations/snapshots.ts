@@ -28,6 +28,7 @@ export const SNAPSHOT_OPERATIONS = [
       'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
       'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
     changes: true,
+    settles: true,
     answer: Done,
     run: async (whole) => {
       await whole.clear();
@@ -55,6 +56,7 @@ export const SNAPSHOT_OPERATIONS = [
       'The copy has all data of the original, its own ports and data directory, and a control interface with the same token. ' +
       'It stops when the original stops or is reset.',
     changes: true,
+    settles: true,
     answer: Type.Object({
       id: Type.Integer(),
       bootstrapServers: Type.String(),
@@ -97,6 +99,7 @@ export const SNAPSHOT_OPERATIONS = [
     path: 'snapshots/{name}',
     summary: 'Take a snapshot',
     changes: true,
+    settles: true,
     parameters,
     example: { parameters: { name: 'seeded' } },
     answer: Done,

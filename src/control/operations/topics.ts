@@ -73,6 +73,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'Lose the newest records of a partition, as an unclean leader election does',
     description: 'The leader epoch rises. A batch is lost as a whole, so `endOffset` may be lower than `offset`.',
     changes: true,
+    settles: true,
     parameters: { topic, partition: Count },
     body: Type.Object({ offset: Type.Integer({ minimum: 0, description: 'The first offset that is lost' }) }),
     example: { parameters: { ...orders, partition: 0 }, body: { offset: 1 } },

@@ -2,6 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { counted } from '../../basics/plural.ts';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
+import { readsState } from '../../lab/waiting/unknown-properties.ts';
 import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
 import { Failure, failureOf } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -112,6 +113,7 @@ export const WAITING_OPERATIONS = [
       'Responds as soon as the condition is met. After `timeoutMs`, responds with status 409 and describes the current state. ' +
       'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
     changes: false,
+    settles: readsState,
     parameters: PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
     answer: Met,

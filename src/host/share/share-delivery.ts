@@ -43,6 +43,7 @@ function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
       }
       return offsetResetOf(ownOf(groupId).get('share.auto.offset.reset'), clock.now());
     },
+    latestOffsetOf: (groupId, partition) => options.partitions.endAtReset?.(groupId, partition),
     isReadCommitted: (groupId) => ownOf(groupId).get('share.isolation.level')?.trim().toLowerCase() === 'read_committed',
   };
 }

@@ -75,8 +75,8 @@ export class TransactionCoordinator {
   readonly #settings: TransactionSettings;
   readonly #completions = new Map<string, Set<() => void>>();
   /**
-   * Ids whose transaction was aborted by a reset or a restore. The producer does not know this, and an error would be fatal in
-   * most clients. So what it still writes or commits is a new transaction.
+   * Ids whose open transaction has lost records in a reset or a restore. The producer does not know this. It may still write, but
+   * its transaction can only end with an abort.
    */
   readonly #interrupted = new Set<string>();
   /** `__transaction_state`, keyed by transactional id. */
@@ -208,12 +208,16 @@ export class TransactionCoordinator {
   /** Returns the identity for the next transaction. With transaction.version 2, every transaction bumps the epoch. */
   async endTransaction(claim: TransactionClaim, committed: boolean, clientVersion: number): Promise<Identified> {
     if (claim.transactionalId === '') return identified(failed(ErrorCode.INVALID_REQUEST));
-    if (this.#interrupted.has(claim.transactionalId)) await this.addPartitions(claim, NO_PARTITIONS, clientVersion);
+    const isInterrupted = this.#interrupted.has(claim.transactionalId);
+    if (isInterrupted) await this.addPartitions(claim, NO_PARTITIONS, clientVersion);
     const answer = await this.#submitWithProducerId('end', claim.transactionalId, (freshProducerId) => {
-      return { kind: 'end', ...claim, committed, clientVersion, freshProducerId };
+      return { kind: 'end', ...claim, committed: committed && !isInterrupted, clientVersion, freshProducerId };
     });
-    if (answer.error === ErrorCode.NONE) this.#interrupted.delete(claim.transactionalId);
-    return identified(answer);
+    if (answer.error !== ErrorCode.NONE || !isInterrupted) return identified(answer);
+    this.#interrupted.delete(claim.transactionalId);
+    if (!committed) return identified(answer);
+    // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of EndTxn are fatal.
+    return identified(failed(clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE));
   }
 
   async describe(transactionalId: string): Promise<{ readonly error: ErrorCode; readonly description?: TransactionDescription }> {
@@ -241,14 +245,14 @@ export class TransactionCoordinator {
     return this.topic.clear();
   }
 
-  /** Whether the producer is still in a transaction that a reset or a restore has aborted. */
+  /** Whether the producer is still in a transaction that has lost records in a reset or a restore. */
   isInterrupted(transactionalId: string): boolean {
     return this.#interrupted.has(transactionalId);
   }
 
   /** Lets a producer continue after a reset or a restore. `transaction` is the state that its id had before. */
-  async resume(transactionalId: string, transaction: Transaction): Promise<ErrorCode> {
-    if (transaction.state === 'Ongoing') this.#interrupted.add(transactionalId);
+  async resume(transactionalId: string, transaction: Transaction, isInterrupted: boolean): Promise<ErrorCode> {
+    if (isInterrupted) this.#interrupted.add(transactionalId);
     else this.#interrupted.delete(transactionalId);
     return (await this.#submit('noted', transactionalId, { kind: 'resume', transactionalId, transaction })).error;
   }

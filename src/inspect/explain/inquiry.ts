@@ -44,6 +44,10 @@ export interface Insight {
   readers(topic: string): Promise<readonly Cause[]>;
   /** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
   cleared(topic: string): number;
+  /** Whether the topic existed before the latest reset. Its name is then not misspelt. */
+  isFormer(topic: string): boolean;
+  /** Explains a missing topic that a reset has deleted. */
+  deleted(topic: string): Cause | undefined;
   /** The time of the latest reset or clear. Earlier events belong to other tests. */
   readonly sinceMs: number;
 }

@@ -47,6 +47,8 @@ export function missingTopic(topic: string, topics: readonly Named[]): Cause {
 
 /** Adds the reason why producers do not create the topic. */
 async function uncreatedTopic(name: string, topics: readonly Named[], inquiry: Inquiry): Promise<Cause> {
+  const deleted = inquiry.insight?.deleted(name);
+  if (deleted !== undefined) return deleted;
   const cause = missingTopic(name, topics);
   const invalid = topicNameError(name);
   if (invalid !== null) {
@@ -113,7 +115,7 @@ export async function findingsInTopics(
 ): Promise<Findings> {
   const existing = topics.filter(({ name }) => names.includes(name));
   const missing = names.filter((name) => !existing.some((one) => one.name === name));
-  const causes = missing.map((name) => missingTopic(name, topics));
+  const causes = missing.map((name) => inquiry.insight?.deleted(name) ?? missingTopic(name, topics));
   for (const topic of existing) causes.push(...(await unavailablePartitions(topic, new Map(), inquiry)));
   const otherwise: Cause[] = [];
   for (const { name } of hasReadAll ? existing.slice(0, MOST_TOPICS) : []) {
@@ -149,7 +151,7 @@ function emptyTopic(
     };
     return { causes: [deleted] };
   }
-  const similar = nearestName(name, othersThan(name, topics));
+  const similar = insight?.isFormer(name) === true ? undefined : nearestName(name, othersThan(name, topics));
   const fact = written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared';
   const misspelt = `A client has misspelt ${similar} as ${name}, and has created this topic automatically. Compare the names in the clients`;
   const empty: Cause = {

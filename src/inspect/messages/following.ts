@@ -40,6 +40,8 @@ export interface Followed {
 export interface FollowOptions {
   /** The first offset in each partition. Default: only new records. */
   readonly from?: number | undefined;
+  /** By partition: without `from`, the records from this offset on count as new, even if they are already readable. */
+  readonly latestStarts?: ReadonlyMap<number, number> | undefined;
   readonly isolation?: Isolation | undefined;
   /** The maximum number of records in a batch. If there are more new records, the batch contains the newest ones. */
   readonly most?: number | undefined;
@@ -53,7 +55,9 @@ export interface FollowOptions {
 export async function* foundLater(followed: Followed, options: FollowOptions): AsyncGenerator<FoundBatch> {
   const { clock, partitions, watch } = followed;
   const { isolation = 'read_committed', signal, from, most = Number.POSITIVE_INFINITY } = options;
-  let nextOffsets = new Map(partitions.map((each) => [each, from ?? endOf(each, isolation)] as const));
+  const firstNew = (each: ReadablePartition): number =>
+    Math.min(endOf(each, isolation), options.latestStarts?.get(each.index) ?? Number.POSITIVE_INFINITY);
+  let nextOffsets = new Map(partitions.map((each) => [each, from ?? firstNew(each)] as const));
   const pace = new Slices(clock, { areItemsLarge: true });
   const changes = new ChangeSignal(signal);
   const unwatch = watch(changes);

@@ -8,6 +8,7 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { textOfPrincipal } from '../../wire/principal.ts';
 import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
+import { deletedTopic } from './reset.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { clearedOffsetsOf } from '../clearing/lagging-consumers.ts';
 import type { ClientError } from '../client-errors.ts';
@@ -78,7 +79,7 @@ function unknownTopic({ topic: name, partition }: ClientError, running: RunningB
   const isCreated = configs.boolean('auto.create.topics.enable');
   const tooMany = isCreated ? tooManyReplicas(name, 'default.replication.factor', running) : undefined;
   const topics = Array.from(image.topicsByName.keys(), (one) => ({ name: one, isInternal: INTERNAL_TOPICS.has(one) }));
-  const missing = missingTopic(name, topics);
+  const missing = deletedTopic(name, running) ?? missingTopic(name, topics);
   const evidence = isCreated ? missing.evidence : `${missing.evidence}, and auto.create.topics.enable is false`;
   return tooMany ?? { ...missing, evidence, holds: true };
 }

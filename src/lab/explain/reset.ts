@@ -37,13 +37,13 @@ interface Loss {
 
 interface Aftermath {
   readonly reset: LastReset;
-  /** The open connections from before the reset. */
-  readonly connections: readonly ClientConnection[];
   readonly members: readonly Member[];
   readonly losses: readonly Loss[];
 }
 
 const INSTEAD = 'clear() instead of a reset, or create the client in each test';
+
+const ADVICE = `Apache Kafka has no reset, and not every client recovers from one. Use ${INSTEAD}.`;
 
 /** The errors that tell a client that its topics, its membership or its producer id are gone. */
 const RECOVERY_ERRORS = new Set([
@@ -109,7 +109,7 @@ async function aftermathOf(running: RunningBroker): Promise<Aftermath | undefine
     ...asking.flatMap((one) => lostTopics(clientOf(one), [one.missingTopic ?? []].flat(), reset, running)),
   ];
   const isFirst = (loss: Loss): boolean => losses.find(({ topics }) => loss.topics.some((one) => topics.includes(one))) === loss;
-  return { reset, connections, members: members.filter((one) => one.isConnected), losses: losses.filter(isFirst) };
+  return { reset, members: members.filter((one) => one.isConnected), losses: losses.filter(isFirst) };
 }
 
 function lostStores(client: Member): readonly Loss[] {
@@ -144,6 +144,17 @@ function lostTopics(
     };
     return [{ client, topics: [topic], cause }];
   });
+}
+
+/** The name of a topic that a reset has deleted is not misspelt. Returns undefined for any other topic. */
+export function deletedTopic(topic: string, running: RunningBroker): Cause | undefined {
+  if (lastResetOf(running)?.deleted.has(topic) !== true) return undefined;
+  return {
+    basis: 'seen',
+    cause: SYMPTOMS.missingTopic(topic),
+    evidence: 'A reset has deleted it',
+    remedy: `Declare ${topic} in the broker's topics, which a reset creates again. Or use clear() instead of a reset`,
+  };
 }
 
 /** Replaces the causes that are effects of the reset. The others are mistakes, also of clients that outlived it. */
@@ -203,13 +214,13 @@ export function formerMembers(running: RunningBroker, groupId?: string): Readonl
   return new Set(members.filter((one) => one.groupId === (groupId ?? one.groupId)).map(({ clientId }) => clientId));
 }
 
-/** The text names all clients that outlived the reset, and those that a clear has overtaken. It is empty if there are none. */
+/** The text first names the clients that outlived the reset, then those that a clear has overtaken. It may be empty. */
 export async function explainReset(running: RunningBroker, requests: readonly RecordedRequest[] = []): Promise<ResetExplanation> {
   const behind = requests.filter((one) => errorSourceOf(one) === 'clear' && one.error === 'OFFSET_OUT_OF_RANGE');
   const others = requests.filter((one) => errorSourceOf(one) !== 'fault' && !behind.includes(one));
-  const { causes, sentences, recoveries } = await effectsOfReset(running, others);
+  const { causes, opening, sentences, recoveries } = await effectsOfReset(running, others);
   const shown = explained(causes);
-  const text = [shown.text, ...sentences, effectOfClear(behind)].filter((one) => one !== '').join(' ');
+  const text = [opening, shown.text, ...sentences, effectOfClear(behind)].filter((one) => one !== '').join(' ');
   return { ...shown, text, recoveries: [...recoveries, ...behind].map(({ nodeId, id }) => ({ nodeId, id })) };
 }
 
@@ -223,48 +234,21 @@ function effectOfClear(behind: readonly RecordedRequest[]): string {
 
 async function effectsOfReset(running: RunningBroker, requests: readonly RecordedRequest[]) {
   const aftermath = await aftermathOf(running);
-  if (aftermath === undefined) return { causes: [], sentences: [], recoveries: [] };
-  const { reset, connections, members, losses } = aftermath;
-  const isOther = ({ clientId, api }: ClientConnection): boolean =>
-    api !== undefined && !members.some((member) => member.clientId === clientId);
-  const reconnected = reset.members.filter((one) => isReconnecting(one, aftermath, requests));
-  const clients = [...members, ...reconnected, ...connections.filter(isOther).map(clientOf)];
+  if (aftermath === undefined) return { causes: [], opening: '', sentences: [], recoveries: [] };
+  const { reset, members, losses } = aftermath;
+  const clients = reset.clients.flatMap((client): readonly Client[] => {
+    const memberships = reset.members.filter(({ clientId }) => clientId === client.clientId);
+    return memberships.length > 0 ? memberships : [client];
+  });
   const away = members.filter(({ hasJoined }) => !hasJoined).map(({ clientId }) => clientId);
   const recoveries = recoveriesIn(requests, reset, new Set(clients.map(({ clientId }) => clientId)));
   const errors = distinct(recoveries.map(({ error = '' }) => error));
+  const opening = clients.length > 0 ? `Clients that outlived the reset: ${some(distinct(clients.map(nameOf)))}. ${ADVICE}` : '';
   const sentences = [
-    clients.length > 0 ? `Clients that outlived the reset: ${some(distinct(clients.map(nameOf)))}.` : '',
-    errors.length > 0 ? `Because of the reset, they received ${some(errors)}.` : '',
+    errors.length > 0 ? `Because of the reset, the clients received ${some(errors)}.` : '',
     away.length > 0 ? `Not yet in their groups again: ${some(distinct(away))}.` : '',
-    losses.length === 0 ? adviceFor(members, reconnected, recoveries) : '',
   ];
-  return { causes: losses.map(({ cause }) => cause), sentences, recoveries };
-}
-
-/** kafka-go does not name its software, and joins again on a new connection when it has lost its membership. */
-function isReconnecting(
-  { clientId, software }: FormerMember,
-  { reset, connections }: Aftermath,
-  requests: readonly RecordedRequest[],
-): boolean {
-  const own = requests.filter((one) => one.clientId === clientId && one.timeMs >= reset.timeMs);
-  const isLost = own.some(({ api, error }) => api !== 'LeaveGroup' && error === 'UNKNOWN_MEMBER_ID');
-  const joined = own.find(({ api }) => api === 'JoinGroup');
-  if (software !== '' || !isLost) return false;
-  // The application may get the error before the new connection is open.
-  if (joined === undefined) return !connections.some((one) => one.clientId === clientId);
-  return !reset.connectionIds.has(joined.connectionId);
-}
-
-/** Only for the clients that are known to fail although the broker gives them the responses from which others recover. */
-function adviceFor(members: readonly Member[], reconnected: readonly Client[], recoveries: readonly RecordedRequest[]): string {
-  if (reconnected.length > 0) return `kafka-go may return "context canceled" while it joins again. If it does, use ${INSTEAD}.`;
-  const isStranded = ({ error, clientId, clientSoftware }: RecordedRequest): boolean =>
-    error === 'OFFSET_OUT_OF_RANGE' &&
-    /^(?:sarama|unknown)/i.test(clientSoftware) &&
-    !members.some((one) => one.clientId === clientId);
-  if (!recoveries.some(isStranded)) return '';
-  return `Without a group, Sarama and kafka-go do not recover from OFFSET_OUT_OF_RANGE. For them, use ${INSTEAD}.`;
+  return { causes: losses.map(({ cause }) => cause), opening, sentences, recoveries };
 }
 
 /** Merges the explanations of several brokers. The coordinator of a group knows the most, and has the longest text. */

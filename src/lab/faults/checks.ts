@@ -17,13 +17,20 @@ const KNOWN = [...Object.keys(NAMES), 'clientId', 'notClientId', 'apiVersion'];
 
 const invalid = (message: string): Refusal => new Refusal('invalid', message);
 
+/** Accepts any letter case. */
 export function checkedApi(api: string): ApiName {
-  const found = Object.entries(SERVER_APIS).find(([, { name, listeners }]) => name === api && listeners.includes('broker'));
+  if (typeof api !== 'string') throw invalid(`name an API, such as 'Produce', not ${String(api)}`);
+  const found = Object.entries(SERVER_APIS).find(
+    ([, { name, listeners }]) => name.toLowerCase() === api.toLowerCase() && listeners.includes('broker'),
+  );
   if (found !== undefined) return found[0] as ApiName;
   const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) => (listeners.includes('broker') ? [name] : []));
   const nearest = nearestName(api, names);
   throw invalid(`brokers serve no API ${api}${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
 }
+
+/** Returns the name as Kafka spells it. */
+export const spelledApi = (api: string): string => SERVER_APIS[checkedApi(api)].name;
 
 export function checkScope(name: ApiName, scope: FaultScope): void {
   const { name: api, minVersion, maxVersion } = SERVER_APIS[name];

@@ -2,8 +2,9 @@
 import type { Services } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { checkedApi } from '../faults/checks.ts';
+import { spelledApi } from '../faults/checks.ts';
 import { keepErrorSource } from './error-sources.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { KeptRequests, recordedRequest, whenAnswered } from './recording.ts';
@@ -15,7 +16,7 @@ const MOST_WAITING = 10_000;
 
 /** Selects requests that match all given values. */
 export interface RequestFilter {
-  /** Kafka's name of the API, such as `Produce`. */
+  /** Kafka's name of the API, such as `Produce`, in any letter case. */
   readonly api?: string | undefined;
   readonly clientId?: string | undefined;
   readonly connectionId?: number | undefined;
@@ -50,8 +51,8 @@ export class RequestRecorder {
   }
 
   /** Returns the recorded requests, newest last. */
-  list(filter: RequestFilter = {}): readonly RecordedRequest[] {
-    if (filter.api !== undefined) checkedApi(filter.api);
+  list(given: RequestFilter = {}): readonly RecordedRequest[] {
+    const filter = checkedFilter(given);
     return this.#kept.all.filter((one) => fits(one, filter));
   }
 
@@ -62,8 +63,8 @@ export class RequestRecorder {
   }
 
   /** Yields requests as they are answered, until `signal` is aborted. */
-  async *follow(filter: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
-    if (filter.api !== undefined) checkedApi(filter.api);
+  async *follow(given: RequestFilter = {}, signal?: AbortSignal): AsyncGenerator<RequestBatch> {
+    const filter = checkedFilter(given);
     const follower: Follower = { filter, waiting: [], skipped: 0, wake: () => undefined };
     const stop = (): void => follower.wake();
     this.#followers.add(follower);
@@ -101,6 +102,12 @@ export class RequestRecorder {
       for (const follower of this.#followers) deliver(follower, one);
     });
   }
+}
+
+function checkedFilter(filter: RequestFilter): RequestFilter {
+  if (typeof filter !== 'object' || filter === null)
+    throw new Refusal('invalid', `requests takes a filter, such as { api: 'Produce' }, not ${String(filter)}`);
+  return filter.api === undefined ? filter : { ...filter, api: spelledApi(filter.api) };
 }
 
 function deliver(follower: Follower, one: RecordedRequest): void {

@@ -9,6 +9,15 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 /** The state of a transactional id without its partitions, which is plain JSON. */
 export interface FormerProducer extends Omit<Transaction, 'partitions'> {
   readonly transactionalId: string;
+  /** Whether its open transaction has lost records, and must not be committed. */
+  readonly isInterrupted: boolean;
+}
+
+/** The latest write of an open transaction to a partition. */
+export interface OpenWrite {
+  readonly producerId: number;
+  /** Tells this write from all others. */
+  readonly mark: string;
 }
 
 /** Resolves when `isDone` returns true. */
@@ -29,10 +38,41 @@ export async function formerProducers({ transactions }: Services, until: Until):
     const { description } = await transactions.describe(transactionalId);
     if (description === undefined) return [];
     const { partitions: _deleted, ...stored } = description.transaction;
-    const isStillOpen = stored.state === 'CompleteAbort' && transactions.isInterrupted(transactionalId);
-    return [{ transactionalId, ...stored, state: isStillOpen ? 'Ongoing' : stored.state }];
+    const isInterrupted = transactions.isInterrupted(transactionalId);
+    const isStillOpen = stored.state === 'CompleteAbort' && isInterrupted;
+    return [{ transactionalId, ...stored, state: isStillOpen ? 'Ongoing' : stored.state, isInterrupted }];
   });
   return (await Promise.all(described)).flat();
+}
+
+/** The writes in the partitions that this broker leads. */
+export function openWrites({ partitions }: Services): readonly OpenWrite[] {
+  return Array.from(partitions.all()).flatMap((partition) => {
+    if (!partition.isLeader) return [];
+    const open = Array.from(partition.log.producerState.entries()).filter((one) => one.currentTxnFirstOffset >= 0);
+    return open.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
+      producerId,
+      mark: [producerId, partition.name, currentTxnFirstOffset, lastBatch?.lastSequence, lastTimestamp].join(' '),
+    }));
+  });
+}
+
+/** An open transaction stays whole only if the restored snapshot has exactly its writes. */
+export function withLosses(
+  producers: readonly FormerProducer[],
+  before: readonly OpenWrite[],
+  after: readonly OpenWrite[],
+): readonly FormerProducer[] {
+  const marksOf = (writes: readonly OpenWrite[], producerId: number): string =>
+    writes
+      .flatMap((one) => (one.producerId === producerId ? [one.mark] : []))
+      .sort()
+      .join();
+  return producers.map((producer) => {
+    if (producer.state !== 'Ongoing') return producer;
+    const marks = marksOf(before, producer.producerId);
+    return marks !== '' && marks === marksOf(after, producer.producerId) ? producer : { ...producer, isInterrupted: true };
+  });
 }
 
 /** `former`: those of all brokers, because the coordinator of an id may be another broker now. */
@@ -44,11 +84,12 @@ export async function resumeProducers(services: Services, former: readonly Forme
   for (const partition of partitions.all())
     if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowGap(epochs);
   await Promise.all(
-    former.map(({ transactionalId, ...state }) =>
+    former.map(({ transactionalId, isInterrupted, ...state }) =>
       until(`loaded transactional id ${transactionalId}`, async () => {
         const coordinator = await transactions.topic.coordinatorOf(transactionalId);
         if (coordinator.nodeId !== nodeId) return true;
-        return !NOT_LOADED.includes(await transactions.resume(transactionalId, { ...state, partitions: NO_PARTITIONS }));
+        const transaction = { ...state, partitions: NO_PARTITIONS };
+        return !NOT_LOADED.includes(await transactions.resume(transactionalId, transaction, isInterrupted));
       }),
     ),
   );

@@ -8,6 +8,7 @@ import type { RunningBroker } from '../broker-access.ts';
 import { requestOf } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import { gate } from '../gate.ts';
+import { rememberIds } from './former-topic-ids.ts';
 
 export interface Hold {
   /** Resolves when earlier requests have changed the metadata, and all accepted records are on disk. */
@@ -53,24 +54,3 @@ const written = (partition: Partition): Promise<void> =>
     if (partition.failure === ErrorCode.NONE) partition.onWritten(partition.log.logEndOffset, () => resolve());
     else resolve();
   });
-
-/** The number of former topic ids that a broker remembers. Clients refresh their metadata after five minutes at the latest. */
-const REMEMBERED_IDS = 1000;
-
-/** Returns a function that finds the new topics with the same names, and maps the former ids to their ids. */
-function rememberIds({ services }: RunningBroker): () => void {
-  const { image, partitions } = services;
-  const current = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
-  const names = [...partitions.newIds, ...current]
-    .slice(-REMEMBERED_IDS)
-    .map(([former, id]) => ({ former, name: image.topicsById.get(id)?.name }));
-  return () => {
-    const { topicsByName } = services.image;
-    partitions.newIds = new Map(
-      names.flatMap(({ former, name }) => {
-        const id = topicsByName.get(name ?? '')?.id;
-        return id === undefined ? [] : [[former, id]];
-      }),
-    );
-  };
-}

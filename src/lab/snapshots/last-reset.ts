@@ -14,13 +14,22 @@ export interface FormerMember {
   readonly changelogs: readonly string[];
 }
 
+export interface FormerClient {
+  readonly clientId: string;
+  readonly software: string;
+}
+
 export interface LastReset {
   /** When the broker held the requests, by its clock. */
   readonly timeMs: number;
   readonly connectionIds: ReadonlySet<number>;
+  /** The clients that were still connected when the reset ended, without other brokers. They may have failed and gone since. */
+  readonly clients: readonly FormerClient[];
   readonly members: readonly FormerMember[];
   /** The topics that this reset or an earlier one deleted and did not create again, with their numbers of partitions. */
   readonly deleted: ReadonlyMap<string, number>;
+  /** Also the topics that were created again. */
+  readonly formerTopics: ReadonlySet<string>;
   /** The evictions before the reset. */
   readonly evicted: ReadonlySet<Evicted>;
 }
@@ -44,7 +53,10 @@ export function rememberReset(running: RunningBroker, groups: readonly Group[]):
   const connectionIds = new Set(connections.map(({ id }) => id));
   const previous = lastResetOf(running);
   const topics = Array.from(services.image.topicsByName.values(), ({ name, partitions }) => [name, partitions.size] as const);
-  const before = connections.length === 0 ? [] : [...(previous?.deleted ?? []), ...topics].slice(-MOST_DELETED);
+  const before = [...(previous?.deleted ?? []), ...topics].slice(-MOST_DELETED);
+  // Brokers use their node id as client id.
+  const isBroker = (clientId: string): boolean =>
+    running.elsewhere !== undefined && /^\d+$/.test(clientId) && services.image.brokers.has(Number(clientId));
   const earlier = (previous?.members ?? []).filter((member) => member.connectionIds.some((id) => connectionIds.has(id)));
   const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
   return () => {
@@ -54,8 +66,12 @@ export function rememberReset(running: RunningBroker, groups: readonly Group[]):
       // A reset may set the clock back.
       timeMs: Math.min(startMs, clock.now()),
       connectionIds,
+      clients: connections
+        .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
+        .map((connection) => ({ clientId: connection.clientId, software: softwareOf(connection) })),
       members: [...new Map([...earlier, ...current].map((one) => [`${one.groupId} ${one.clientId}`, one])).values()],
       deleted: new Map(before.filter(([name]) => !services.image.topicsByName.has(name))),
+      formerTopics: new Set(before.map(([name]) => name)),
       evicted: new Set(services.groups.evicted),
     });
   };

@@ -21,7 +21,14 @@ import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEnd } from '../clearing/clearing.ts';
 import { removeMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
-import { type FormerProducer, formerProducers, resumeProducers, type Until } from './former-producers.ts';
+import {
+  type FormerProducer,
+  formerProducers,
+  type OpenWrite,
+  openWrites,
+  resumeProducers,
+  type Until,
+} from './former-producers.ts';
 import { startReplacing } from './replacing.ts';
 import { ownGroups } from './cluster-groups.ts';
 import { prepareRecovery } from './recovery.ts';
@@ -73,6 +80,8 @@ export interface SnapshotNode {
   hold(isReplaced: boolean): Promise<void>;
   /** The groups and producers that this broker coordinates, and the schemas if it leads their topic. */
   former(): Promise<Former>;
+  /** The latest writes of open transactions in the partitions that this broker leads. */
+  openWrites(): Promise<readonly OpenWrite[]>;
   /** Lets clients continue with the producer ids and schema ids that they had on any broker before the topics were replaced. */
   resume(former: Former): Promise<void>;
   /** Releases the held client requests. Removes received logs that were not used. */
@@ -192,6 +201,10 @@ export class NodeSnapshots implements SnapshotNode {
     if (!leadsSchemas) return { groups, producers, schemas: [] };
     const { formerSchemas } = await import('./former-schemas.ts');
     return { groups, producers, schemas: await formerSchemas(this.#broker.running()) };
+  }
+
+  openWrites(): Promise<readonly OpenWrite[]> {
+    return Promise.resolve(openWrites(this.#services));
   }
 
   async resume({ groups, producers, schemas }: Former): Promise<void> {

@@ -6,7 +6,7 @@ import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { formerMembers } from './former-members.ts';
 import { formerPositions } from './former-positions.ts';
 import { formerTopicIds } from './former-topic-ids.ts';
-import { formerOffsetTopics } from './former-offset-topics.ts';
+import { endsAtReset } from './replacing.ts';
 import { awaitingRecords, keyOf, membershipsOf, type Survivor, survivorAt, type Survivors } from './survivors.ts';
 
 interface Recovery {
@@ -51,18 +51,23 @@ export function prepareRecovery(running: RunningBroker, clock: Clock): (groups: 
       survivor?.connections.set(connection.id, { connection, wasFetching: true, hasFetched: false });
     }
     recovery.survivors = { running, clock, byClient, isOver: false };
-    recovery.layers = [
-      formerMembers(recovery.survivors),
-      formerPositions(recovery.survivors),
-      formerTopicIds(running),
-      formerOffsetTopics(running),
-    ];
+    recovery.layers = [formerMembers(recovery.survivors), formerPositions(recovery.survivors)];
+    startShareGroupsAtReset(recovery.survivors, groups);
   };
+}
+
+/** A share group has its position in the broker, and gets it when a member first fetches. */
+function startShareGroupsAtReset({ running: { services }, byClient }: Survivors, groups: readonly Group[]): void {
+  const awaited = Array.from(byClient.values()).flatMap(({ memberships }) => memberships);
+  const outliving = [...groups.filter(({ members }) => members.length > 0), ...awaited];
+  const groupIds = new Set(outliving.filter(({ type }) => type === 'share').map(({ groupId }) => groupId));
+  services.partitions.endAtReset = (groupId, partition) =>
+    groupIds.has(groupId) ? Math.max(partition.log.logStartOffset, endsAtReset(services)?.get(partition) ?? 0) : undefined;
 }
 
 const isFetching = (connection: ClientConnection): boolean => connection.isFetching || connection.api === 'fetch';
 
-/** A broker gets only one layer, however often it is reset. */
+/** A broker gets these layers only once, however often it is reset. */
 function startRecovery(running: RunningBroker, clock: Clock): Recovery {
   const recovery: Recovery = { survivors: { running, clock, byClient: new Map(), isOver: false }, layers: [] };
   recoveries.set(running.services, recovery);
@@ -70,5 +75,6 @@ function startRecovery(running: RunningBroker, clock: Clock): Recovery {
     if (survivorAt(recovery.survivors, head.clientId, connection) === undefined) return next(head, connection, isLate);
     return recovery.layers.reduce((inner, layer) => layer(inner), next)(head, connection, isLate);
   });
+  running.intercept(formerTopicIds(running), true);
   return recovery;
 }

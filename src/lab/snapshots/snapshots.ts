@@ -7,6 +7,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
 import { inSlices, type SliceClock, Slices } from '../../world/slices.ts';
 import type { Part, Places, SnapshotNode, StartState } from './node-snapshots.ts';
+import { withLosses } from './former-producers.ts';
 import { imageOf, remainingReplicas } from './restore.ts';
 import type { SnapshotStore, Truncation } from './restorable.ts';
 import {
@@ -194,11 +195,15 @@ async function replace(nodes: Nodes, change: () => Promise<void>): Promise<void>
     producers: all.flatMap(({ producers }) => producers),
     schemas: all.flatMap(({ schemas }) => schemas),
   };
+  const hasOpen = former.producers.some(({ state }) => state === 'Ongoing');
+  const openWrites = async () => (hasOpen ? (await Promise.all(nodes.brokers.map((broker) => broker.openWrites()))).flat() : []);
+  const before = await openWrites();
   await shareFirstLeaderEpoch(nodes);
   await change();
   await shareFirstLeaderEpoch(nodes);
   await settled(nodes);
-  await each(nodes.brokers, (broker) => broker.resume(former));
+  const producers = withLosses(former.producers, before, await openWrites());
+  await each(nodes.brokers, (broker) => broker.resume({ ...former, producers }));
 }
 
 /** This epoch is not in the metadata log. The active controller may have restarted since, and a standby may take over later. */

@@ -76,7 +76,8 @@ export function membershipsOf(
   const found = new Map<string, Membership>();
   const isWaiting = before !== undefined && awaitingRecords(before).length > 0;
   for (const { groupId, type, memberIds, topics, isBack } of before?.memberships ?? [])
-    if (isWaiting && !isBack) found.set(groupId, { groupId, type, memberIds, topics, isBack });
+    if (!isBack && (isWaiting || (type === 'share' && memberIds.length > 0)))
+      found.set(groupId, { groupId, type, memberIds, topics, isBack });
   for (const { groupId, type, protocolType, members } of groups) {
     const own = members.filter((member) => isMemberOf(client, member));
     if (own.length === 0 || (type === 'classic' && protocolType !== 'consumer')) continue;

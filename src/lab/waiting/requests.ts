@@ -2,7 +2,7 @@
 import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf } from '../decoding.ts';
-import { checkedApi, checkScope } from '../faults/checks.ts';
+import { checkedApi, checkScope, spelledApi } from '../faults/checks.ts';
 import { isWithin, sift } from '../faults/parts.ts';
 import { isOfClient } from '../faults/pattern.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
@@ -10,7 +10,8 @@ import type { RunningBroker } from '../broker-access.ts';
 import type { RequestCondition, SeenRequest, Watched } from './condition.ts';
 
 export function requestCondition(running: RunningBroker, condition: RequestCondition): Watched {
-  const { request: api, ...scope } = condition;
+  const { request, ...scope } = condition;
+  const api = spelledApi(request);
   const name = checkedApi(api);
   checkScope(name, scope);
   const { image } = running.services;

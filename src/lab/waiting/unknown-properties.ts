@@ -1,4 +1,4 @@
-/** Finds properties of a condition that `waitFor` ignores. JavaScript has no compiler that reports them. */
+/** Looks at the properties of a condition before `waitFor` is loaded. JavaScript has no compiler that reports unknown ones. */
 import type { Condition, FaultCondition, GroupCondition, MessagesCondition } from './condition.ts';
 
 type Names<T> = Readonly<Record<keyof T, true>>;
@@ -11,7 +11,7 @@ const KINDS = { messages: MESSAGES, group: GROUP, request: undefined, fault: FAU
 
 /** Returns one sentence for each ignored property. */
 export function unknownProperties(condition: Condition): readonly string[] {
-  if (typeof condition !== 'object') return [];
+  if (typeof condition !== 'object' || condition === null) return [];
   const known = Object.entries(KINDS).find(([kind]) => kind in condition)?.[1];
   if (known === undefined) return [];
   return Object.entries(condition)
@@ -22,3 +22,7 @@ export function unknownProperties(condition: Condition): readonly string[] {
         : `waitFor ignores ${name}. This condition takes ${Object.keys(known).join(', ')}`,
     );
 }
+
+/** Other conditions wait for an event, which must not pass while the broker settles. */
+export const readsState = (condition: unknown): boolean =>
+  typeof condition === 'object' && condition !== null && ('messages' in condition || 'group' in condition);

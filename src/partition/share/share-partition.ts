@@ -20,6 +20,8 @@ export interface ShareConfigs {
   limitsOf(groupId: string): ShareLimits;
   /** Includes every change that was made before the call, on any broker. Resolves with undefined if no controller responds. */
   offsetResetOf(groupId: string): Promise<OffsetReset | undefined>;
+  /** The offset that stands for `latest`. Default: the high watermark. */
+  latestOffsetOf?(groupId: string, partition: Partition): number | undefined;
   isReadCommitted(groupId: string): boolean;
 }
 
@@ -32,6 +34,8 @@ export interface SharePartitionOptions {
   readonly configs: ShareConfigs;
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
   sendToDeadLetterQueue(groupId: string, partition: Partition, change: Change): Promise<void>;
+  /** Holds each write to a dead-letter queue until its records are archived. */
+  readonly archiving?: Set<Promise<unknown>>;
 }
 
 const NO_START_OFFSET = -1;
@@ -130,6 +134,8 @@ export class SharePartition {
     const timestamp = reset === 'earliest' ? EARLIEST_TIMESTAMP : reset === 'latest' ? LATEST_TIMESTAMP : reset.timestamp;
     const error = this.partition.checkLeader(this.leaderEpoch);
     if (error !== ErrorCode.NONE) return { error, message: null };
+    const latest = reset === 'latest' ? this.#o.configs.latestOffsetOf?.(this.groupId, this.partition) : undefined;
+    if (latest !== undefined) return latest;
     const found = await this.partition.lookUpOffset(timestamp, 'highWatermark');
     if ('error' in found) return { error: found.error, message: null };
     // All records are older than the timestamp, so the group starts at the end of the log.
@@ -233,10 +239,13 @@ export class SharePartition {
   }
 
   #sendToDeadLetterQueue(change: Change): void {
-    void this.#o.sendToDeadLetterQueue(this.groupId, this.partition, change).then(() => {
+    const { archiving } = this.#o;
+    const sent = this.#o.sendToDeadLetterQueue(this.groupId, this.partition, change).then(() => {
       archived(this.#inFlight, change);
       return this.#write([{ ...change, state: RecordState.ARCHIVED }], false);
     });
+    archiving?.add(sent);
+    void sent.then(() => archiving?.delete(sent));
   }
 
   async #send(changes: readonly Change[]): Promise<Refusal | undefined> {

@@ -34,6 +34,8 @@ const ANY_EPOCH = -1;
 
 export class SharePartitions {
   readonly sessions: ShareSessions;
+  /** The writes to dead-letter queues that are under way. They follow the response to an acknowledgement. */
+  readonly archiving = new Set<Promise<unknown>>();
   readonly #o: SharePartitionsOptions;
   /** By group id, and then by topic id and partition index. */
   readonly #groups = new Map<string, Map<string, SharePartition>>();
@@ -41,7 +43,7 @@ export class SharePartitions {
   readonly #leaving = new Map<string, Promise<void>>();
 
   constructor(options: SharePartitionsOptions) {
-    this.#o = options;
+    this.#o = { ...options, archiving: this.archiving };
     this.sessions = new ShareSessions(options.maxSessions, (session) => this.#lost(session));
   }
 

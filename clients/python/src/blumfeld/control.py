@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import socket
+import warnings
 from collections.abc import Mapping
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Protocol
@@ -91,6 +92,8 @@ class Control:
             raise BlumfeldError(f"the broker does not respond: {reason}", "unavailable") from error
         finally:
             connection.close()
+        if warning := response.getheader("Blumfeld-Warning"):
+            warnings.warn(f"Blumfeld: {warning}", RuntimeWarning, stacklevel=2)
         if response.status >= 400:
             code, message = answer["error"]["code"], answer["error"]["message"]
             raise (WaitTimeoutError if code == "timeout" else BlumfeldError)(message, code)

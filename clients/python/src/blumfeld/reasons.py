@@ -1,4 +1,4 @@
-"""What a broker knows about a failed test: the errors that clients received, the likely cause, and what a reset did."""
+"""What a broker knows about a failed test: what a reset did, the errors that clients received, and the likely cause."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def reasons(kafka: Blumfeld, seconds: float) -> str:
         recoveries = {(one["nodeId"], one["id"]) for one in reset["recoveries"]}
         errors = _errors([one for one in requests if (one.node_id, one.id) not in recoveries])
         cause = _first_cause(kafka, time.monotonic() + seconds, reset["text"])
-        parts = [errors, cause, reset["text"]]
+        parts = [reset["text"], errors, cause]
     except BlumfeldError as error:
         return str(error)
     return "\n\n".join(part for part in parts if part)

@@ -12,10 +12,15 @@ import org.apache.avro.SchemaBuilder;
 import org.apache.avro.generic.GenericDatumWriter;
 import org.apache.avro.generic.GenericRecordBuilder;
 import org.apache.avro.io.EncoderFactory;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.springframework.cloud.schema.registry.client.ConfluentSchemaRegistryClient;
 
@@ -55,6 +60,17 @@ public final class JavaClient {
     Application.idle();
   }
 
+  private static void share(Application application) throws IOException {
+    Map<String, Object> settings = application.settings();
+    settings.put("group.id", "billing");
+    var consumer = new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    consumer.subscribe(List.of("orders"));
+    new Thread(() -> {
+      while (true) consumer.poll(Duration.ofSeconds(1)).forEach(record -> System.out.println("record " + record.value()));
+    }).start();
+    Application.idle();
+  }
+
   private static void send(KafkaProducer<String, String> producer, String key, List<String> values) throws Exception {
     var results = values.stream().map(value -> producer.send(new ProducerRecord<>("orders", key, value))).toList();
     for (Future<?> result : results) result.get();
@@ -74,6 +90,8 @@ public final class JavaClient {
       producer.beginTransaction();
       try {
         send(producer, key, values);
+        var offsets = Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(values.size()));
+        producer.sendOffsetsToTransaction(offsets, new ConsumerGroupMetadata("billing"));
         producer.commitTransaction();
       } catch (Exception error) {
         // After a fatal error, the abort fails too, with this error as its cause.
@@ -89,6 +107,7 @@ public final class JavaClient {
       case "producer" -> produce(application, new StringSerializer());
       case "schemas" -> produce(application, new OrderSerializer(application.registry()));
       case "transactional" -> produceInTransactions(application);
+      case "share" -> share(application);
       default -> consume(application);
     }
   }

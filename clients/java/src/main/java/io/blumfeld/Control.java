@@ -119,6 +119,8 @@ final class Control {
                 }
             }
             boolean isDone = connection.getResponseCode() < 400;
+            String warning = connection.getHeaderField("Blumfeld-Warning");
+            if (warning != null) System.err.println("Blumfeld: " + warning);
             try (InputStream in = isDone ? connection.getInputStream() : connection.getErrorStream()) {
                 Map<String, Object> answer =
                         (Map<String, Object>) Json.read(new String(in.readAllBytes(), StandardCharsets.UTF_8));

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Prints why a test may have failed: the last errors that clients received, the most likely cause, and what a reset did. */
+/** Prints why a test may have failed: what a reset did, the last errors that clients received, and the most likely cause. */
 final class FailureReport {
     private static final int MOST = 5;
     /** Clients always get these errors, and handle them. */
@@ -46,9 +46,9 @@ final class FailureReport {
             String ofReset = new Explanation(reset).text();
             for (Request one : errors(requests, start, reset)) lines.add("  " + lineOf(one));
             if (!lines.isEmpty()) lines.add(0, "The last errors that clients received:");
+            if (!ofReset.isEmpty()) lines.add(0, ofReset);
             String cause = firstCause(ofReset);
             if (cause != null) lines.add(cause);
-            if (!ofReset.isEmpty()) lines.add(ofReset);
             List<String> log = kafka.server().logSince(start);
             if (!log.isEmpty()) lines.add("The broker's log:");
             for (String one : last(log)) lines.add("  " + one);

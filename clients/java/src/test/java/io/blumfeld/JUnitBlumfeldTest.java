@@ -468,6 +468,7 @@ class JUnitBlumfeldTest {
     @Test
     void failedTestsNameTheClientsThatOutlivedAReset() {
         String printed = printedBy(Outliving.class, "fails", 0, 1);
+        assertTrue(printed.matches("(?s).*Blumfeld, [^\\n]*\\nClients that outlived the reset: .*"), printed);
         assertTrue(printed.contains("The reset deleted the topic payments. till (apache-kafka-java "), printed);
         assertFalse(printed.contains("The last errors that clients received:"), printed);
     }
