@@ -117,7 +117,7 @@ def test_a_failed_async_test_prints_why(pytester: pytest.Pytester) -> None:
             ">*await blumfeld.aio.wait_for(group=*",
             "E * waited 1500 ms for group billing *",
             "*- Blumfeld -*",
-            "Group billing: The consumer began at the end of orders-0*auto.offset.reset=earliest*",
+            "Group billing: There is no topic payments.*",
         ]
     )
 
@@ -184,8 +184,9 @@ def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
             "The last errors that clients received:",
             "  app: Metadata *payments*: UNKNOWN_TOPIC_OR_PARTITION",
             "",
-            "Group billing: The consumer began at the end of orders-0*auto.offset.reset=earliest*",
+            "Group billing: There is no topic payments.*",
             "*- Blumfeld -*",
+            "Clients that outlived the reset: app (*, group billing)*clear()*",
             "Topic orders: The consumer began at the end of orders-0*auto.offset.reset=earliest*",
             "*test_without_reasons*",
         ]
