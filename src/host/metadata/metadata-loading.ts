@@ -53,6 +53,8 @@ export interface LoadingOptions {
   readonly joinsQuorum?: boolean;
   /** metadata.log.segment.bytes and .ms. Default: as in Apache Kafka. */
   readonly segments?: { readonly segmentBytes: number; readonly segmentMs: number };
+  /** Receives lines for the node's log. */
+  report?(level: 'info' | 'warn', message: string): void;
 }
 
 type Membership = Pick<QuorumDriverOptions, 'self' | 'isController' | 'listenerName' | 'staticVoters' | 'stored'>;
@@ -99,6 +101,7 @@ export async function loadMetadata(o: LoadingOptions): Promise<LoadedMetadata> {
   const { newest, truncated } = newestSnapshot(files, log, snapshotsIn(files, log.directory));
   const state = new MetadataState();
   if (newest !== undefined) loadSnapshot(state, newest.batches, newest.id);
+  await endAtGap(o, log, newest?.id.endOffset ?? 0);
   await continueSnapshot(o, log, newest?.id ?? { endOffset: 0, epoch: 0 });
   const replicated = await ReplicatedLog.open(files, log, newest, (batch, error) => unreadable(log, batch, error));
   const { isOnlyVoter, ...membership } = membershipOf(o, replicated, state, newest === undefined && log.logEndOffset === 0);
@@ -115,6 +118,24 @@ const hasBootstrapServers = ({ brokerConfigs }: LoadingOptions): boolean =>
 
 const namesOthers = ({ isController, joinsQuorum, listedVoters = [], nodeId }: LoadingOptions): boolean =>
   isController === false || joinsQuorum === true || listedVoters.some(({ id }) => id !== nodeId);
+
+/**
+ * A power failure can take the end of a segment and leave the next segment. No record after such a gap was acknowledged, and
+ * none can be applied or replicated. The snapshot covers gaps before `fromOffset`.
+ */
+async function endAtGap(o: LoadingOptions, log: Log, fromOffset: number): Promise<void> {
+  const segments = log.segmentList();
+  for (const [index, segment] of segments.entries()) {
+    const next = segments[index + 1];
+    if (next === undefined || next.baseOffset <= fromOffset) continue;
+    const endOffset = segment.nextOffset();
+    if (endOffset >= next.baseOffset) continue;
+    const gap = `${log.directory} lacks the offsets from ${endOffset} to ${next.baseOffset - 1}`;
+    o.report?.('warn', `${gap}, as after a power failure: the records after them are removed`);
+    await log.truncateTo(endOffset);
+    return o.files.syncDirectory(log.directory);
+  }
+}
 
 /** Throws unless the log goes on where the snapshot ends, or can be fetched again. */
 async function continueSnapshot(o: LoadingOptions, log: Log, { endOffset, epoch }: SnapshotId): Promise<void> {

@@ -67,8 +67,6 @@ export interface MetadataLogOptions extends LoadingOptions {
    * reports a StorageFailure.
    */
   onFailure?(error: Error): void;
-  /** Receives lines for the node's log. */
-  report?(level: 'info' | 'warn', message: string): void;
 }
 
 /** Starts work that only the active controller does, and returns the function that ends it. */

@@ -262,6 +262,25 @@ describe('snapshots of the metadata log', () => {
     await node.stop();
   });
 
+  it('are continued only up to a gap that a power failure has left between two segments', async () => {
+    const node = new Node();
+    const segments = { segmentBytes: 1_000_000, segmentMs: HOUR_MS };
+    await node.start({ segments, snapshotRules: RULES });
+    await node.create('kept');
+    const first = `${DIRECTORY}/00000000000000000000.log`;
+    const synced = Buffer.from(node.files.readFile(first));
+    await node.create('lost');
+    await node.clock.advance(2 * HOUR_MS);
+    await node.create('after-the-gap');
+    await node.stop();
+    node.files.writeFile(first, synced);
+    const warnings: string[] = [];
+    const log = await node.start({ segments, report: (_level, message) => warnings.push(message) });
+    expect([...log.image.topicsByName.keys()]).to.deep.equal(['kept']);
+    expect(warnings.join()).to.contain('lacks the offsets');
+    await node.stop();
+  });
+
   it('leave no files behind after an interruption', async () => {
     const node = new Node();
     await node.start();
