@@ -1,5 +1,6 @@
 /** A simulated cluster in which Blumfeld's own client runs, in processes that have their own clock and network. */
 import { KafkaClient } from '../../src/client/kafka-client.ts';
+import { NO_ACTIVE_CONTROLLER } from '../../src/wire/controller-outage.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { plainAnswers } from '../../src/security/sasl-client.ts';
 import { Reader } from '../../src/wire/reader.ts';
@@ -16,6 +17,9 @@ import { TRANSACTION_SETTINGS } from './transactions.ts';
 import { demand } from './violation.ts';
 import type { ClientEndpoint, Plan } from './environment.ts';
 import { SimulatedWorld } from './world.ts';
+
+/** A client that starts without an active controller ends, and names the cause. */
+export const isOutage = (error: unknown): boolean => String(error).includes(NO_ACTIVE_CONTROLLER);
 
 export const TOPIC = 'orders';
 export const CLIENT_ID = 'simulated';

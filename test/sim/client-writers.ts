@@ -2,7 +2,7 @@
 import { Retries } from '../../src/client/retries.ts';
 import { RecordWriter } from '../../src/client/writer/record-writer.ts';
 import type { StoredLog, StoredRecord } from './client-log.ts';
-import { ClientProcess, type ClientWorld, TOPIC } from './client-world.ts';
+import { ClientProcess, type ClientWorld, isOutage, TOPIC } from './client-world.ts';
 import { demand } from './violation.ts';
 
 const PADDING = 'x'.repeat(600);
@@ -35,8 +35,9 @@ export class Writers {
     demand(sent !== undefined && sent.key === key && sent.timestamp === timestamp, () => `${where} was never written`);
     demand(sent.partition === undefined || this.world.logOf(sent.partition) === log, () => `${where} is in another partition`);
     demand(sent.status !== 'not stored', () => `${where} was reported as not stored`);
-    // A replica that starts after deleted records does not know their producers, as in Apache Kafka.
-    const other = sent.places.find((place) => place.log !== log || place.offset >= log.model.deletedTo);
+    // As in Apache Kafka, a replica knows no deleted batches, and after a restart only the last batch of a producer.
+    const mayForget = this.world.brokers.some(({ starts }) => starts > 1);
+    const other = sent.places.find((place) => place.log !== log || (isKept(place) && (!mayForget || sent.status === 'stored')));
     demand(other === undefined, () => `${where} is doubled; it is also in ${other?.log.model.name} at ${other?.offset}`);
     sent.places.push({ log, offset });
   }
@@ -55,7 +56,9 @@ export class Writers {
       ...(isImpatient && { deliveryMs: random.between(500, 4000) }),
     };
     // `open` fails at once if no broker can be reached.
-    const writer = await new Retries(process.kafka, Infinity).run(() => RecordWriter.open(process.kafka, TOPIC, options));
+    const open = (): Promise<RecordWriter> =>
+      RecordWriter.open(process.kafka, TOPIC, options).catch((error) => (isOutage(error) ? open() : Promise.reject(error)));
+    const writer = await new Retries(process.kafka, Infinity).run(open);
     const own: Sent[] = [];
     do {
       for (let burst = random.between(1, random.oneIn(4) ? 20 : 3); burst > 0; burst--) {
@@ -66,8 +69,8 @@ export class Writers {
       await process.rest(random.oneIn(3) ? 600 : 20);
     } while (!isOver());
     await writer.flush();
-    const open = own.findIndex(({ status }) => status === undefined);
-    demand(open < 0, () => `${name}:${open} has no outcome after flush`);
+    const pending = own.findIndex(({ status }) => status === undefined);
+    demand(pending < 0, () => `${name}:${pending} has no outcome after flush`);
     checkOrder(name, own);
     writer.close();
     await process.exit();
@@ -89,6 +92,7 @@ export class Writers {
       if (outcome.status === 'stored') {
         const log = world.logs[outcome.partition];
         const isThere = sent.places.some((place) => place.log === log && [place.offset, -1].includes(outcome.offset));
+        if (sent.places.filter(isKept).length > 1 && !outcome.mayBeDoubled) fail('is doubled without a warning');
         if (!isThere) fail(`is acknowledged in partition ${outcome.partition} at ${outcome.offset}, but is not there`);
       } else if (!mayFail) fail(`is ${outcome.status} before its deadline: ${outcome.refusal.message}`);
       else if (outcome.status === 'not stored' && sent.places.length > 0) fail('is in the log, but reported as not stored');
@@ -109,5 +113,7 @@ function checkOrder(name: string, own: readonly Sent[]): void {
     last.set(log, offset);
   }
 }
+
+const isKept = ({ log, offset }: Sent['places'][number]): boolean => offset >= log.model.deletedTo;
 
 const shown = (value: string): string => value.slice(0, value.indexOf(' '));

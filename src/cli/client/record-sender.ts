@@ -114,7 +114,9 @@ export class RecordSender {
     await this.#writer.flush();
     this.#writer.close();
     if (this.#mayBeDoubled > 0)
-      warn(`${this.#mayBeDoubled} of the records may be stored twice, because they were sent again without idempotence`);
+      warn(
+        `${this.#mayBeDoubled} of the records may be stored twice, because they were sent again without idempotence, or after a broker's restart`,
+      );
   }
 
   #write(record: ReadRecord, number: number, onStored?: (record: ReadRecord) => void): void {

@@ -10,7 +10,7 @@ export interface Stored {
   readonly partition: number;
   /** -1 if the broker does not tell it. */
   readonly offset: number;
-  /** The record was sent again without idempotence, although an earlier attempt may have stored it. */
+  /** The record was sent again so that the broker cannot recognize it, although an earlier attempt may have stored it. */
   readonly mayBeDoubled: boolean;
 }
 

@@ -32,6 +32,8 @@ export interface Batch {
   wasSent: boolean;
   isInFlight: boolean;
   mayBeStored: boolean;
+  /** The batch may be stored with a sequence number that it no longer has. */
+  mayBeStoredBefore: boolean;
   failures: number;
   state: ProducerState | undefined;
   encoded: Buffer | undefined;
@@ -61,6 +63,7 @@ const newBatch = (records: QueuedRecord[], createdMs: number): Batch => ({
   wasSent: false,
   isInFlight: false,
   mayBeStored: false,
+  mayBeStoredBefore: false,
   failures: 0,
   state: undefined,
   encoded: undefined,
@@ -231,7 +234,7 @@ export class PartitionQueue {
   }
 
   #stored(index: number, baseOffset: number): void {
-    const [{ records, state, mayBeStored }] = this.#batches.splice(index, 1) as [Batch];
+    const [{ records, state, mayBeStored, mayBeStoredBefore }] = this.#batches.splice(index, 1) as [Batch];
     // After a failure, later batches of the same flight may be waiting for their retry.
     this.#isSteady =
       index === 0 && this.#batches.slice(0, this.#inFlight).filter((one) => one.isInFlight).length === this.#inFlight;
@@ -240,7 +243,7 @@ export class PartitionQueue {
       this.#lastRefusal = undefined;
     }
     const { partition } = this;
-    const mayBeDoubled = mayBeStored && state === undefined;
+    const mayBeDoubled = mayBeStoredBefore || (mayBeStored && state === undefined);
     let offset = baseOffset;
     for (const { done } of records) done({ status: 'stored', partition, offset: baseOffset < 0 ? -1 : offset++, mayBeDoubled });
     this.#owner.finished(records);
@@ -260,8 +263,12 @@ export class PartitionQueue {
     } else if (isNumbered && code === ErrorCode.UNKNOWN_PRODUCER_ID && !knowsLogStart) {
       this.#retry(batch, refusal);
     } else if (isNumbered && (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID)) {
-      // The broker has neither this batch nor a later one.
-      for (const one of this.#batches) one.mayBeStored = false;
+      // The broker lacks this batch, or it has a later one too: after a restart, it remembers only the last batch.
+      const doubtful = this.#batches.filter(({ mayBeStored }) => mayBeStored);
+      for (const one of doubtful) {
+        one.mayBeStoredBefore ||= doubtful.length > 1;
+        one.mayBeStored = false;
+      }
       const isExpected = this.#hasGap;
       this.#hasGap = true;
       if (!isExpected) this.#retry(batch, refusal);
@@ -285,14 +292,14 @@ export class PartitionQueue {
     if (this.#stoppedBy !== undefined) this.failWaiting(this.#stoppedBy);
   }
 
-  #fail({ records, state, isInFlight, mayBeStored }: Batch, refusal: Refusal): void {
+  #fail({ records, state, isInFlight, mayBeStored, mayBeStoredBefore }: Batch, refusal: Refusal): void {
     this.#isSteady = false;
     this.#hasGap ||= state !== undefined;
     if (stopsWriter(refusal, this.#owner.options)) {
       this.#stoppedBy ??= refusal;
       this.#owner.stopped(refusal);
     }
-    const outcome: Failed = { status: isInFlight || mayBeStored ? 'unknown' : 'not stored', refusal };
+    const outcome: Failed = { status: isInFlight || mayBeStored || mayBeStoredBefore ? 'unknown' : 'not stored', refusal };
     for (const { done } of records) done(outcome);
     this.#owner.finished(records);
   }
