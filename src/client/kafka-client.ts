@@ -77,6 +77,7 @@ export class KafkaClient implements Kafka {
   #clusterEndMs = 0;
   /** True once it is known that the brokers do not require a login that the config lacks. */
   #isAdmitted: boolean;
+  #hasFoundCoordinator = false;
 
   constructor(config: ClientConfig, { network, clock, random }: ClientWorld) {
     this.config = config;
@@ -165,6 +166,7 @@ export class KafkaClient implements Kafka {
     if (isRetriable(errorCode) && !retries.isOver) return undefined;
     refuse(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
     this.#coordinators.set(groupId, { host, port });
+    this.#hasFoundCoordinator = true;
     return { host, port };
   }
 
@@ -328,7 +330,10 @@ export class KafkaClient implements Kafka {
     try {
       const highestVersion = versionOf(name, APIS[name].maxVersion);
       const asking = channel.request(name, draft, { highestVersion, signal, ...timeout });
-      const answer = await unlessOutage(name, asking, () => this.#channel(channel.address, 'quorum'), this.clock);
+      // Only the first group of a cluster needs the controller. A running member must not end because its request is slow.
+      const answer = await (name === 'findCoordinator' && this.#hasFoundCoordinator
+        ? asking
+        : unlessOutage(name, asking, () => this.#channel(channel.address, 'quorum'), this.clock));
       if (name !== 'apiVersions') this.#isAdmitted = true;
       return answer;
     } catch (error) {

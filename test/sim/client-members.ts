@@ -8,6 +8,7 @@ import { readerOptions } from './client-readers.ts';
 import {
   ClientProcess,
   type ClientWorld,
+  isOutage,
   type Commit,
   HEARTBEAT_INTERVAL_MS,
   SESSION_TIMEOUT_MS,
@@ -104,6 +105,7 @@ export class SimulatedGroup {
     const { world } = this;
     const process = new ClientProcess(world, `${protocol}-member-${this.joined++}`);
     const { random, name } = process;
+    let hasJoined = false;
     const member = new GroupMember(process.kafka, {
       groupId: GROUP,
       topics: [TOPIC],
@@ -111,7 +113,10 @@ export class SimulatedGroup {
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       commitIntervalMs: random.pick([50, 500, 5000]),
       reader: readerOptions(random, this.readsCommitted),
-      onAssignment: (partitions) => process.note(`has the partitions ${partitions.map(({ partition }) => partition).join()}`),
+      onAssignment: (partitions) => {
+        hasJoined = true;
+        process.note(`has the partitions ${partitions.map(({ partition }) => partition).join()}`);
+      },
       ...(protocol === 'classic' && {
         assignors: [this.assignor],
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
@@ -131,20 +136,21 @@ export class SimulatedGroup {
       })
       .then(
         () => demand(!this.running.has(one), () => `${name} has ended by itself`),
-        (error: unknown) => this.failed(one, error),
+        (error: unknown) => this.failed(one, error, hasJoined),
       );
     const one: Running = { process, member, reading: world.supervise(reading) };
     this.running.add(one);
     world.count(`${protocol} member`);
   }
 
-  private failed(one: Running, error: unknown): void {
+  private failed(one: Running, error: unknown, hasJoined: boolean): void {
     if (!(error instanceof Refusal)) throw error;
     // Like Apache Kafka, a coordinator cannot upgrade a classic group during its first rebalance.
-    if (this.protocols.length > 1 && error.error?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
+    const isNotUpgraded = this.protocols.length > 1 && error.error?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
+    if (isNotUpgraded || (!hasJoined && isOutage(error))) {
       if (!this.running.has(one)) return;
       this.remove(one, false);
-      this.join('classic');
+      this.join(isNotUpgraded ? 'classic' : undefined);
     } else if (this.running.has(one) || this.isClean) throw error;
     else this.world.count('last commit failed');
   }
