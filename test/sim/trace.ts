@@ -18,11 +18,11 @@ export class Trace {
     this.everything = everything;
   }
 
-  /** Records an event, and adds it to the hash. */
+  /** Adds an event to the hash. A label of the scheduler, such as `timer`, tells a reader nothing and is not shown. */
   record(nowMs: number, what: string): void {
     this.steps++;
     this.sum = crc32(what, (this.sum ^ Math.imul(nowMs * 8, 0x9e37_79b1)) >>> 0);
-    if (what !== 'end of turn') this.log(nowMs, what);
+    if (what.startsWith('--- ')) this.log(nowMs, what);
   }
 
   /** Adds transferred bytes to the hash. */
