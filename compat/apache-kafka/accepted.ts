@@ -404,6 +404,12 @@ export const ACCEPTED: readonly AcceptedDifference[] = [
     how: { values: /^(?![^]*CONTROLLER)/ },
     reason: 'Blumfeld starts without a listener for controllers',
   },
+  {
+    what: 'config-values',
+    path: 'process.roles',
+    how: { values: /^ ?(broker|controller)(,\1)?$/ },
+    reason: 'Blumfeld only warns of a listener for a role that the node lacks, because released versions start with it',
+  },
   { what: 'produce-validation', path: '', how: { replace: /\[-?\d+, \d+\]/g, by: '[bounds]' }, reason: CLOCK },
   {
     what: 'two-directories',

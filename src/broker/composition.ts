@@ -39,7 +39,7 @@ import { nodeServices } from './node-services.ts';
 import { producerIdsFrom } from './producer-ids.ts';
 import { mutationsOfBroker } from './quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
-import { checkRoles, isBroker, isMember, namesSeveralControllers } from './roles.ts';
+import { checkRoles, foreignListeners, isBroker, isMember, namesSeveralControllers } from './roles.ts';
 import type { ListenerSecurity } from './security/security.ts';
 import { refusedProtocols } from './connections/refused-protocols.ts';
 import { ShareParts } from './share-groups.ts';
@@ -84,6 +84,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   checkCordons(settings);
   checkRequirements(settings);
   const configured = listenerConfigs(settings);
+  for (const warning of foreignListeners(settings, configured)) loggers.of('kafka.network.SocketServer').warn(warning);
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   const authorizers =
     settings.string('authorizer.class.name') === ''

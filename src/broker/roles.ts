@@ -6,6 +6,7 @@ import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { ListedVoter } from '../host/quorum/quorum-service.ts';
+import type { ListenerConfigs } from './connections/listener-config.ts';
 
 const has = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);
 
@@ -47,6 +48,16 @@ export function checkRoles(settings: BrokerConfigs): void {
   if (only === undefined || only.id === nodeId || others.length > 0) return;
   throw new SettingsError(
     `controller.quorum.voters names node ${only.id}, but not this controller: add node.id=${nodeId} to it on all nodes, or set process.roles=broker`,
+  );
+}
+
+/** Apache Kafka refuses to start a node that has a listener of a role that it lacks. */
+export function foreignListeners(settings: BrokerConfigs, { client, controller }: ListenerConfigs): readonly string[] {
+  const foreign = [...(isBroker(settings) ? [] : client), ...(isMember(settings) ? controller : [])];
+  const role = isBroker(settings) ? 'broker' : 'controller';
+  return foreign.map(
+    ({ name }) =>
+      `process.roles=${role} has no use for the listener ${name}, and Apache Kafka would not start: remove it from listeners`,
   );
 }
 
