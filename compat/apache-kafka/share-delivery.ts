@@ -74,7 +74,7 @@ async function play(broker: string): Promise<Map<string, string>> {
     held[step.by] = [...kept, ...acquiredIn(answer)].sort((a, b) => a - b);
     const isNext = epoch === epochs[step.by] || epoch === 0;
     if (answer.errorCode === ErrorCode.NONE && isNext) epochs[step.by] = epoch + 1;
-    const text = JSON.stringify(answer, shown, 1).replaceAll(topicId, 'TOPIC').replaceAll(UNKNOWN_TOPIC_ID, 'UNKNOWN');
+    const text = JSON.stringify(answer, shown).replaceAll(topicId, 'TOPIC').replaceAll(UNKNOWN_TOPIC_ID, 'UNKNOWN');
     answers.set(step.name, text);
   }
   for (const one of Object.values(clients)) one.close();
