@@ -84,7 +84,8 @@ export class SimulatedGroup {
     log.checkRead(name, record, this.readsCommitted);
     this.checkWholeTo(name, log, offset);
     // A reset goes back if a new leader still has deleted records.
-    const mayRepeat = !this.isClean || offset < log.model.deletedTo;
+    // As in Apache Kafka, a group that becomes classic again takes the group epoch, and rejects members of older epochs.
+    const mayRepeat = !this.isClean || this.protocols.length > 1 || offset < log.model.deletedTo;
     demand(mayRepeat || !written.has(offset), () => `${name}: ${log.model.name} at ${offset} is written twice`);
     this.world.count(written.has(offset) ? 'record written again' : 'record written');
     written.add(offset);
