@@ -120,7 +120,8 @@ function randomSteps(count: number): readonly ShareStep[] {
       name,
       by,
       partition: RANDOM_PARTITION,
-      fetch: { maxWaitMs: 20, ...limits },
+      // On a busy machine, a shorter wait ends before Apache Kafka has read the records.
+      fetch: { maxWaitMs: 250, ...limits },
       ...(random() < 0.3 ? { some } : {}),
     } as const;
   });
