@@ -145,7 +145,7 @@ const FOUNDATION = ['basics', 'world', 'wire', 'config'];
 const BROKER_WING = ['log', 'machine', 'security', 'partition', 'host', 'api', 'metrics'];
 const CLIENT_WING = ['client', 'admin', 'registry', 'inspect'];
 
-const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, 'lab', 'control'];
+const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, 'lab', 'throwaway', 'control'];
 
 /** The rooms that each room may import, besides basics. `types` lists rooms from which only `import type` is allowed. */
 const ROOMS: Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }> = {
@@ -167,8 +167,9 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
     values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry', 'inspect'],
     types: ['world'],
   },
+  throwaway: { values: ['wire', 'config', ...CLIENT_WING, 'lab'], types: ['world'] },
   control: {
-    values: ['wire', 'config', 'machine', 'api', 'client', 'admin', 'metrics', 'lab', 'registry', 'inspect'],
+    values: ['wire', 'config', 'machine', 'api', 'client', 'admin', 'metrics', 'lab', 'throwaway', 'registry', 'inspect'],
     types: ['world', 'host'],
   },
   registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world'] },

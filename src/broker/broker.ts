@@ -133,12 +133,22 @@ export class Broker {
     this.bootstrapServers = running.listeners.map(({ host, port }) => `${shownHost(host)}:${port}`).join(',');
   }
 
-  /** Resolves when the broker serves requests. Rejects with SettingsError, or with the error of the disk or the network. */
+  /**
+   * Resolves when the broker serves requests. Rejects with SettingsError, or with the error of the disk or the network. If the
+   * variable BLUMFELD_KAFKA names a running Kafka for tests, the result uses that one instead.
+   */
   static async start(options: BrokerOptions = {}): Promise<Broker> {
+    const otherKafka = process.env['BLUMFELD_KAFKA']?.trim() ?? '';
     const { sourcesOf } = await import('./options.ts');
     const given = sourcesOf(options);
     const sources = withProvidedValues(given.sources, process.env, given.world?.files ?? new NodeFiles());
-    return Broker.startFrom({ ...given, sources });
+    if (otherKafka === '') return Broker.startFrom({ ...given, sources });
+    const { StandIn } = await import('./other-kafka/stand-in.ts');
+    const standIn: Omit<Broker, 'timed' | 'registryHost' | 'ownRegistry'> = await StandIn.start(otherKafka, {
+      ...given,
+      sources,
+    });
+    return standIn as Broker;
   }
 
   static async startFrom(options: BrokerSources): Promise<Broker> {

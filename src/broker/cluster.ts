@@ -53,6 +53,8 @@ export class Cluster {
 
   /** Resolves when the cluster serves requests. Rejects with SettingsError, or with the error of the disk or the network. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
+    if (process.env['BLUMFELD_KAFKA']?.trim())
+      throw new (await import('../throwaway/needs-blumfeld.ts')).NeedsBlumfeld('a cluster');
     // A single broker does not need this code.
     const { startCluster } = await import('./clusters/cluster-start.ts');
     return new Cluster(await startCluster(options));

@@ -16,6 +16,8 @@ async function main([command, ...rest]: readonly string[]): Promise<number> {
   switch (command) {
     case CLUSTER_NODE:
       return (await import('./cluster/node.ts')).clusterNode(rest);
+    case 'fixture':
+      return (await import('./fixture.ts')).fixture(rest);
     case 'kafka-storage':
       return (await import('./kafka-storage/kafka-storage.ts')).kafkaStorage(rest);
     case 'completion':

@@ -17,6 +17,7 @@ export const FAILURES = {
   timeout: { status: 409, when: 'The condition was not met in time' },
   'too-large': { status: 413, when: 'The body is too large' },
   unavailable: { status: 503, when: 'The broker is not running, or still starting' },
+  'needs-blumfeld': { status: 501, when: 'A fixture uses another Kafka, and only Blumfeld can do this' },
   failed: { status: 500, when: 'An internal error; the log of the broker may have details' },
 } as const satisfies Record<string, { readonly status: number; readonly when: string }>;
 

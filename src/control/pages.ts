@@ -35,6 +35,8 @@ export interface AnyKafka {
   readonly allowsChanges: boolean;
   /** All clusters of the console, if it shows several. */
   readonly clusters?: readonly ShownCluster[] | undefined;
+  /** Whether the actor also answers the operations for brokers of Blumfeld. */
+  readonly isFixture?: boolean;
 }
 
 export interface ShownCluster {

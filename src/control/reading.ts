@@ -91,12 +91,13 @@ const ClusterNames = Type.Object({
   ),
 });
 
-/** The operations that need no broker of Blumfeld. */
-export const operationsOf = ({ clusters = [] }: AnyKafka): readonly Operation[] => [
+/** The operations that need no broker of Blumfeld, and for a fixture the others, too. */
+export const operationsOf = ({ clusters = [], isFixture = false }: AnyKafka): readonly Operation[] => [
   ...OF_CLUSTER,
   ...OPERATIONS.filter(
     ({ method, path, runsOn }) =>
-      runsOn !== 'broker' && runsOn !== 'restorable' && !OF_CLUSTER.some((own) => own.method === method && own.path === path),
+      (isFixture || (runsOn !== 'broker' && runsOn !== 'restorable')) &&
+      !OF_CLUSTER.some((own) => own.method === method && own.path === path),
   ),
   operationOfKafka({
     method: 'GET',

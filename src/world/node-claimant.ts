@@ -41,6 +41,9 @@ export function thisProcess(): Pick<Claimant, 'pid' | 'startedAt' | 'boot' | 'pi
   };
 }
 
+/** For people who have to find the process. */
+export const nameOfProcess = (pid: number): string => `process ${pid} on ${hostname()}`;
+
 export function isRunning(pid: number, startedAt: string | null): boolean {
   try {
     process.kill(pid, 0);

@@ -47,6 +47,8 @@ async function run(options: RunOptions, start: () => Promise<Started>): Promise<
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
     for (const signal of FOR_COMMAND) process.on(signal, pass);
     for (const signal of OF_KEYBOARD) process.on(signal, (name) => void (isOnTerminal && program !== undefined ? 0 : pass(name)));
+    if (process.env['BLUMFELD_KAFKA']?.trim())
+      process.stderr.write('blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n');
     broker = await start();
     // If a signal arrives during startup, the command does not run.
     if (early !== undefined) return statusOf(early);

@@ -137,5 +137,4 @@ export async function changesOf(
 const RECENT_MS = 600_000;
 
 /** Events before this time no longer explain a problem. */
-export const recentFromMs = ({ kafka, insight }: Inquiry): number =>
-  Math.max(kafka.clock.now() - RECENT_MS, insight?.sinceMs ?? 0);
+export const recentFromMs = ({ kafka, sinceMs }: Inquiry): number => Math.max(kafka.clock.now() - RECENT_MS, sinceMs);

@@ -65,12 +65,15 @@ export class Inquiry {
   readonly kafka: Kafka;
   /** Undefined if only Kafka's protocol is available. */
   readonly insight: Insight | undefined;
+  /** Earlier events belong to other tests. */
+  readonly sinceMs: number;
   readonly checked = new Set<string>();
   readonly unseen = new Set<string>();
 
-  constructor(kafka: Kafka, insight?: Insight) {
+  constructor(kafka: Kafka, insight?: Insight, sinceMs = insight?.sinceMs ?? 0) {
     this.kafka = kafka;
     this.insight = insight;
+    this.sinceMs = sinceMs;
   }
 
   /** Returns undefined if the cluster is too old for the check, or does not allow it to this user. */

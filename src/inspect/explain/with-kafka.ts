@@ -8,11 +8,12 @@ import { type Cause, explained, type Explanation } from './cause.ts';
 import { Inquiry } from './inquiry.ts';
 import { answerTo, checkQuestion, type Question } from './question.ts';
 
-export async function explainWithKafka(question: Question, kafka: Kafka): Promise<Explanation> {
+/** Ignores the events of groups before `sinceMs`. */
+export async function explainWithKafka(question: Question, kafka: Kafka, sinceMs = 0): Promise<Explanation> {
   checkQuestion(question);
   const unreachable = await unreachableBrokers(kafka);
   if (unreachable.length > 0) return explained(unreachable);
-  const inquiry = new Inquiry(kafka);
+  const inquiry = new Inquiry(kafka, undefined, sinceMs);
   inquiry.checked.add('the advertised addresses of this listener, from this machine');
   try {
     return await answerTo(question, inquiry);

@@ -1,0 +1,149 @@
+/** Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP servers. */
+import type { Address } from '../../client/connections/broker-connection.ts';
+import { KafkaClient } from '../../client/kafka-client.ts';
+import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
+import type { OpenRegistry } from '../../registry/open-registry.ts';
+import { accept, markOf } from '../../throwaway/guard.ts';
+import { NeedsBlumfeld } from '../../throwaway/needs-blumfeld.ts';
+import { NOTE_PREFIX } from '../../throwaway/notes.ts';
+import { Throwaway } from '../../throwaway/throwaway.ts';
+import type { Waiter } from '../../throwaway/turn.ts';
+import { addressesIn } from '../../throwaway/variable.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { openControl } from '../laboratory/control.ts';
+import type { OpenControl } from '../laboratory/control-config.ts';
+import type { Logger } from '../logger.ts';
+import type { BrokerSources } from '../options.ts';
+import { callerOf } from '../registry/own-caller.ts';
+import { openRegistryServer } from '../registry/registry-server.ts';
+import { Settings } from '../settings/settings.ts';
+import { loggersOf } from '../setup.ts';
+import { workerThreads } from '../storage/worker-threads.ts';
+
+export interface Fixture {
+  readonly cluster: Throwaway;
+  readonly bootstrapServers: string;
+  readonly clusterId: string;
+  /** That of the first broker. */
+  readonly nodeId: number;
+  readonly control: OpenControl | undefined;
+  readonly schemaRegistryUrl: string | undefined;
+  /** Tells people which Kafka the tests use. */
+  readonly announcement: string;
+  /** Leaves the cluster empty. Call it once. */
+  stop(): Promise<void>;
+}
+
+const TIMEOUT_MS = 30_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const DEFAULT = -1;
+/** These sources only keep a broker for tests on the loopback address. */
+const OF_LOOPBACK = ['default', '--host'];
+const OF_BLUMFELD = ['dataDir', 'tls', 'users', 'like', 'likeProduction', 'clock', 'world', 'onTransactionStep'] as const;
+
+const connect = (brokers: readonly Address[]): KafkaClient =>
+  new KafkaClient(
+    {
+      brokers,
+      clientId: 'blumfeld-fixture',
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      requestTimeoutMs: TIMEOUT_MS,
+      timeoutMs: TIMEOUT_MS,
+      others: new Map(),
+    },
+    { network: new NodeNetwork(), clock: new NodeClock(), random: new NodeRandom() },
+  );
+
+/** Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if the guard refuses it. */
+export async function openFixture(variable: string, options: BrokerSources, waiter: Waiter): Promise<Fixture> {
+  const addresses = addressesIn(variable);
+  checkOptions(options, addresses);
+  const log = loggersOf(options, new NodeClock()).of('kafka.server.BrokerServer');
+  const settings = settingsOf(options, log);
+  const { schemas } = options.schemaRegistry ?? {};
+  const register = schemas && (await import('../registry/start-schemas.ts')).registrationOf(schemas, new NodeFiles());
+
+  const accepted = await accept(addresses, connect);
+  const { clusterId, bootstrapServers } = accepted;
+  if ((options.clusterId ?? clusterId) !== clusterId) throw new NeedsBlumfeld('the option clusterId');
+  const kafka = connect(accepted.brokers);
+  const closers: (() => Promise<void> | void)[] = [() => kafka.close()];
+  const stop = async (): Promise<void> => {
+    const failures: unknown[] = [];
+    for (const close of closers.toReversed()) await Promise.resolve(close()).catch((error: unknown) => failures.push(error));
+    if (failures.length > 0) throw failures[0];
+  };
+
+  let loading: Promise<OpenRegistry> | undefined;
+  const registry = (): Promise<OpenRegistry> =>
+    (loading ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
+      openRegistry({ kafka, threads: workerThreads(), log: (sentence, facts) => log.error(sentence, facts) }),
+    ));
+  const registryClient = new SchemaRegistry(
+    'http://localhost',
+    callerOf(async (request) => (await registry()).handleOwn(request)),
+  );
+  try {
+    const topics = options.topics.map(({ replicationFactor, mayHaveFewerReplicas, ...topic }) => ({
+      ...topic,
+      replicationFactor: mayHaveFewerReplicas === true ? DEFAULT : replicationFactor,
+    }));
+    const registerSchemas = async (): Promise<void> => register?.(registryClient);
+    const cluster = await Throwaway.take(kafka, accepted, { topics, settings, registerSchemas }, waiter);
+    closers.push(
+      () => cluster.leave(),
+      async () => (await loading)?.close(),
+    );
+    await cluster.reset();
+    const server =
+      options.schemaRegistry &&
+      (await openRegistryServer({ port: options.schemaRegistry.port, host: 'localhost' }, async () => {
+        const { handle } = await registry();
+        return (request) => (request.method === 'GET' ? handle(request) : cluster.settle().then(() => handle(request)));
+      }));
+    closers.push(() => server?.close());
+    const control =
+      options.control &&
+      (await openControl(options.control, {
+        log,
+        random: kafka.random,
+        circumstances: () => ({ isSecured: false, names: [] }),
+        handlerOf: async (common) => {
+          const { controlOfThrowaway } = await import('../../control/throwaway.ts');
+          return controlOfThrowaway(cluster, server && registryClient, common);
+        },
+      }));
+    closers.push(() => control?.close());
+    const announcement =
+      `tests use the Kafka at ${bootstrapServers} (BLUMFELD_KAFKA) in place of Blumfeld, and delete all its data. ` +
+      `The quota of the client id ${NOTE_PREFIX}${markOf(clusterId)} marks it as a throwaway cluster`;
+    const [nodeId = -1] = await kafka.brokerIds();
+    return { cluster, bootstrapServers, clusterId, nodeId, control, schemaRegistryUrl: server?.url, announcement, stop };
+  } catch (error) {
+    await stop().catch(() => undefined);
+    throw error;
+  }
+}
+
+function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
+  const hasUsers = Object.keys(options.users ?? {}).length > 0;
+  const name = OF_BLUMFELD.find((one) => (one === 'users' ? hasUsers : Boolean(options[one])));
+  if (name !== undefined) throw new NeedsBlumfeld(`the option ${name}`);
+  if (options.control?.schemaRegistry !== undefined) throw new NeedsBlumfeld('the option control.schemaRegistry');
+  const { port = 0 } = options;
+  if (port !== 0 && !addresses.some((address) => address.port === port))
+    throw new NeedsBlumfeld(`the port ${port}`, 'choose the port 0, and give clients the address of the fixture');
+}
+
+/** The settings that the test has chosen. Throws SettingsError for invalid ones, as a broker does. */
+function settingsOf({ sources }: BrokerSources, log: Logger): ReadonlyMap<string, string> {
+  const chosen = sources.filter(({ origin }) => !OF_LOOPBACK.includes(origin));
+  const names = new Set(chosen.flatMap(({ values }) => [...values.keys()]));
+  const settings = new Settings(chosen);
+  // Settings that only Blumfeld lacks do have an effect here.
+  for (const warning of settings.warnings) if (!warning.endsWith('no effect yet')) log.warn(warning);
+  return new Map([...settings.explicit()].filter(([name]) => names.has(name)));
+}

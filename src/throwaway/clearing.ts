@@ -1,0 +1,78 @@
+/** `clear` for a throwaway cluster. It deletes nothing if Kafka would refuse a part of the work. */
+import { describedConfigs } from '../admin/configs.ts';
+import { moveOffsets } from '../admin/group-changes.ts';
+import { findGroup, lagIn, listedGroups, progressOf } from '../admin/groups.ts';
+import { deleteRecords } from '../admin/topic-changes.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { byTopic, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
+import { refuse } from '../client/refused.ts';
+import { Retries } from '../client/retries.ts';
+import { ConfigResourceType } from '../wire/config-resource.ts';
+import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { topicsOfTests } from './emptying.ts';
+import { POLL_MS, readablePartitions } from './messages.ts';
+import { NeedsBlumfeld } from './needs-blumfeld.ts';
+import { unreadBy } from './waiting.ts';
+
+interface End extends TopicPartition {
+  readonly offset: number;
+  readonly hasRecords: boolean;
+}
+
+/** Consumers commit every five seconds by default. */
+const COMMIT_MS = 7000;
+
+export async function clearIn(kafka: Kafka): Promise<void> {
+  const groupIds = (await listedGroups(kafka)).map(({ groupId }) => groupId);
+  const cleared = new Set((await endsIn(kafka)).map(placeOf));
+  await Promise.all(groupIds.map((groupId) => caughtUp(groupId, cleared, kafka)));
+  // The consumers may have written records meanwhile.
+  const ends = await endsIn(kafka);
+  const filled = byTopic(ends.filter(({ hasRecords }) => hasRecords));
+  await Promise.all(filled.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)));
+  const offsets = new Map(ends.map((end) => [placeOf(end), end.offset]));
+  await Promise.all(groupIds.map((groupId) => moveEmptyGroup(groupId, offsets, kafka)));
+}
+
+async function endsIn(kafka: Kafka): Promise<readonly End[]> {
+  const lists = (await topicsOfTests(kafka)).map(async ({ name: topic }): Promise<readonly End[]> => {
+    const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name: topic }, kafka, [
+      'cleanup.policy',
+    ]);
+    refuse(`configs of topic ${topic}`, 'cannot be read', errorCode);
+    const policy = configs[0]?.value ?? '';
+    if (topic === SCHEMAS_TOPIC || (topic.endsWith('-changelog') && policy.includes('compact'))) return [];
+    const ends = (await readablePartitions(kafka, topic)).map(({ index, log }) => {
+      return { topic, partition: index, offset: log.highWatermark, hasRecords: log.highWatermark > log.logStartOffset };
+    });
+    if (policy.includes('compact') && !policy.includes('delete') && ends.some(({ hasRecords }) => hasRecords))
+      throw new NeedsBlumfeld(`clearing the compacted topic ${topic}`, 'Kafka does that only with cleanup.policy=compact,delete');
+    return ends;
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+/** Kafka does not move a group with members, so they have to reach the end themselves. */
+async function caughtUp(groupId: string, cleared: ReadonlySet<string>, kafka: Kafka): Promise<void> {
+  for (const retries = new Retries(kafka, COMMIT_MS, POLL_MS); ; await retries.pause()) {
+    const group = await findGroup(groupId, kafka);
+    if (group === undefined || group.members.length === 0) return;
+    const progress = (await progressOf(group, kafka, 'read_committed')).filter((one) => cleared.has(placeOf(one)));
+    if (lagIn(await unreadBy(group, progress, kafka)) === 0) return;
+    if (retries.isOver)
+      throw new NeedsBlumfeld(
+        `clearing records that the group ${groupId} has not committed`,
+        'Kafka does not move a group with members',
+      );
+  }
+}
+
+async function moveEmptyGroup(groupId: string, ends: ReadonlyMap<string, number>, kafka: Kafka): Promise<void> {
+  const group = await findGroup(groupId, kafka);
+  if (group === undefined || group.members.length > 0) return;
+  const behind = (await progressOf(group, kafka)).flatMap((one) => {
+    const newOffset = ends.get(placeOf(one));
+    return newOffset !== undefined && one.committedOffset < newOffset ? [{ ...one, newOffset }] : [];
+  });
+  await moveOffsets(group, behind, kafka);
+}

@@ -1,0 +1,128 @@
+/** Removes the transactions, topics and groups of a throwaway cluster, while clients may still be using them. */
+import { deleteGroup } from '../admin/group-changes.ts';
+import type { Group, GroupType, Member } from '../admin/group-kinds.ts';
+import { findGroup, listedGroups } from '../admin/groups.ts';
+import { createTopics, deleteTopics, type NewTopic } from '../admin/topic-changes.ts';
+import { abortTransaction } from '../admin/transactions.ts';
+import { sleep } from '../basics/sleep.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { type Topic, topicsOf } from '../client/metadata.ts';
+import { refuse } from '../client/refused.ts';
+import { isTransient, Retries } from '../client/retries.ts';
+import { ErrorCode } from '../wire/generated/errors.ts';
+import { errorCodeOf, Refusal } from '../wire/refusal.ts';
+
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 5;
+const LEAVING_EPOCH = -1;
+/** A member has joined again, or the group has expired. */
+const CHANGING: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_ID_NOT_FOUND];
+/** The client has been told the result, but the markers are not written yet. */
+const ENDING = ['PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
+
+export const topicsOfTests = async (kafka: Kafka): Promise<readonly Topic[]> =>
+  (await topicsOf(kafka)).filter(({ isInternal }) => !isInternal);
+
+async function transactionsIn(stateFilters: readonly string[], kafka: Kafka): Promise<readonly string[]> {
+  if (!(await kafka.takes('listTransactions'))) return [];
+  const lists = (await kafka.brokerIds()).map((nodeId) =>
+    new Retries(kafka, TIMEOUT_MS).run(async () => {
+      const answer = await kafka.broker(nodeId, 'listTransactions', { stateFilters, producerIdFilters: [] });
+      refuse(`transactions of broker ${nodeId}`, 'cannot be listed', answer.errorCode);
+      return answer.transactionStates.map(({ transactionalId }) => transactionalId);
+    }),
+  );
+  return (await Promise.all(lists)).flat();
+}
+
+/** Waits for the markers of the transactions that clients have ended by now. */
+export async function transactionsEnded(kafka: Kafka): Promise<void> {
+  const retries = new Retries(kafka, TIMEOUT_MS);
+  for (let ending = await transactionsIn(ENDING, kafka); ending.length > 0; ) {
+    if (retries.isOver) throw new Refusal('timeout', `Kafka has not completed the transactions of ${ending.join(', ')}`);
+    await sleep(kafka.clock, POLL_MS);
+    const still = await transactionsIn(ENDING, kafka);
+    ending = ending.filter((id) => still.includes(id));
+  }
+}
+
+/**
+ * Afterwards, the `wanted` topics are new, and everything else is gone. Returns the clients that were still at work, in words:
+ * Kafka does not help them to recover.
+ */
+export async function empty(wanted: readonly NewTopic[], kafka: Kafka): Promise<readonly string[]> {
+  // Kafka aborts a transaction only by fencing its producer. Otherwise, the next test would see half of it.
+  const open = await transactionsIn(['Ongoing'], kafka);
+  for (const transactionalId of open) await abortTransaction(transactionalId, kafka);
+  await transactionsEnded(kafka);
+  // Kafka deletes the state of a share group only while its topics exist.
+  const sharing = await removeGroups(kafka, 'share');
+  await replaceTopics(wanted, kafka);
+  // The other groups come last, so that no member commits its position in a deleted topic afterwards.
+  const active = new Set([...sharing, ...(await removeGroups(kafka))]);
+  return [...open.map((id) => `the producer ${id}`), ...Array.from(active, (id) => `the members of the group ${id}`)];
+}
+
+async function replaceTopics(wanted: readonly NewTopic[], kafka: Kafka): Promise<void> {
+  await removeTopics(
+    (await topicsOfTests(kafka)).map(({ name }) => name),
+    kafka,
+  );
+  const retries = new Retries(kafka, TIMEOUT_MS, POLL_MS);
+  for (let missing = wanted; missing.length > 0; ) {
+    // The Metadata request of a connected client may have created the topic in between, with the default options.
+    const taken: string[] = [];
+    for (const { name, errorCode, errorMessage } of await createTopics(missing, kafka))
+      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isOver) taken.push(name);
+      else refuse(`topic ${name}`, 'was not created', errorCode, errorMessage);
+    await removeTopics(taken, kafka);
+    missing = missing.filter(({ name }) => taken.includes(name));
+  }
+}
+
+async function removeTopics(names: readonly string[], kafka: Kafka): Promise<void> {
+  if (names.length === 0) return;
+  for (const { name, errorCode, errorMessage } of await deleteTopics(names, kafka))
+    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) refuse(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+}
+
+/** Returns the groups that had members. Those that still run create their group anew. Default: groups of all types. */
+async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
+  const listed = await new Retries(kafka, TIMEOUT_MS).run(() => listedGroups(kafka));
+  const groupIds = listed.filter((group) => type === undefined || group.type === type).map(({ groupId }) => groupId);
+  const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
+  return groupIds.filter((_, index) => hadMembers[index]);
+}
+
+/** Returns whether the group had members. */
+async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
+  let hadMembers = false;
+  for (const retries = new Retries(kafka, TIMEOUT_MS, POLL_MS); ; await retries.pause()) {
+    const group = await findGroup(groupId, kafka);
+    if (group === undefined) return hadMembers;
+    hadMembers ||= group.members.length > 0;
+    await Promise.all(group.members.map((member) => removeMember(group, member, kafka)));
+    try {
+      await deleteGroup(groupId, kafka);
+      return hadMembers;
+    } catch (error) {
+      const mayPass = isTransient(error) || CHANGING.includes(errorCodeOf(error));
+      if (!mayPass || retries.isOver) throw error;
+    }
+  }
+}
+
+/** Leaves in the name of the member. The deletion of the group shows whether this has worked. */
+function removeMember(
+  { groupId, type }: Group,
+  { memberId, groupInstanceId, isClassic }: Member,
+  kafka: Kafka,
+): Promise<unknown> {
+  const leaving = { groupId, memberId, memberEpoch: LEAVING_EPOCH };
+  if (type === 'classic' || isClassic === true)
+    return kafka.coordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
+  if (type === 'share') return kafka.coordinator(groupId, 'shareGroupHeartbeat', leaving);
+  const ofInstance = { ...leaving, instanceId: groupInstanceId };
+  if (type === 'consumer') return kafka.coordinator(groupId, 'consumerGroupHeartbeat', ofInstance);
+  return kafka.coordinator(groupId, 'streamsGroupHeartbeat', { ...ofInstance, endpointInformationEpoch: 0 });
+}

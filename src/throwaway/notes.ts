@@ -1,0 +1,54 @@
+/**
+ * Notes that fixtures leave for each other in a cluster. A note is the quota of a client id that no client has. Tests do not see
+ * it as a topic or group, and each broker applies the changes of all notes in the same order.
+ */
+import { changeQuota, quotasLike } from '../admin/quotas.ts';
+import type { Kafka } from '../client/kafka.ts';
+
+/** Whole numbers above 0. */
+export interface Note {
+  readonly value?: number | undefined;
+  readonly heartbeat?: number | undefined;
+}
+
+export type Notes = ReadonlyMap<string, Note>;
+
+export const NOTE_PREFIX = 'blumfeld-fixtures-';
+const VALUE_QUOTA = 'producer_byte_rate';
+const HEARTBEAT_QUOTA = 'consumer_byte_rate';
+
+/** Without `nodeId`, asks any broker. */
+export async function notesOf(kafka: Kafka, nodeId?: number): Promise<Notes> {
+  const asked: Kafka = nodeId === undefined ? kafka : sendingTo(kafka, nodeId);
+  const quotas = await quotasLike({ clientId: undefined }, asked);
+  return new Map(
+    quotas.flatMap(({ entity: { clientId }, values }) =>
+      clientId?.startsWith(NOTE_PREFIX) === true
+        ? [[clientId.slice(NOTE_PREFIX.length), { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] }]]
+        : [],
+    ),
+  );
+}
+
+const sendingTo = (kafka: Kafka, nodeId: number): Kafka => ({
+  clock: kafka.clock,
+  random: kafka.random,
+  any: (name, request) => kafka.broker(nodeId, name, request),
+  controller: (name, request) => kafka.controller(name, request),
+  broker: (...request) => kafka.broker(...request),
+  coordinator: (...request) => kafka.coordinator(...request),
+  brokerIds: () => kafka.brokerIds(),
+  takes: (name, version) => kafka.takes(name, version),
+});
+
+/** Changes only the given numbers. */
+export function writeNote(name: string, { value, heartbeat }: Note, kafka: Kafka): Promise<void> {
+  const set = {
+    ...(value === undefined ? {} : { [VALUE_QUOTA]: value }),
+    ...(heartbeat === undefined ? {} : { [HEARTBEAT_QUOTA]: heartbeat }),
+  };
+  return changeQuota({ entity: { clientId: NOTE_PREFIX + name }, set }, kafka);
+}
+
+export const removeNote = (name: string, kafka: Kafka): Promise<void> =>
+  changeQuota({ entity: { clientId: NOTE_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] }, kafka);

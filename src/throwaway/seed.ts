@@ -1,0 +1,85 @@
+/**
+ * The data with which each test of a JUnit class begins, such as that of its `@BeforeAll` methods. Blumfeld takes a snapshot of
+ * it. A throwaway cluster gets the topics, records and committed offsets again after a reset.
+ */
+import { describedConfigs } from '../admin/configs.ts';
+import { moveOffsets, type NewOffset } from '../admin/group-changes.ts';
+import { listedGroups, offsetsOf } from '../admin/groups.ts';
+import type { NewTopic } from '../admin/topic-changes.ts';
+import type { Kafka } from '../client/kafka.ts';
+import { topicOf } from '../client/metadata.ts';
+import type { TopicPartition } from '../client/partition-offsets.ts';
+import { refuse } from '../client/refused.ts';
+import { type NewRecord, produceBatch } from '../client/writer/produce-request.ts';
+import { recordsIn } from '../inspect/messages/records.ts';
+import { messageOf } from '../lab/messages/message.ts';
+import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
+import { errorCodeOf } from '../wire/refusal.ts';
+import { ErrorCode } from '../wire/generated/errors.ts';
+import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { Slices } from '../world/slices.ts';
+import { topicsOfTests } from './emptying.ts';
+import { readablePartitions } from './messages.ts';
+import { NeedsBlumfeld } from './needs-blumfeld.ts';
+
+interface Batch extends TopicPartition {
+  readonly records: NewRecord[];
+}
+
+export interface Seed {
+  readonly topics: readonly NewTopic[];
+  readonly batches: readonly Batch[];
+  readonly groups: readonly { readonly groupId: string; readonly type: string; readonly offsets: readonly NewOffset[] }[];
+  /** Why the records cannot be written again at the same offsets. The first test does not need that. */
+  readonly obstacle?: string | undefined;
+}
+
+export async function seedIn(kafka: Kafka): Promise<Seed> {
+  const topics: NewTopic[] = [];
+  const batches: Batch[] = [];
+  let obstacle: string | undefined;
+  const pace = new Slices(kafka.clock, { areItemsLarge: true });
+  for (const { name, partitions } of await topicsOfTests(kafka)) {
+    const replicationFactor = partitions[0]?.replicaNodes.length;
+    topics.push({ name, partitions: partitions.length, replicationFactor, configs: await configsOf(name, kafka) });
+    for (const partition of await readablePartitions(kafka, name)) {
+      const to = partition.log.highWatermark;
+      let count = 0;
+      for await (const found of recordsIn(partition, { from: 0, to }, 'read_committed', pace)) {
+        const { keyBytes: key, valueBytes: value, headerBytes: headers, timestamp, offset } = messageOf(found);
+        if (offset === found.batch.baseOffset) batches.push({ topic: name, partition: partition.index, records: [] });
+        batches.at(-1)?.records.push({ key, value, headers, timestamp });
+        count++;
+      }
+      if (count < to && name !== SCHEMAS_TOPIC) obstacle = `${name} had transactions or deleted records before the first test`;
+    }
+  }
+  const groups = (await listedGroups(kafka)).map(async (group) => {
+    const committed = (await offsetsOf(group, kafka)).filter(({ committedOffset }) => committedOffset >= 0);
+    return { ...group, offsets: committed.map((one) => ({ ...one, newOffset: one.committedOffset })) };
+  });
+  return { topics, batches, groups: await Promise.all(groups), obstacle };
+}
+
+async function configsOf(name: string, kafka: Kafka): Promise<Readonly<Record<string, string>>> {
+  const { errorCode, configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, kafka);
+  refuse(`configs of topic ${name}`, 'cannot be read', errorCode);
+  const own = configs.filter(({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+  return Object.fromEntries(own.map((one) => [one.name, one.value ?? '']));
+}
+
+export const seedNeedsBlumfeld = (why: string): NeedsBlumfeld =>
+  new NeedsBlumfeld('returning to the data of the test class', why);
+
+/** The topics of the seed have to be new. */
+export async function writeSeed({ batches, groups }: Seed, kafka: Kafka): Promise<void> {
+  for (const { topic, partition, records } of batches) {
+    const leader = (await topicOf(kafka, topic)).partitions[partition]?.leaderId ?? -1;
+    await produceBatch({ topic, partition, leader }, records, kafka);
+  }
+  for (const group of groups)
+    await moveOffsets(group, group.offsets, kafka).catch((error: unknown) => {
+      const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some((code) => code === errorCodeOf(error));
+      throw hasMembers ? seedNeedsBlumfeld(`Kafka does not move the group ${group.groupId}, which has members`) : error;
+    });
+}
