@@ -35,6 +35,7 @@ def test_cancelled_waits_end_at_once(blumfeld: Blumfeld) -> None:
     assert time.monotonic() - started < 20
 
 
+@pytest.mark.only_with_blumfeld
 def test_stops_after_the_block() -> None:
     async def test() -> None:
         async with Blumfeld(topics="orders").aio as kafka:

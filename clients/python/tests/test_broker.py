@@ -112,6 +112,7 @@ def test_faults_hold_requests(blumfeld: Blumfeld) -> None:
     assert values(blumfeld) == ["one"]
 
 
+@pytest.mark.only_with_blumfeld
 @pytest.mark.blumfeld(topics="orders")
 def test_groups_lose_members_and_rebalance(blumfeld: Blumfeld) -> None:
     confluent_kafka = pytest.importorskip("confluent_kafka")
@@ -251,6 +252,7 @@ def test_ignores_settings_in_the_environment(monkeypatch: pytest.MonkeyPatch) ->
         assert kafka.control_token not in ("", "0123456789abcdef")
 
 
+@pytest.mark.only_with_blumfeld
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGKILL")
 @pytest.mark.parametrize("kind", ["Blumfeld", "Cluster"])
 def test_ends_with_a_killed_program(kind: str) -> None:

@@ -8,6 +8,7 @@ def run(pytester: pytest.Pytester, *arguments: str, tests: str) -> pytest.RunRes
     return pytester.runpytest_subprocess("-p", "no:cacheprovider", *arguments)
 
 
+@pytest.mark.only_with_blumfeld
 def test_each_test_gets_an_empty_broker(pytester: pytest.Pytester) -> None:
     pytester.makeini("[pytest]\nblumfeld_topics =\n  orders:3\n  payments\nblumfeld_settings =\n  num.partitions=2\n")
     tests = """
@@ -122,6 +123,7 @@ def test_a_failed_async_test_prints_why(pytester: pytest.Pytester) -> None:
     )
 
 
+@pytest.mark.only_with_blumfeld
 def test_a_crashed_broker_fails_one_test(pytester: pytest.Pytester) -> None:
     tests = """
         def test_one(blumfeld):
@@ -147,6 +149,7 @@ def test_names_mistakes_in_the_configuration(pytester: pytest.Pytester) -> None:
     result.stderr.fnmatch_lines(["ERROR: blumfeld_topics: orders:many is not a topic; write NAME or NAME:PARTITIONS"])
 
 
+@pytest.mark.only_with_blumfeld
 def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
     tests = """
         import pytest
@@ -194,6 +197,7 @@ def test_a_failed_test_prints_why(pytester: pytest.Pytester) -> None:
     assert result.stdout.str().count("- Blumfeld -") == 2
 
 
+@pytest.mark.only_with_blumfeld
 def test_failed_tests_name_the_clients_that_outlived_the_reset(pytester: pytest.Pytester) -> None:
     tests = """
         from confluent_kafka import Consumer

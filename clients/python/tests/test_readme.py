@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 
+@pytest.mark.only_with_blumfeld
 def test_examples_work(pytester: pytest.Pytester) -> None:
     pytest.importorskip("aiokafka")
     readme = Path(__file__).parents[1].joinpath("README.md").read_text(encoding="utf-8")

@@ -12,6 +12,7 @@ With pytest, the fixture `blumfeld` is such a broker.
 
 from __future__ import annotations
 
+import os
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -21,8 +22,18 @@ if TYPE_CHECKING:
     from .errors import BlumfeldError, WaitTimeoutError
     from .faults import Fault
     from .messages import Message
+    from .other_kafka import NeedsBlumfeldError
 
-__all__ = ["AsyncBlumfeld", "Blumfeld", "BlumfeldError", "Cluster", "Fault", "Message", "WaitTimeoutError"]
+__all__ = [
+    "AsyncBlumfeld",
+    "Blumfeld",
+    "BlumfeldError",
+    "Cluster",
+    "Fault",
+    "Message",
+    "NeedsBlumfeldError",
+    "WaitTimeoutError",
+]
 __version__ = "0.1.0"
 
 _MODULES = {
@@ -32,8 +43,13 @@ _MODULES = {
     "Cluster": "cluster",
     "Fault": "faults",
     "Message": "messages",
+    "NeedsBlumfeldError": "other_kafka",
     "WaitTimeoutError": "errors",
 }
+
+
+def _uses_other_kafka() -> bool:
+    return os.environ.get("BLUMFELD_KAFKA", "").strip() != ""
 
 
 def __getattr__(name: str) -> object:

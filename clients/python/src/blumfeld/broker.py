@@ -7,16 +7,17 @@ Functions import the classes of their results, so that the process starts before
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Literal, TypeVar, overload
 
+from . import _uses_other_kafka
 from .clock import Clock
 from .control import Control, Server, segment
-from .errors import BlumfeldError, WaitTimeoutError
+from .errors import NEEDS_BLUMFELD, BlumfeldError, WaitTimeoutError
 from .faults import Fault, Faults
 from .messages import Content, Message, produce, read_messages
 from .options import Options, Settings, Topics, text_of
@@ -78,7 +79,7 @@ class Blumfeld:
         data after the end of the broker; by default, the data is temporary. `requests` records requests from the start.
         """
         self._options = Options(topics, settings, users, tls, like_production, data_dir, requests, like, schemas)
-        self._server: Server = Process(["start", *self._options.flags()], self._options.passwords())
+        self._server: Server = start_server(["start", *self._options.flags()], self._options.passwords())
 
     @property
     def bootstrap_servers(self) -> str:
@@ -431,6 +432,14 @@ class Blumfeld:
         self.stop()
 
 
+def start_server(arguments: Sequence[str], variables: Mapping[str, str]) -> Server:
+    if not _uses_other_kafka():
+        return Process(arguments, variables)
+    from .other_kafka import OtherKafka
+
+    return OtherKafka(arguments, variables)
+
+
 def wait_until(condition: Callable[[], T], timeout: Duration) -> T:
     end = time.monotonic() + milliseconds(timeout) / 1000
     while True:
@@ -439,6 +448,8 @@ def wait_until(condition: Callable[[], T], timeout: Duration) -> T:
             if result := condition():
                 return result
         except Exception as error:  # The condition may compare what is not there yet.
+            if getattr(error, "code", None) == NEEDS_BLUMFELD:
+                raise
             failure = error
         if time.monotonic() >= end:
             last = f"returned {result!r}" if failure is None else f"raised {failure!r}"

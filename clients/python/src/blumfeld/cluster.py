@@ -6,12 +6,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from .broker import Blumfeld
+from .broker import Blumfeld, start_server
 from .control import Control, segment
 from .errors import BlumfeldError
 from .faults import Faults
 from .options import Options, Settings, Topics
-from .process import Process
 from .times import Duration, milliseconds
 
 if TYPE_CHECKING:
@@ -52,7 +51,7 @@ class Cluster(Blumfeld):
         """
         self._options = Options(topics, settings, users, tls, like_production, data_dir, requests, like, schemas)
         arguments = ["cluster", "--brokers", str(brokers), "--controllers", str(controllers), *self._options.flags()]
-        self._server = Process(arguments, self._options.passwords())
+        self._server = start_server(arguments, self._options.passwords())
 
     @property
     def brokers(self) -> list[ClusterBroker]:

@@ -10,7 +10,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Protocol
 from urllib.parse import quote, urlencode, urlsplit
 
-from .errors import BlumfeldError, WaitTimeoutError
+from .errors import NEEDS_BLUMFELD, BlumfeldError, WaitTimeoutError
 
 if TYPE_CHECKING:
     from http.client import HTTPConnection
@@ -96,6 +96,10 @@ class Control:
             warnings.warn(f"Blumfeld: {warning}", RuntimeWarning, stacklevel=2)
         if response.status >= 400:
             code, message = answer["error"]["code"], answer["error"]["message"]
+            if code == NEEDS_BLUMFELD:
+                from .other_kafka import NeedsBlumfeldError
+
+                raise NeedsBlumfeldError(message)
             raise (WaitTimeoutError if code == "timeout" else BlumfeldError)(message, code)
         return answer
 

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+#: The code of `NeedsBlumfeldError`.
+NEEDS_BLUMFELD = "needs-blumfeld"
+
 
 class BlumfeldError(Exception):
     """The broker could not start, or it refused a call. The message says what to change."""

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any, TypeVar
 
+from . import _uses_other_kafka
 from .broker import Blumfeld
 from .cluster import Cluster
 from .errors import BlumfeldError
@@ -28,9 +29,13 @@ class Brokers:
         self._used: set[Blumfeld] = set()
         #: The topics that were created for each broker, with their options.
         self._created: dict[Blumfeld, dict[str, Topic]] = {}
+        #: The broker that fixtures of the whole session use.
+        self._shared: Blumfeld | None = None
 
     def start(self) -> None:
         """Starts the broker of tests without options, and does not wait for it."""
+        if _uses_other_kafka():
+            return
         # If this fails, it fails again for the first test that needs the broker.
         with suppress(BlumfeldError):
             self._with(Blumfeld, {})
@@ -39,7 +44,19 @@ class Brokers:
         """The broker of tests without options."""
         kafka = self._with(Blumfeld, {}).start()
         self._used.add(kafka)
+        self._shared = kafka
         return kafka
+
+    def after_test(self) -> None:
+        """Lets other fixtures use the Kafka of BLUMFELD_KAFKA, unless the next test needs its data."""
+        if _uses_other_kafka() and not self._clears:
+            self._end_turns()
+
+    def _end_turns(self) -> None:
+        for key, kafka in list(self._running.items()):
+            if kafka is not self._shared:
+                kafka.stop()
+                del self._running[key]
 
     def emptied(self, kind: type[AnyBlumfeld], markers: Iterable[Mapping[str, Any]]) -> AnyBlumfeld:
         """`markers`: the options of the test, those of its module and class first."""
@@ -92,6 +109,8 @@ class Brokers:
             kafka.stop()
             kafka = None
         if kafka is None:
+            if _uses_other_kafka():
+                self._end_turns()
             settings = {**self._settings, **options.get("settings", {})}
             # The report of a failed test contains recorded errors.
             kafka = kind(**{"requests": True, **options, "topics": self._topics, "settings": settings})

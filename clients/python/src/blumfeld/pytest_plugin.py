@@ -6,6 +6,8 @@ pytest imports this file in every run, so that it imports the rest of the packag
 
 from __future__ import annotations
 
+import copy
+import os
 import re
 import time
 from collections.abc import Awaitable, Callable, Generator
@@ -15,6 +17,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import pytest
+
+from . import _uses_other_kafka
 
 if TYPE_CHECKING:
     from .broker import Blumfeld
@@ -58,6 +62,12 @@ def pytest_configure(config: pytest.Config) -> None:
             topics_of(topics)
         except ValueError as error:
             raise pytest.UsageError(f"blumfeld_topics: {error}") from error
+    if _uses_other_kafka():
+        from .other_kafka import terminals
+
+        # pytest captures nothing at this moment.
+        terminals.append(open(os.dup(2), "w", encoding="utf-8"))  # noqa: SIM115
+        config.add_cleanup(lambda: terminals.pop().close())
 
 
 def brokers_of(config: pytest.Config) -> Brokers:
@@ -99,6 +109,13 @@ def _starts_early(config: pytest.Config) -> bool:
 def _start_for(item: pytest.Item) -> None:
     if BROKERS not in item.config.stash and not FIXTURES.isdisjoint(getattr(item, "fixturenames", ())):
         brokers_of(item.config).start()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, None, None]:
+    yield
+    if BROKERS in item.config.stash:
+        item.config.stash[BROKERS].after_test()
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
@@ -189,6 +206,11 @@ def _reasons(item: pytest.Item, *, is_explained: bool = True) -> str:
     stash = item.config.stash
     seconds = stash.setdefault(SECONDS_LEFT, EXPLAIN_SECONDS)
     started = time.monotonic()
-    text = reasons(item.stash[USED], seconds if is_explained else 0)
+    kafka = item.stash[USED]
+    if _uses_other_kafka():
+        # Only Blumfeld records requests, but the rest of the report works.
+        kafka = copy.copy(kafka)
+        vars(kafka)["requests"] = list
+    text = reasons(kafka, seconds if is_explained else 0)
     stash[SECONDS_LEFT] -= time.monotonic() - started
     return text

@@ -192,9 +192,9 @@ public final class BlumfeldBuilder {
         }
     }
 
-    BrokerProcess launch() {
+    Server launch() {
         List<String> whole = new ArrayList<>(command);
         if (!hasDataDir) whole.add("--temporary");
-        return new BrokerProcess(whole, variables);
+        return OtherKafka.IS_SELECTED ? new OtherKafka(whole, variables) : new BrokerProcess(whole, variables);
     }
 }

@@ -42,7 +42,7 @@ final class BrokerProcess implements Server {
         background("blumfeld", () -> run(arguments, variables));
     }
 
-    private static Thread background(String name, Runnable work) {
+    static Thread background(String name, Runnable work) {
         Thread thread = new Thread(work, name);
         thread.setDaemon(true);
         thread.start();
@@ -85,7 +85,7 @@ final class BrokerProcess implements Server {
                 .orElse(String.join("\n", lines));
     }
 
-    private static Process started(List<String> arguments, Map<String, String> variables) throws IOException {
+    static Process started(List<String> arguments, Map<String, String> variables) throws IOException {
         List<String> command = new ArrayList<>(Executable.command());
         command.addAll(arguments);
         command.add("--stop-at-eof");
@@ -129,7 +129,7 @@ final class BrokerProcess implements Server {
         }
     }
 
-    private static BufferedReader reader(InputStream stream) {
+    static BufferedReader reader(InputStream stream) {
         return new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
     }
 

@@ -126,7 +126,7 @@ final class Control {
                         (Map<String, Object>) Json.read(new String(in.readAllBytes(), StandardCharsets.UTF_8));
                 if (isDone) return answer;
                 Map<String, Object> error = (Map<String, Object>) answer.get("error");
-                throw new BlumfeldException((String) error.get("message"), (String) error.get("code"), null);
+                throw Skipping.errorOf((String) error.get("message"), (String) error.get("code"));
             }
         } catch (IOException e) {
             List<String> log = server.logSince(Instant.MIN);

@@ -51,9 +51,14 @@ final class EmbeddedBlumfeldBroker {
         BlumfeldBuilder builder = brokers == 1 ? Blumfeld.broker() : Blumfeld.cluster(brokers);
         builder.flags("--port", String.valueOf(firstPort(properties.get("listeners"))));
         if (brokers > 1) properties.remove("listeners");
-        builder.flags("--property", "num.partitions=" + options.partitions());
+        if (!OtherKafka.IS_SELECTED) builder.flags("--property", "num.partitions=" + options.partitions());
+        else if (options.partitions() != 1)
+            OtherKafka.sayOnce(
+                    "on the Kafka of BLUMFELD_KAFKA, partitions = " + options.partitions()
+                            + " applies only to the topics of @EmbeddedBlumfeld; topics that clients create get its num.partitions");
         properties.forEach((name, value) -> builder.flags("--property", name + "=" + value));
-        for (String topic : options.topics()) addTopic(builder, topic, properties.containsKey("num.partitions"));
+        boolean hasOtherDefault = OtherKafka.IS_SELECTED || properties.containsKey("num.partitions");
+        for (String topic : options.topics()) addTopic(builder, topic, hasOtherDefault);
         for (String setting : options.settings()) builder.flags("--override", placeholders.apply(setting));
         for (String schema : options.schemas()) builder.flags("--schema", placeholders.apply(schema));
         kafka = builder.start();

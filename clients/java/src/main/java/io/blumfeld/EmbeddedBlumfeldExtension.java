@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.StandardEnvironment;
@@ -27,6 +28,7 @@ final class EmbeddedBlumfeldExtension
         implements ExecutionCondition,
                 ParameterResolver,
                 BeforeEachCallback,
+                TestExecutionExceptionHandler,
                 AfterTestExecutionCallback,
                 AfterEachCallback {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedBlumfeldExtension.class);
@@ -74,7 +76,12 @@ final class EmbeddedBlumfeldExtension
         if (options != null && (outer == null || !outer.broker.options.equals(options))) {
             Running running = new Running(new EmbeddedBlumfeldBroker(options, placeholders()));
             context.getStore(NAMESPACE).put(Running.class, running);
-            running.publish();
+            try {
+                running.publish();
+            } catch (RuntimeException e) {
+                if (Skipping.causeOf(e) == null) throw e;
+                return ConditionEvaluationResult.disabled(e.getMessage());
+            }
         }
         return ConditionEvaluationResult.enabled("@EmbeddedBlumfeld disables no test");
     }
@@ -133,6 +140,11 @@ final class EmbeddedBlumfeldExtension
         running.broker.beforeEach();
     }
 
+    @Override
+    public void handleTestExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
+        throw Skipping.unwrapped(thrown);
+    }
+
     /** Runs before the {@code @AfterEach} methods, which may stop the consumers that the report explains. */
     @Override
     public void afterTestExecution(ExtensionContext context) {
@@ -148,6 +160,7 @@ final class EmbeddedBlumfeldExtension
     private static void reportFailure(ExtensionContext context) {
         if (!FailureReport.isWanted(context.getExecutionException().orElse(null))) return;
         Instant start = context.getStore(NAMESPACE).remove(Instant.class, Instant.class);
-        if (start != null) FailureReport.print(running(context).broker.kafka, context.getDisplayName(), start);
+        if (start != null)
+            FailureReport.print(running(context).broker.kafka.forReport(), context.getDisplayName(), start);
     }
 }

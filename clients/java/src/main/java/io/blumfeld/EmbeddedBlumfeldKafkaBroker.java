@@ -145,7 +145,7 @@ final class EmbeddedBlumfeldKafkaBroker implements EmbeddedKafkaBroker {
             throw new InterruptException(e);
         }
         // Each broker of a cluster learns of the topic at its own time.
-        if (broker.brokers > 1) broker.kafka.waitFor(() -> broker.kafka.partitions(topic));
+        if (broker.brokers > 1 || OtherKafka.IS_SELECTED) broker.kafka.waitFor(() -> broker.kafka.partitions(topic));
         return null;
     }
 

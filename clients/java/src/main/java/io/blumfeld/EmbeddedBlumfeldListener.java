@@ -1,12 +1,41 @@
 package io.blumfeld;
 
 import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.core.Ordered;
+import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
 
 /** Resets or clears the broker of an {@link EmbeddedBlumfeld} before each test if the user wants it, and reports on failed tests. */
 final class EmbeddedBlumfeldListener implements TestExecutionListener {
     private static final String START = "blumfeld.start";
+
+    /** Loads the context before Spring's own listeners do, which would fail a test that has to be skipped on another Kafka. */
+    static final class First implements TestExecutionListener, Ordered {
+        /** Spring does not try again to load a context that has failed. */
+        private static final Map<EmbeddedBlumfeld, RuntimeException> SKIPPED = new ConcurrentHashMap<>();
+
+        @Override
+        public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void prepareTestInstance(TestContext test) {
+            EmbeddedBlumfeld options =
+                    OtherKafka.IS_SELECTED ? EmbeddedBlumfeldCustomizer.optionsOf(test.getTestClass()) : null;
+            if (options == null) return;
+            try {
+                brokerOf(test).kafka.bootstrapServers();
+            } catch (RuntimeException e) {
+                RuntimeException skip = Skipping.causeOf(e);
+                if (skip != null) SKIPPED.put(options, skip);
+                throw SKIPPED.getOrDefault(options, e);
+            }
+        }
+    }
 
     private static boolean hasBroker(TestContext test) {
         return EmbeddedBlumfeldCustomizer.optionsOf(test.getTestClass()) != null;
@@ -28,7 +57,10 @@ final class EmbeddedBlumfeldListener implements TestExecutionListener {
 
     @Override
     public void afterTestClass(TestContext test) {
-        if (hasBroker(test) && test.hasApplicationContext()) brokerOf(test).restoreSystemProperties();
+        if (!hasBroker(test) || !test.hasApplicationContext()) return;
+        brokerOf(test).restoreSystemProperties();
+        // A cached context would keep the turn, and its listeners would read the records of the next class.
+        if (OtherKafka.IS_SELECTED) test.markApplicationContextDirty(HierarchyMode.EXHAUSTIVE);
     }
 
     private static EmbeddedBlumfeldBroker brokerOf(TestContext test) {
@@ -51,6 +83,7 @@ final class EmbeddedBlumfeldListener implements TestExecutionListener {
         if (!FailureReport.isWanted(test.getTestException())) return;
         Instant start = (Instant) test.removeAttribute(START);
         if (start == null) return;
-        FailureReport.print(brokerOf(test).kafka, test.getTestMethod().getName(), start);
+        FailureReport.print(
+                brokerOf(test).kafka.forReport(), test.getTestMethod().getName(), start);
     }
 }

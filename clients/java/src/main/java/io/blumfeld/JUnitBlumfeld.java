@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestWatcher;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.platform.commons.support.AnnotationSupport;
@@ -35,6 +36,7 @@ final class JUnitBlumfeld extends Blumfeld
                 AfterTestExecutionCallback,
                 AfterEachCallback,
                 AfterAllCallback,
+                TestExecutionExceptionHandler,
                 TestWatcher {
     private static final Namespace NAMESPACE = Namespace.create(JUnitBlumfeld.class);
     /** These extensions start an application, whose consumers continue to run between tests. */
@@ -42,7 +44,7 @@ final class JUnitBlumfeld extends Blumfeld
             Set.of("SpringExtension", "QuarkusTestExtension", "MicronautJunit5Extension");
 
     /** Null while no test uses the broker. */
-    private @Nullable BrokerProcess process;
+    private @Nullable Server process;
     /** Whether a test may have changed the data since the last reset. */
     private boolean isUsed;
     /** The running test classes, by their unique ids. */
@@ -133,6 +135,17 @@ final class JUnitBlumfeld extends Blumfeld
         if (classes.size() > next.depth) isShared = true;
         if (enclosing != null) returnToData(enclosing);
         classes.put(context.getUniqueId(), next);
+        try {
+            awaitTurn();
+        } catch (RuntimeException e) {
+            // Each test gets this exception again. Maven does not count the tests of an aborted class as skipped.
+            if (Skipping.causeOf(e) == null) throw e;
+        }
+    }
+
+    /** Tests must not run while another fixture has the Kafka of BLUMFELD_KAFKA, or if it cannot have the options. */
+    private void awaitTurn() {
+        if (OtherKafka.IS_SELECTED) server().addresses();
     }
 
     /** Returns the innermost running class around a test or a class. */
@@ -144,6 +157,7 @@ final class JUnitBlumfeld extends Blumfeld
     @Override
     public synchronized void beforeEach(ExtensionContext context) {
         acquire();
+        awaitTurn();
         context.getStore(NAMESPACE).put(this, Instant.now());
         Class<?> testClass = context.getRequiredTestClass();
         boolean isReset = options.resetBeforeEach == null ? !hasApplication(testClass) : options.resetBeforeEach;
@@ -192,6 +206,11 @@ final class JUnitBlumfeld extends Blumfeld
         return Boolean.parseBoolean(isEnabled) && context.getExecutionMode() == ExecutionMode.CONCURRENT;
     }
 
+    @Override
+    public void handleTestExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
+        throw Skipping.unwrapped(thrown);
+    }
+
     /** Runs before the {@code @AfterEach} methods, which may stop the consumers that the report explains. */
     @Override
     public void afterTestExecution(ExtensionContext context) {
@@ -201,7 +220,7 @@ final class JUnitBlumfeld extends Blumfeld
     private void reportFailure(ExtensionContext context) {
         if (!FailureReport.isWanted(context.getExecutionException().orElse(null))) return;
         Instant start = context.getStore(NAMESPACE).remove(this, Instant.class);
-        if (start != null) FailureReport.print(this, context.getDisplayName(), start);
+        if (start != null) FailureReport.print(forReport(), context.getDisplayName(), start);
     }
 
     /** Also reports failures of {@code @BeforeEach} methods, after which the test does not run. */
@@ -235,11 +254,19 @@ final class JUnitBlumfeld extends Blumfeld
         try {
             if (mayServeOthers(testClass)) prepareForOthers(testClass, finished);
             else close();
-        } catch (BlumfeldException e) {
-            // The tests have stopped a broker. The next class gets a new one.
+        } catch (RuntimeException e) {
+            if (!(e instanceof BlumfeldException) && Skipping.causeOf(e) == null) throw e;
+            // The tests have stopped a broker, or another Kafka cannot be emptied in this way. The next class gets a
+            // new one.
             close();
         }
-        return process != null;
+        Server idle = process;
+        if (idle != null && OtherKafka.IS_SELECTED) OtherKafka.whenWanted(() -> closeIfStillIdle(idle));
+        return idle != null;
+    }
+
+    private synchronized void closeIfStillIdle(Server idle) {
+        if (process == idle) closeIfIdle();
     }
 
     /** Other classes may inherit the same field, also from this class, whose application then stays in a cache with the address. */

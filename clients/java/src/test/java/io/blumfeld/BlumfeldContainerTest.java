@@ -49,6 +49,7 @@ class BlumfeldContainerTest {
     }
 
     @Test
+    @OnlyWithBlumfeld
     void startsAndStopsWithTheContainerAnnotation() {
         EngineTestKit.engine("junit-jupiter")
                 .selectors(selectClass(WithContainers.class))

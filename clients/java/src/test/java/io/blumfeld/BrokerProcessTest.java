@@ -26,6 +26,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each test starts a Java process, which starts the broker. */
+@OnlyWithBlumfeld
 class BrokerProcessTest {
     /** Prints the address of a broker, and waits until it is killed or its standard input ends. */
     public static final class Program {

@@ -86,6 +86,7 @@ class EmbeddedKafkaBrokerTest {
     }
 
     @Test
+    @OnlyWithBlumfeld
     void providesTheBeanAlsoInACachedContext() {
         assertEquals(List.of(), failures(12, InContext.class, InCachedContext.class));
     }
@@ -187,7 +188,7 @@ class EmbeddedKafkaBrokerTest {
 
     @Test
     void runsWithoutAContext() {
-        assertEquals(List.of(), failures(4, WithoutContext.class));
+        assertEquals(List.of(), failures(OtherKafka.IS_SELECTED ? 3 : 4, WithoutContext.class));
     }
 
     @EmbeddedBlumfeld(topics = "orders")
@@ -233,6 +234,7 @@ class EmbeddedKafkaBrokerTest {
     }
 
     @Test
+    @OnlyWithBlumfeld
     void listensOnThePortOfListeners() throws IOException {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             System.setProperty("app.port", String.valueOf(free.getLocalPort()));

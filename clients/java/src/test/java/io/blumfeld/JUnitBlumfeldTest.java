@@ -47,7 +47,7 @@ import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** Runs the test classes below as those of a user. Surefire does not run them itself, because they are nested and static. */
 class JUnitBlumfeldTest {
-    /** The addresses of the brokers that tests have used. */
+    /** The control interfaces of the brokers that tests have used. They also differ with BLUMFELD_KAFKA. */
     private static final Set<String> ADDRESSES = ConcurrentHashMap.newKeySet();
 
     private static EventStatistics expected(EventStatistics statistics, int succeeded, int failed) {
@@ -69,7 +69,7 @@ class JUnitBlumfeldTest {
 
     /** Writes an order, after which there are {@code number} orders. */
     private static void writesOrder(Blumfeld kafka, int number) {
-        ADDRESSES.add(kafka.bootstrapServers());
+        ADDRESSES.add(kafka.controlUrl());
         kafka.produce("orders", null, "one");
         assertEquals(number, orders(kafka).size());
     }
@@ -172,8 +172,8 @@ class JUnitBlumfeldTest {
 
         @RepeatedTest(2)
         void writesTheOnlyOrder() {
-            assertNotEquals(address, kafka.bootstrapServers());
-            address = kafka.bootstrapServers();
+            assertNotEquals(address, kafka.controlUrl());
+            address = kafka.controlUrl();
             writesOrder(kafka, 1);
         }
     }
@@ -291,7 +291,7 @@ class JUnitBlumfeldTest {
 
         @Test
         void findsTheBrokerAndTheTopicOfTheContext() {
-            ADDRESSES.add(servers);
+            ADDRESSES.add(kafka.controlUrl());
             assertEquals(kafka.bootstrapServers(), servers);
             assertEquals(List.of(), kafka.messages("of-the-context"));
         }
@@ -376,7 +376,7 @@ class JUnitBlumfeldTest {
 
         @RepeatedTest(2)
         void keepsItsData(RepetitionInfo repetition) throws Exception {
-            ADDRESSES.add(kafka.bootstrapServers());
+            ADDRESSES.add(kafka.controlUrl());
             String topic = getClass().getSimpleName();
             Parallel.TOGETHER.await(20, TimeUnit.SECONDS);
             if (repetition.getCurrentRepetition() == 1) kafka.createTopic(topic, 1);
@@ -433,6 +433,7 @@ class JUnitBlumfeldTest {
     }
 
     @Test
+    @OnlyWithBlumfeld
     void onlyFailedTestsPrintTheLogOfTheBroker() {
         assertEquals("", printedBy(Warned.class, "passes", 1, 0));
         String printed = printedBy(Warned.class, "fails", 0, 1);
@@ -466,6 +467,7 @@ class JUnitBlumfeldTest {
     }
 
     @Test
+    @OnlyWithBlumfeld
     void failedTestsNameTheClientsThatOutlivedAReset() {
         String printed = printedBy(Outliving.class, "fails", 0, 1);
         assertTrue(printed.matches("(?s).*Blumfeld, [^\\n]*\\nClients that outlived the reset: .*"), printed);
@@ -507,6 +509,7 @@ class JUnitBlumfeldTest {
 
     @ParameterizedTest
     @ValueSource(classes = {Failing.class, FailingBefore.class, FailingWithSpring.class, FailingBeforeWithSpring.class})
+    @OnlyWithBlumfeld
     void failedTestsPrintTheErrorsOfClientsOnce(Class<?> testClass) {
         String printed = printedBy(testClass, "fails", 0, 1);
         assertTrue(printed.contains("The last errors that clients received:"), printed);
