@@ -123,7 +123,8 @@ async function settle(lab: Lab): Promise<void> {
       const { epoch, offset = 0 } = ends.get(partition) ?? {};
       if (epoch !== partition.leaderEpoch) continue;
       if (partition.highWatermark < offset) problem = `the high watermark of ${partition.name} is below ${offset}`;
-      if (partition.name !== committed?.name) continue;
+      // A shorter log belongs to a new topic of the same name.
+      if (partition.name !== committed?.name || offset <= committed.offset) continue;
       // A truncation may have left an earlier transaction open.
       const isEarlier = (first: number): boolean => first >= 0 && first < committed.offset;
       const hasEarlier = [...partition.log.producerState.entries()].some((one) => isEarlier(one.currentTxnFirstOffset));
