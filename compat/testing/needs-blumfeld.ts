@@ -9,7 +9,11 @@ const OF_BLUMFELD = {
     'reset lets a connected group member',
     'reset aborts an open transaction',
   ],
-  'Apache Kafka stores each commit after a clear': ['clear keeps a group at the end after a late commit'],
+  'Apache Kafka does not guide the clients that a clear has left behind': [
+    'clear keeps a group at the end after a late commit',
+    'clear tells a consumer that was behind',
+    'clear moves a share group with a member',
+  ],
   'they measure Blumfeld': ['reset takes less time', 'reset succeeds while a producer is sending'],
 };
 

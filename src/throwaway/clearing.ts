@@ -22,7 +22,8 @@ interface End extends TopicPartition {
 /** Consumers commit every five seconds by default. */
 const COMMIT_MS = 7000;
 
-export async function clearIn(kafka: Kafka): Promise<void> {
+/** Returns the sum of the new start offsets of each topic. */
+export async function clearIn(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
   const groupIds = (await listedGroups(kafka)).map(({ groupId }) => groupId);
   const cleared = new Set((await endsIn(kafka)).map(placeOf));
   await Promise.all(groupIds.map((groupId) => caughtUp(groupId, cleared, kafka)));
@@ -32,6 +33,7 @@ export async function clearIn(kafka: Kafka): Promise<void> {
   await Promise.all(filled.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)));
   const offsets = new Map(ends.map((end) => [placeOf(end), end.offset]));
   await Promise.all(groupIds.map((groupId) => moveEmptyGroup(groupId, offsets, kafka)));
+  return new Map(byTopic(ends).map(([topic, partitions]) => [topic, partitions.reduce((sum, { offset }) => sum + offset, 0)]));
 }
 
 async function endsIn(kafka: Kafka): Promise<readonly End[]> {

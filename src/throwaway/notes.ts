@@ -3,7 +3,7 @@
  * it as a topic or group, and each broker applies the changes of all notes in the same order.
  */
 import { changeQuota, quotasLike } from '../admin/quotas.ts';
-import type { Kafka } from '../client/kafka.ts';
+import type { Answer, Ask, Kafka } from '../client/kafka.ts';
 
 /** Whole numbers above 0. */
 export interface Note {
@@ -40,6 +40,17 @@ const sendingTo = (kafka: Kafka, nodeId: number): Kafka => ({
   brokerIds: () => kafka.brokerIds(),
   takes: (name, version) => kafka.takes(name, version),
 });
+
+/** Leaves the notes out of the lists of quotas, so that no explanation suspects them. */
+export const withoutNotes =
+  (ask: Ask): Ask =>
+  async (name, request) => {
+    const answer = await ask(name, request);
+    if (name !== 'describeClientQuotas') return answer;
+    const { entries } = answer as Answer<'describeClientQuotas'>;
+    const others = entries?.filter(({ entity }) => !entity.some(({ entityName }) => entityName?.startsWith(NOTE_PREFIX)));
+    return { ...answer, entries: others ?? null };
+  };
 
 /** Changes only the given numbers. */
 export function writeNote(name: string, { value, heartbeat }: Note, kafka: Kafka): Promise<void> {

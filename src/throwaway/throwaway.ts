@@ -16,7 +16,7 @@ import { type Administered, administeredIn, restoreAdministered } from './admini
 import { clearIn } from './clearing.ts';
 import { empty, transactionsEnded } from './emptying.ts';
 import { type Accepted, markOf } from './guard.ts';
-import { writeNote } from './notes.ts';
+import { withoutNotes, writeNote } from './notes.ts';
 import { type Seed, seedIn, seedNeedsBlumfeld, writeSeed } from './seed.ts';
 import { applySettings, removeSettings } from './settings.ts';
 import { Turn, type Waiter } from './turn.ts';
@@ -45,6 +45,7 @@ export class Throwaway {
   disturbance = '';
   /** The time of the latest reset or clear. Kafka keeps the history of deleted groups. */
   #sinceMs = 0;
+  #cleared: ReadonlyMap<string, number> = new Map();
 
   private constructor(kafka: Kafka, turn: Turn, wanted: Wanted, waiter: Waiter, administered: Administered) {
     this.#say = waiter.say;
@@ -75,7 +76,8 @@ export class Throwaway {
 
   /** Sends no request that would create a topic. */
   get reader(): Kafka {
-    return carefully(this.kafka, new BoundedRate(Number.MAX_SAFE_INTEGER, this.kafka.clock)).careful;
+    const { careful } = carefully(this.kafka, new BoundedRate(Number.MAX_SAFE_INTEGER, this.kafka.clock));
+    return { ...careful, any: withoutNotes(careful.any) };
   }
 
   /** Waits until all brokers show what clients have been told is done. Throws if the cluster must not be changed any more. */
@@ -95,14 +97,14 @@ export class Throwaway {
 
   clear(): Promise<void> {
     return this.#change(async () => {
-      await clearIn(this.kafka);
+      this.#cleared = await clearIn(this.kafka);
       this.#sinceMs = this.kafka.clock.now();
     });
   }
 
   async explain(question: Question): Promise<Explanation> {
     await this.settle();
-    return explainWithKafka(question, this.reader, this.#sinceMs);
+    return explainWithKafka(question, this.reader, { sinceMs: this.#sinceMs, cleared: (topic) => this.#cleared.get(topic) ?? 0 });
   }
 
   get saved(): readonly { readonly name: string; readonly createdMs: number }[] {
@@ -148,6 +150,7 @@ export class Throwaway {
     await restoreAdministered(state.administered, kafka);
     const disturbed = await empty(state.topics, kafka);
     this.#sinceMs = kafka.clock.now();
+    this.#cleared = new Map();
     const before = this.disturbance;
     this.disturbance =
       disturbed.length === 0

@@ -114,6 +114,7 @@ describe('a fixture on another Kafka', () => {
     try {
       await send('orders', 'one');
       await broker.clear();
+      expect((await broker.explain({ topic: 'orders' })).text).to.match(/^orders is empty/);
       expect((await offsetsOf({ groupId: 'shipping' }, admin))[0]?.committedOffset).to.equal(1);
       await send('orders', 'two');
       expect((await broker.waitFor({ group: 'billing', lag: 0 })).members).to.have.length(1);

@@ -118,7 +118,7 @@ def test_a_failed_async_test_prints_why(pytester: pytest.Pytester) -> None:
             ">*await blumfeld.aio.wait_for(group=*",
             "E * waited 1500 ms for group billing *",
             "*- Blumfeld -*",
-            "Group billing: The consumer began at the end of orders-0*auto.offset.reset=earliest*",
+            "Group billing: The *began at the end*auto.offset.reset=earliest*",
         ]
     )
 

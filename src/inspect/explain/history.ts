@@ -137,4 +137,4 @@ export async function changesOf(
 const RECENT_MS = 600_000;
 
 /** Events before this time no longer explain a problem. */
-export const recentFromMs = ({ kafka, sinceMs }: Inquiry): number => Math.max(kafka.clock.now() - RECENT_MS, sinceMs);
+export const recentFromMs = ({ kafka, removed }: Inquiry): number => Math.max(kafka.clock.now() - RECENT_MS, removed.sinceMs);

@@ -61,19 +61,23 @@ export interface Findings {
   readonly explainsDropouts?: boolean;
 }
 
+/** What resets and clears have removed. */
+export type Removed = Pick<Insight, 'sinceMs' | 'cleared'>;
+
+const NOTHING_REMOVED: Removed = { sinceMs: 0, cleared: () => 0 };
+
 export class Inquiry {
   readonly kafka: Kafka;
   /** Undefined if only Kafka's protocol is available. */
   readonly insight: Insight | undefined;
-  /** Earlier events belong to other tests. */
-  readonly sinceMs: number;
+  readonly removed: Removed;
   readonly checked = new Set<string>();
   readonly unseen = new Set<string>();
 
-  constructor(kafka: Kafka, insight?: Insight, sinceMs = insight?.sinceMs ?? 0) {
+  constructor(kafka: Kafka, insight?: Insight, removed: Removed = insight ?? NOTHING_REMOVED) {
     this.kafka = kafka;
     this.insight = insight;
-    this.sinceMs = sinceMs;
+    this.removed = removed;
   }
 
   /** Returns undefined if the cluster is too old for the check, or does not allow it to this user. */

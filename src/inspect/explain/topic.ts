@@ -133,11 +133,11 @@ function emptyTopic(
   partitions: readonly ReadablePartition[],
   topics: readonly Topic[],
   configs: Configs,
-  { insight }: Inquiry,
+  { insight, removed }: Inquiry,
 ): Findings {
   if (partitions.length === 0 || partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return { causes: [] };
   const written = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
-  if (written > (insight?.cleared(name) ?? 0)) {
+  if (written > removed.cleared(name)) {
     const deleted: Cause = {
       basis: 'seen',
       cause: `All records of ${name} are deleted`,

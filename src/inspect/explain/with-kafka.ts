@@ -5,15 +5,14 @@ import { hostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
-import { Inquiry } from './inquiry.ts';
+import { Inquiry, type Removed } from './inquiry.ts';
 import { answerTo, checkQuestion, type Question } from './question.ts';
 
-/** Ignores the events of groups before `sinceMs`. */
-export async function explainWithKafka(question: Question, kafka: Kafka, sinceMs = 0): Promise<Explanation> {
+export async function explainWithKafka(question: Question, kafka: Kafka, removed?: Removed): Promise<Explanation> {
   checkQuestion(question);
   const unreachable = await unreachableBrokers(kafka);
   if (unreachable.length > 0) return explained(unreachable);
-  const inquiry = new Inquiry(kafka, undefined, sinceMs);
+  const inquiry = new Inquiry(kafka, undefined, removed);
   inquiry.checked.add('the advertised addresses of this listener, from this machine');
   try {
     return await answerTo(question, inquiry);
