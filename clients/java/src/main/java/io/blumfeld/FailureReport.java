@@ -96,7 +96,8 @@ final class FailureReport {
         for (String[] one : questions) {
             List<Cause> causes = explain(one[0], one[1]);
             // Guesses about a topic fit many topics that work.
-            if (causes.isEmpty() || (one[0].equals("topic") && causes.get(0).basis().equals("guess"))) continue;
+            if (causes.isEmpty()
+                    || (one[0].equals("topic") && causes.get(0).basis().equals("guess"))) continue;
             if (ofReset.contains(causes.get(0).cause())) return null;
             return lineOf((one[0].equals("group") ? "Group " : "Topic ") + one[1], causes.get(0));
         }
