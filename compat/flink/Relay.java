@@ -149,7 +149,9 @@ public final class Relay {
         good &= check("every record comes out once when the job fails and begins again at its checkpoint", () -> {
             untilFailure.set(RECORDS_A_STEP / 2);
             send();
-            if (untilFailure.get() >= 0) throw new IllegalStateException("the job has not failed");
+            // The job may not have read the records yet.
+            String why = fault();
+            if (untilFailure.get() >= 0) throw new IllegalStateException("the job has not failed: " + why);
         });
         good &= check("every record comes out once when the broker is killed at work", () -> {
             Thread killing = new Thread(this::killBroker);
