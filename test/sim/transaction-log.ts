@@ -29,7 +29,7 @@ export class Spans {
   private readonly open = new Map<number, Span>();
 
   /** Adds a batch. If the batch is a marker that ends an open transaction, returns that transaction. */
-  take(batch: RecordBatch, name: string): Span | undefined {
+  take(batch: RecordBatch, name: string, isCommitted = true): Span | undefined {
     if (!batch.isTransactional) return undefined;
     const { producerId, producerEpoch, baseOffset } = batch;
     const span = this.open.get(producerId);
@@ -41,8 +41,9 @@ export class Spans {
       this.open.delete(producerId);
       return span;
     }
+    // A former leader lacks the marker that its successor has got, and may still append.
     demand(
-      span === undefined || span.producerEpoch === producerEpoch,
+      !isCommitted || span === undefined || span.producerEpoch === producerEpoch,
       () => `${where}: epoch ${producerEpoch} writes into the transaction of epoch ${span?.producerEpoch}`,
     );
     const current = span ?? { producerId, producerEpoch, firstOffset: baseOffset, records: [] };
@@ -62,7 +63,8 @@ export function committedIn(spans: readonly Span[]): readonly string[] {
 /** Reads the log files up to the offset `below` (exclusive), and returns the transactions in them. */
 export function spansOf(log: Log, below: number): readonly Span[] {
   const spans = new Spans();
-  for (const batch of batchesIn(log)) if (batch.baseOffset < below) spans.take(batch, log.directory);
+  for (const batch of batchesIn(log))
+    if (batch.baseOffset < below) spans.take(batch, log.directory, batch.baseOffset < log.highWatermark);
   return spans.all;
 }
 

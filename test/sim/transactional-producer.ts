@@ -134,7 +134,12 @@ export class TransactionalProducer {
         return 'whole';
       }
       if (outcome === 'refused') {
-        demand(transactions.mayBeFenced(attempt), () => `${name}: transaction ${attempt.number} is refused for no reason`);
+        // As in Apache Kafka, a fenced broker may still act as the coordinator, with an outdated producer epoch.
+        const isOutdated = world.brokers.some(({ id, state }) => state === 'up' && world.image?.brokers.get(id)?.fenced);
+        demand(
+          isOutdated || transactions.mayBeFenced(attempt),
+          () => `${name}: transaction ${attempt.number} is refused for no reason`,
+        );
         return 'refused';
       }
       if (outcome === 'unknown') {
