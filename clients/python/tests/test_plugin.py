@@ -38,6 +38,8 @@ def test_each_test_gets_an_empty_broker(pytester: pytest.Pytester) -> None:
             def test_topics(self, address, blumfeld):
                 assert blumfeld.bootstrap_servers == address
                 assert partitions(blumfeld) == {"orders": 1, "payments": 2, "others": 4, "more": 2}
+                blumfeld.reset()
+                assert partitions(blumfeld) == {"orders": 1, "payments": 2, "others": 4, "more": 2}
 
             @pytest.mark.blumfeld(settings={"num.partitions": 5}, topics="more")
             def test_settings(self, address, blumfeld):

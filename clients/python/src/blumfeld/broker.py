@@ -51,6 +51,9 @@ class Blumfeld:
     the end of the `with` block, or with this process, even if this process is killed.
     """
 
+    #: pytest's fixture creates the topics of a test's markers with it.
+    _after_reset: Callable[[], None] | None = None
+
     def __init__(
         self,
         *,
@@ -380,6 +383,8 @@ class Blumfeld:
     def reset(self) -> None:
         """Deletes everything between two tests, except for `topics`, which are empty then. Clients stay connected."""
         self._control.call("POST", "reset")
+        if self._after_reset is not None:
+            self._after_reset()
 
     def clear(self) -> None:
         """

@@ -69,6 +69,7 @@ class Brokers:
                 given["settings"] = {**options.get("settings", {}), **given["settings"]}
             options |= given
         kafka = self._with(kind, options).start()
+        kafka._after_reset = None
         if kafka in self._used:
             if isinstance(kafka, Cluster):
                 # A broker cannot start without an active controller.
@@ -85,6 +86,12 @@ class Brokers:
                 self._created.pop(kafka, None)
         self._used.add(kafka)
         self._create(kafka, self._topics | topics if self._clears else topics)
+
+        def create_again() -> None:
+            self._created.pop(kafka, None)
+            self._create(kafka, topics)
+
+        kafka._after_reset = create_again
         return kafka
 
     def _create(self, kafka: Blumfeld, topics: Mapping[str, Topic]) -> None:
