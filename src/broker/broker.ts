@@ -264,6 +264,7 @@ export class Broker {
 
   /** The laboratory, once the broker shows all that its clients have been told is done. */
   async #settled(topic?: string): Promise<Laboratory> {
+    if (this.#stopped !== undefined) throw new Error('the broker has been stopped; start another one');
     const laboratory = await this.laboratory;
     const warning = await laboratory.settle(topic);
     if (warning !== undefined) process.emitWarning(warning, 'BlumfeldWarning');

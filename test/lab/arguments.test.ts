@@ -38,6 +38,12 @@ describe('the arguments of test functions', function () {
     expect(await failureOf(broker.time, 'advance')).to.match(/^a duration is/);
   });
 
+  it('get no empty result from a stopped broker', async () => {
+    const broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+    await broker.stop();
+    expect(await failureOf(broker, 'messages', 'orders')).to.equal('the broker has been stopped; start another one');
+  });
+
   it('are checked by a cluster', async () => {
     await using cluster = await Cluster.start({ brokers: 1 });
     await expectNeeds(cluster, [...OF_BOTH, 'partition', 'moveLeader', 'moveCoordinator']);
