@@ -131,7 +131,8 @@ export class Throwaway {
     try {
       await this.#change(async () => {
         await restoreAdministered(this.#start.administered, this.kafka);
-        await empty([], this.kafka);
+        const left = await empty([], this.kafka);
+        if (left.length > 0) this.#say(`the test has not closed ${left.join(' and ')}, which may create topics and groups again`);
         await removeSettings(this.kafka);
         await this.#turn.confirm();
       });
