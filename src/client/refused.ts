@@ -106,5 +106,5 @@ export async function askEachBroker<T>(nodeIds: Iterable<number>, ask: (nodeId: 
 
 /** `list` is the name of the list in which users find all existing names, such as `topics`. */
 export function missing(what: string, list: string, errorCode: number): Refusal {
-  return new Refusal('missing', `there is no ${what}; the list of ${list} has all names`, { what, errorCode });
+  return new Refusal('missing', `there is no ${what}; check the name in the list of ${list}`, { what, errorCode });
 }

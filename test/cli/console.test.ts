@@ -97,7 +97,7 @@ describe('blumfeld console', function () {
     expect(await shown.refused('POST', 'subjects/orders-value/versions', { schema: '"string"' })).to.match(/^409 /);
     expect(await shown.refused('GET', 'topics/absent/messages')).to.match(/^404 /);
     expect(await shown.refused('GET', 'group?group=absent')).to.equal(
-      '404 there is no group absent; the list of groups has all names',
+      '404 there is no group absent; check the name in the list of groups',
     );
     expect(await shown.refused('GET', 'faults')).to.match(/^404 /);
     const requests = (await broker.requests()).filter(({ clientId }) => clientId === 'blumfeld');

@@ -163,7 +163,9 @@ describe('groups in the control interface', () => {
       expect((await committed(groupId))[0]).to.equal('-1');
       await commit(groupId, 1);
       await ask('DELETE', at(groupId));
-      expect(await refused('GET', at(groupId))).to.equal(`404 there is no group ${groupId}; the list of groups has all names`);
+      expect(await refused('GET', at(groupId))).to.equal(
+        `404 there is no group ${groupId}; check the name in the list of groups`,
+      );
     });
   }
 });

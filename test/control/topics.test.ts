@@ -98,7 +98,7 @@ describe('topics in the control interface', () => {
     );
     expect(await refused('POST', 'topics', { name: 'a b' })).to.match(/^400 topic a b was not created: Topic name is invalid/);
     expect(await refused('POST', 'topics', { name: 'x', configs: { nonsense: '1' } })).to.match(/^400 .*nonsense/);
-    expect(await refused('GET', 'topics/none')).to.equal('404 there is no topic none; the list of topics has all names');
+    expect(await refused('GET', 'topics/none')).to.equal('404 there is no topic none; check the name in the list of topics');
     expect(await refused('DELETE', 'topics/none')).to.match(/^404 topic none was not deleted/);
   });
 });
