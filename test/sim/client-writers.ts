@@ -57,7 +57,9 @@ export class Writers {
     };
     // `open` fails at once if no broker can be reached.
     const open = (): Promise<RecordWriter> =>
-      RecordWriter.open(process.kafka, TOPIC, options).catch((error) => (isOutage(error) ? open() : Promise.reject(error)));
+      RecordWriter.open(process.kafka, TOPIC, options).catch((error: Error) =>
+        isOutage(error) ? open() : Promise.reject(error),
+      );
     const writer = await new Retries(process.kafka, Infinity).run(open);
     const own: Sent[] = [];
     do {
