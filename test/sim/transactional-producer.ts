@@ -134,12 +134,7 @@ export class TransactionalProducer {
         return 'whole';
       }
       if (outcome === 'refused') {
-        // As in Apache Kafka, a fenced broker may still act as the coordinator, with an outdated producer epoch.
-        const isOutdated = world.brokers.some(({ id, state }) => state === 'up' && world.image?.brokers.get(id)?.fenced);
-        demand(
-          isOutdated || transactions.mayBeFenced(attempt),
-          () => `${name}: transaction ${attempt.number} is refused for no reason`,
-        );
+        demand(this.mayBeRefused(attempt), () => `${name}: transaction ${attempt.number} is refused for no reason`);
         return 'refused';
       }
       if (outcome === 'unknown') {
@@ -151,6 +146,13 @@ export class TransactionalProducer {
     }
     this.mayArriveLate = true;
     return 'broken';
+  }
+
+  /** As in Apache Kafka, a fenced broker may still act as the coordinator, with an outdated producer epoch. */
+  private mayBeRefused(attempt: Attempt): boolean {
+    const { brokers, image } = this.client.world;
+    const isOutdated = brokers.some(({ id, state }) => state === 'up' && image?.brokers.get(id)?.fenced);
+    return isOutdated || this.plan.transactions.mayBeFenced(attempt);
   }
 
   /** Sometimes closes the connection after a request was sent, so that the response is lost. */
@@ -254,7 +256,7 @@ export class TransactionalProducer {
         // In the older protocol, a transaction without partitions cannot be aborted.
         const isEmpty = protocol === 'explicit' && worked === 'broken';
         demand(
-          isEmpty || transactions.mayBeFenced(attempt),
+          isEmpty || this.mayBeRefused(attempt),
           () => `${client.name}: the end of transaction ${attempt.number} is refused`,
         );
         return this.tryWhenFenced(attempt);
