@@ -8,7 +8,6 @@ import { createTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker, BrokerOptions } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { addressesIn } from '../../src/throwaway/variable.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { client, join } from '../support/kafkajs.ts';
 import { adminOf, errorOf, fixtureOn, startServer, withVariable } from '../support/other-kafka.ts';
@@ -106,19 +105,6 @@ describe('the guard of BLUMFELD_KAFKA', () => {
     await broker.stop();
     const { message } = await errorOf(fixtureOn(address));
     expect(message).to.include(`BLUMFELD_KAFKA names no usable Kafka: No Kafka broker answers on ${address}`);
-  });
-
-  it('reads the variable as people type it', () => {
-    const both = [
-      { host: 'localhost', port: 9092 },
-      { host: '::1', port: 9093 },
-    ];
-    for (const text of ['PLAINTEXT://localhost:9092, plaintext://[::1]:9093,', ' "localhost:9092 [::1]:9093"\r'])
-      expect(addressesIn(text)).to.deep.equal(both);
-    for (const text of ['true', 'localhost', '9092', 'localhost:0', 'localhost:99999', ','])
-      expect(() => addressesIn(text)).to.throw('write HOST:PORT');
-    expect(() => addressesIn('SASL_SSL://localhost:9092')).to.throw('neither TLS nor SASL');
-    expect(() => addressesIn('alice:secret@localhost:9092')).to.throw(/^(?!.*secret).*contains a login/);
   });
 
   it('starts Blumfeld if the variable is blank', async () => {

@@ -1,0 +1,18 @@
+/** The addresses in BLUMFELD_KAFKA. */
+import { expect } from 'chai';
+import { addressesIn } from '../../src/throwaway/variable.ts';
+
+describe('A fixture for another Kafka', () => {
+  it('reads the variable as people type it', () => {
+    const both = [
+      { host: 'localhost', port: 9092 },
+      { host: '::1', port: 9093 },
+    ];
+    for (const text of ['PLAINTEXT://localhost:9092, plaintext://[::1]:9093,', ' "localhost:9092 [::1]:9093"\r'])
+      expect(addressesIn(text)).to.deep.equal(both);
+    for (const text of ['true', 'localhost', '9092', 'localhost:0', 'localhost:99999', ','])
+      expect(() => addressesIn(text)).to.throw('write HOST:PORT');
+    expect(() => addressesIn('SASL_SSL://localhost:9092')).to.throw('neither TLS nor SASL');
+    expect(() => addressesIn('alice:secret@localhost:9092')).to.throw(/^(?!.*secret).*contains a login/);
+  });
+});
