@@ -35,8 +35,8 @@ export class Writers {
     demand(sent !== undefined && sent.key === key && sent.timestamp === timestamp, () => `${where} was never written`);
     demand(sent.partition === undefined || this.world.logOf(sent.partition) === log, () => `${where} is in another partition`);
     demand(sent.status !== 'not stored', () => `${where} was reported as not stored`);
-    // As in Apache Kafka, a replica knows no deleted batches, and after a restart only the last batch of a producer.
-    const mayForget = this.world.brokers.some(({ starts }) => starts > 1);
+    // As in Apache Kafka, a leader may not recognize a batch: it is deleted, or the leader has restarted or is outdated.
+    const mayForget = this.world.plan.faults.length > 0 || this.world.brokers.some(({ starts }) => starts > 1);
     const other = sent.places.find((place) => place.log !== log || (isKept(place) && (!mayForget || sent.status === 'stored')));
     demand(other === undefined, () => `${where} is doubled; it is also in ${other?.log.model.name} at ${other?.offset}`);
     sent.places.push({ log, offset });

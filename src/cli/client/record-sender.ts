@@ -115,7 +115,7 @@ export class RecordSender {
     this.#writer.close();
     if (this.#mayBeDoubled > 0)
       warn(
-        `${this.#mayBeDoubled} of the records may be stored twice, because they were sent again without idempotence, or after a broker's restart`,
+        `${this.#mayBeDoubled} of the records may be stored twice, because they were sent again without idempotence, or after a change of leader`,
       );
   }
 

@@ -263,10 +263,10 @@ export class PartitionQueue {
     } else if (isNumbered && code === ErrorCode.UNKNOWN_PRODUCER_ID && !knowsLogStart) {
       this.#retry(batch, refusal);
     } else if (isNumbered && (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID)) {
-      // The broker lacks this batch, or it has a later one too: after a restart, it remembers only the last batch.
-      const doubtful = this.#batches.filter(({ mayBeStored }) => mayBeStored);
-      for (const one of doubtful) {
-        one.mayBeStoredBefore ||= doubtful.length > 1;
+      // The error does not prove that no attempt was stored. A restarted leader remembers only the last batch of a producer,
+      // and a former leader lacks the latest ones.
+      for (const one of this.#batches) {
+        one.mayBeStoredBefore ||= one.mayBeStored;
         one.mayBeStored = false;
       }
       const isExpected = this.#hasGap;
