@@ -210,7 +210,9 @@ describe('A share group in a cluster', function () {
     while (late.hits.length === 0) await member.shareSome();
     // Broker 1 coordinates the group, and asks broker 2 for the end offsets of its partitions.
     expect(await lagOf(cluster)).to.be.greaterThan(0);
-    expect(await cluster.messages(QUEUE)).to.have.length(before);
+    expect(cluster.brokers[1]?.services.partitions.find(QUEUE, 0)?.log.logEndOffset).to.equal(before);
+    // This function waits for the delayed write.
+    expect(await cluster.messages(QUEUE)).to.have.length.above(before);
     member.close();
   });
 
