@@ -5,10 +5,12 @@ import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
 import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
+import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import { Log } from '../../src/log/log.ts';
 import { writePartitionMetadata } from '../../src/log/partition-metadata.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
+import { FakeFiles } from '../sim/fake-files.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { batchOf, idOf } from '../support/small-broker.ts';
@@ -59,6 +61,23 @@ function afterStep(step: Step, run: () => Promise<unknown>): void {
 async function patiently(): Promise<void> {
   for (let turns = 0; turns < PATIENCE_TURNS; turns++) await turn();
 }
+
+describe('a snapshot of a cluster whose controller has been replaced', () => {
+  it('takes no metadata from it before it has caught up with the brokers', async () => {
+    const nodeAt = (offset: number) => {
+      const steps = {
+        metadataOffset: async () => offset,
+        settle: async (wanted: number) => void (offset = Math.max(offset, wanted)),
+        finish: async () => void saved.push(offset),
+      };
+      return new Proxy(steps, { get: (own, name) => Reflect.get(own, name) ?? (async () => undefined) }) as never;
+    };
+    const saved: number[] = [];
+    const nodes = { controller: nodeAt(10), brokers: [nodeAt(12), nodeAt(11)] };
+    await new Snapshots(new FakeFiles(), ['/data'], async () => nodes).snapshot('late');
+    expect(saved).to.deep.equal([12]);
+  });
+});
 
 describe('a restore', () => {
   let broker: Broker;

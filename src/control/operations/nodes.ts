@@ -170,7 +170,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   ),
   step('clear', 'Delete the records below the ends, and move the groups there', Ends, (node, { ends }) => node.clear(ends)),
   step('undo', 'Remove faults and recorded requests, and reset the clock', Nothing, (node) => node.undo()),
-  step('settle', 'Wait until the broker has applied the metadata', Metadata, (node, { metadataOffset }) =>
+  step('settle', 'Wait until the node has applied the metadata', Metadata, (node, { metadataOffset }) =>
     node.settle(metadataOffset),
   ),
   step(

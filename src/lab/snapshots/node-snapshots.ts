@@ -122,7 +122,7 @@ export interface SnapshotNode {
   /** The end of the metadata that this node has applied. */
   metadataOffset(): Promise<number>;
   /**
-   * Resolves when this broker has applied the metadata below this offset. If topics were replaced, their groups then have no
+   * Resolves when this node has applied the metadata below this offset. If topics were replaced, their groups then have no
    * members, whose clients no longer exist.
    */
   settle(metadataOffset: number): Promise<void>;
@@ -401,7 +401,7 @@ export class NodeSnapshots implements SnapshotNode {
   async settle(metadataOffset: number): Promise<void> {
     const running = this.#broker.running();
     await this.#until(
-      'created its topics',
+      'applied the latest metadata',
       () => running.services.controller.appliedOffset >= metadataOffset && hasAllReplicas(running),
     );
     if (this.#isReplaced) await removeMembers(running);
@@ -412,7 +412,7 @@ export class NodeSnapshots implements SnapshotNode {
     const deadline = machineClock.monotonic() + TIMEOUT_MS;
     while (!(await isDone())) {
       if (machineClock.monotonic() > deadline)
-        throw new Refusal('conflict', `broker ${this.id} has not ${what} within ${TIMEOUT_MS} ms`);
+        throw new Refusal('conflict', `node ${this.id} has not ${what} within ${TIMEOUT_MS} ms`);
       await sleep(machineClock, POLL_INTERVAL_MS);
     }
   };

@@ -214,9 +214,11 @@ async function shareFirstLeaderEpoch({ controller, standbys = [] }: Nodes): Prom
   await each(all, (node) => node.raiseFirstLeaderEpoch(epoch));
 }
 
+/** The controller waits, too: if another one has taken over meanwhile, the brokers may be ahead of it. */
 async function settled({ controller, brokers }: Nodes): Promise<void> {
-  const metadataOffset = await controller.metadataOffset();
-  await each(brokers, (broker) => broker.settle(metadataOffset));
+  const all = [...new Set([controller, ...brokers])];
+  const metadataOffset = Math.max(...(await Promise.all(all.map((node) => node.metadataOffset()))));
+  await each(all, (node) => node.settle(metadataOffset));
 }
 
 async function released<T>({ brokers }: Nodes, run: () => Promise<T>): Promise<T> {
