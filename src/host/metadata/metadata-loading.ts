@@ -121,7 +121,8 @@ const namesOthers = ({ isController, joinsQuorum, listedVoters = [], nodeId }: L
 
 /**
  * A power failure can take the end of a segment and leave the next segment. No record after such a gap was acknowledged, and
- * none can be applied or replicated. The snapshot covers gaps before `fromOffset`.
+ * none can be applied or replicated. The snapshot covers gaps before `fromOffset`. A gap with another cause hides acknowledged
+ * records, which a node without others cannot fetch again.
  */
 async function endAtGap(o: LoadingOptions, log: Log, fromOffset: number): Promise<void> {
   const segments = log.segmentList();
@@ -131,6 +132,9 @@ async function endAtGap(o: LoadingOptions, log: Log, fromOffset: number): Promis
     const endOffset = segment.nextOffset();
     if (endOffset >= next.baseOffset) continue;
     const gap = `${log.directory} lacks the offsets from ${endOffset} to ${next.baseOffset - 1}`;
+    const isDamaged = o.directory.cleanShutdown || next !== segments.at(-1);
+    if (isDamaged && !namesOthers(o) && !hasBootstrapServers(o))
+      throw new Error(`${gap}, and no power failure explains that: restore its segments from a copy`);
     o.report?.('warn', `${gap}, as after a power failure: the records after them are removed`);
     await log.truncateTo(endOffset);
     return o.files.syncDirectory(log.directory);

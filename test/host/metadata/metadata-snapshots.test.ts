@@ -51,9 +51,9 @@ class Node {
     return this.log;
   }
 
-  async stop(): Promise<void> {
+  async stop(clean = true): Promise<void> {
     await this.log.stop();
-    await this.directory.stop({ clean: true, brokerEpoch: this.log.brokerEpoch });
+    await this.directory.stop({ clean, brokerEpoch: this.log.brokerEpoch });
   }
 
   async create(...names: string[]): Promise<void> {
@@ -272,7 +272,7 @@ describe('snapshots of the metadata log', () => {
     await node.create('lost');
     await node.clock.advance(2 * HOUR_MS);
     await node.create('after-the-gap');
-    await node.stop();
+    await node.stop(false);
     node.files.writeFile(first, synced);
     const warnings: string[] = [];
     const log = await node.start({ segments, report: (_level, message) => warnings.push(message) });
@@ -280,6 +280,23 @@ describe('snapshots of the metadata log', () => {
     expect(warnings.join()).to.contain('lacks the offsets');
     await node.stop();
   });
+
+  for (const [when, clean, count] of [['after a clean stop', true, 3] as const, ['before two others', false, 4] as const])
+    it(`do not start if a segment is missing ${when}`, async () => {
+      const node = new Node();
+      const options = { segments: { segmentBytes: 1_000_000, segmentMs: HOUR_MS }, snapshotRules: RULES };
+      await node.start(options);
+      for (let index = 1; index < count; index++) {
+        await node.clock.advance(2 * HOUR_MS);
+        await node.create(`topic-${index}`);
+      }
+      await node.stop(clean);
+      const segments = node.names().filter((name) => name.endsWith('.log'));
+      expect(segments).to.have.length(count);
+      node.files.remove(`${DIRECTORY}/${segments[1]}`);
+      expect(await node.start(options).catch((error) => error.message)).to.match(/lacks the offsets .* restore its segments/);
+      expect(node.names()).to.include(segments.at(-1));
+    });
 
   it('leave no files behind after an interruption', async () => {
     const node = new Node();
