@@ -16,6 +16,10 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'records',
     changes: [['broker/storage/known-directories.js', 'unusedIds.length === 0', 'true']],
   },
+  'empty-voter-votes-at-once': {
+    workload: 'quorum',
+    changes: [['machine/quorum/empty-voter.js', 'q.log.endOffset === 0', 'false']],
+  },
   'leader-with-hanging-sync-stays': {
     workload: 'records',
     changes: [['machine/quorum/step.js', 'isOnlyVoter(q) ? Infinity', 'true ? Infinity']],

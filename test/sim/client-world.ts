@@ -191,8 +191,8 @@ export class ClientProcess implements ClientEndpoint {
     this.note('exits');
     this.kafka.close();
     await this.world.scheduler.sleep(1);
-    demand(this.world.timersOf(this.clock) === 0, () => `${this.name}: ${this.clock.pending} timers are left after close`);
-    const { connections } = this.network.inUse;
+    const { timers, connections } = this.network.inUse;
+    demand(timers === 0, () => `${this.name}: ${timers} timers are left after close`);
     demand(connections === 0, () => `${this.name}: ${connections} connections are left after close`);
     this.clock.stop();
   }

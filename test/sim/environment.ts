@@ -118,11 +118,6 @@ export class Environment {
     this.events.set(event, (this.events.get(event) ?? 0) + 1);
   }
 
-  /** The timers that would keep a process running. A slow look-up does that anyway, and its timer ends before it. */
-  timersOf({ pending }: SimulatedClock): number {
-    return this.plan.faults.includes('name fails slowly') ? 0 : pending;
-  }
-
   note(what: string): void {
     this.trace.record(this.scheduler.nowMs, `--- ${what}`);
   }

@@ -45,6 +45,7 @@ const OF_CLUSTERS = {
   'replaced disk': (strike) => die(strike, 'kill') && replaceDisk(strike),
   'all nodes stop': stopAll,
   'all nodes stop, and a disk is replaced': async (strike) => (await stopAll(strike)) && replaceDisk(strike),
+  'a voter lags, all voters stop, and another loses its disk': emptyOneOfMajority,
   'power cut, then a kill': async (strike) => {
     const { world, random, others } = strike;
     if (!die({ ...strike, forMs: random.below(300) }, 'power cut')) return false;
@@ -150,6 +151,21 @@ async function stopAll(strike: Strike): Promise<boolean> {
     const kind = how === 'power cut' && (world.syncsEverything || !world.brokers.includes(node)) ? how : 'kill';
     if (!die(hit, kind) && node.state === 'down') node.startAfter(hit.forMs);
   }
+  return true;
+}
+
+/** Only one voter has the latest metadata afterwards. No other fault may keep it away while the empty voter abstains. */
+async function emptyOneOfMajority(strike: Strike): Promise<boolean> {
+  const { world, random, node } = strike;
+  const [lagging] = world.controllers.filter((one) => one !== node);
+  const isQuiet = (): boolean => world.isWhole && strike.others.every(({ hasFault }) => !hasFault);
+  if (lagging === undefined || world.brokers.includes(node) || !world.tolerance.allows(node, 'lost disk') || !isQuiet())
+    return false;
+  lagging.die('kill');
+  await world.scheduler.sleep(1500, 'fault');
+  for (const one of world.controllers) one.state === 'down' ? one.startAfter(1) : one.die('kill', random.between(1, 3000));
+  node.replaceDisk(false);
+  await world.scheduler.sleep(8000, 'fault');
   return true;
 }
 

@@ -100,8 +100,10 @@ export class ProcessNetwork implements Network {
     return [...this.sides].filter(({ remotePort }) => this.faultPortOf(remotePort) === port);
   }
 
-  get inUse(): { readonly ports: number; readonly connections: number } {
-    return { ports: this.listening.size, connections: [...this.sides].filter(({ isClosed }) => !isClosed).length };
+  /** A look-up keeps a process running anyway, and its timer ends before it. */
+  get inUse(): { readonly timers: number; readonly ports: number; readonly connections: number } {
+    const connections = [...this.sides].filter(({ isClosed }) => !isClosed).length;
+    return { timers: this.lookUps > 0 ? 0 : this.clock.pending, ports: this.listening.size, connections };
   }
 
   /** Closes all connections to a port. Bytes in transit are lost. */

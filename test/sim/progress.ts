@@ -1,6 +1,7 @@
 /**
  * Checks progress, whatever the other nodes do. A change of metadata succeeds within a bound while a broker and a majority of the
- * voters are healthy. So does a write with acks=all, if enough in-sync replicas are healthy. No healthy broker stays fenced.
+ * voters are healthy. So does a write with acks=all, if enough in-sync replicas are healthy. No healthy broker stays fenced,
+ * and a broker that no longer applies metadata gets fenced.
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -53,9 +54,15 @@ export async function watchProgress(world: SimulatedWorld, isOver: () => boolean
     return Math.max(canDecideSince(), nthOldest([...inSyncSince.values()], Math.min(brokers.length, MIN_INSYNC_REPLICAS)));
   };
   const unfencedAt = new Map<SimulatedNode, number>();
+  const applied = new Map<SimulatedNode, { readonly offset: number | undefined; readonly atMs: number }>();
   const checkFencing = (): void => {
     for (const node of brokers) {
-      if (world.image?.brokers.get(node.id)?.fenced !== true) unfencedAt.set(node, scheduler.nowMs);
+      const isFenced = world.image?.brokers.get(node.id)?.fenced === true;
+      const offset = node.broker?.services.image.offset;
+      if (isFenced || applied.get(node)?.offset !== offset) applied.set(node, { offset, atMs: scheduler.nowMs });
+      const behindMs = scheduler.nowMs - Math.max(applied.get(node)?.atMs ?? Infinity, canDecideSince());
+      demand(behindMs < BOUND_MS, () => `broker ${node.id} is not fenced, and has applied no metadata for ${behindMs} ms`);
+      if (!isFenced) unfencedAt.set(node, scheduler.nowMs);
       const fencedMs = scheduler.nowMs - Math.max(unfencedAt.get(node) ?? 0, node.healthySinceMs, canDecideSince());
       demand(fencedMs < BOUND_MS, () => `broker ${node.id} is healthy, and has been fenced for ${fencedMs} ms`);
     }

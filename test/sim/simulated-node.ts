@@ -219,11 +219,7 @@ export class SimulatedNode {
 
   /** Nothing may keep a real process running. */
   private checkReleased(): void {
-    const left = {
-      timers: this.world.timersOf(this.clock),
-      ...this.process.inUse,
-      files: [...this.files.openFiles].map(({ path }) => path),
-    };
+    const left = { ...this.process.inUse, files: [...this.files.openFiles].map(({ path }) => path) };
     const isReleased = left.timers + left.ports + left.connections + left.files.length === 0;
     demand(isReleased, () => `node ${this.id} has stopped, and these are left: ${JSON.stringify(left)}`);
   }

@@ -3,6 +3,7 @@
  * stops in the middle of a transaction, as if it had crashed. A timeout or another producer with the same id can fence it. If a
  * request gets no response, the producer repeats the request or gives up the transaction.
  */
+import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { Client } from './client.ts';
 import type { PartitionModel, SentRecord } from './partition-model.ts';
 import { modelOf, type Target } from './cluster-model.ts';
@@ -36,6 +37,9 @@ const MAX_TRIES = 30;
 const PADDING = 'x'.repeat(400);
 
 export const keyOf = ({ group }: TransactionalId, { topic, index }: Target): string => `${group}: ${topic.name}-${index}`;
+
+const coordinatorEpochsIn = (image: MetadataImage | undefined): string =>
+  [...(image?.topicsByName.get('__transaction_state')?.partitions.values() ?? [])].map((one) => one.leaderEpoch).join();
 
 type Worked = 'whole' | 'broken' | 'refused';
 
@@ -126,7 +130,7 @@ export class TransactionalProducer {
     const { random, world, name } = this.client;
     const { transactions } = this.plan;
     for (let tries = 0; tries < MAX_TRIES; tries++) {
-      const wasNewest = transactions.isNewest(attempt);
+      const [wasNewest, wasOutdated] = [transactions.isNewest(attempt), this.hasOutdatedCoordinator];
       this.mayLoseConnection();
       const outcome = await ask();
       if (outcome === 'done') {
@@ -134,7 +138,7 @@ export class TransactionalProducer {
         return 'whole';
       }
       if (outcome === 'refused') {
-        demand(this.mayBeRefused(attempt), () => `${name}: transaction ${attempt.number} is refused for no reason`);
+        demand(this.mayBeRefused(attempt, wasOutdated), () => `${name}: transaction ${attempt.number} is refused for no reason`);
         return 'refused';
       }
       if (outcome === 'unknown') {
@@ -148,11 +152,14 @@ export class TransactionalProducer {
     return 'broken';
   }
 
-  /** As in Apache Kafka, a fenced broker may still act as the coordinator, with an outdated producer epoch. */
-  private mayBeRefused(attempt: Attempt): boolean {
-    const { brokers, image } = this.client.world;
-    const isOutdated = brokers.some(({ id, state }) => state === 'up' && image?.brokers.get(id)?.fenced);
-    return isOutdated || this.plan.transactions.mayBeFenced(attempt);
+  /** As in Apache Kafka, a broker with old metadata still acts as the coordinator, and has outdated producer epochs. */
+  private get hasOutdatedCoordinator(): boolean {
+    const epochs = this.client.world.brokers.flatMap(({ broker }) => (broker ? coordinatorEpochsIn(broker.services.image) : []));
+    return epochs.some((one) => one !== coordinatorEpochsIn(this.client.world.image));
+  }
+
+  private mayBeRefused(attempt: Attempt, wasOutdated: boolean): boolean {
+    return wasOutdated || this.hasOutdatedCoordinator || this.plan.transactions.mayBeFenced(attempt);
   }
 
   /** Sometimes closes the connection after a request was sent, so that the response is lost. */
@@ -235,7 +242,7 @@ export class TransactionalProducer {
     const { id, protocol, transactions } = plan;
     attempt.isEnding = true;
     for (;;) {
-      const wasNewest = transactions.isNewest(attempt);
+      const [wasNewest, wasOutdated] = [transactions.isNewest(attempt), this.hasOutdatedCoordinator];
       const { newest } = id;
       if (ending === 'Commit') attempt.commits++;
       this.mayLoseConnection();
@@ -256,7 +263,7 @@ export class TransactionalProducer {
         // In the older protocol, a transaction without partitions cannot be aborted.
         const isEmpty = protocol === 'explicit' && worked === 'broken';
         demand(
-          isEmpty || this.mayBeRefused(attempt),
+          isEmpty || this.mayBeRefused(attempt, wasOutdated),
           () => `${client.name}: the end of transaction ${attempt.number} is refused`,
         );
         return this.tryWhenFenced(attempt);
