@@ -363,7 +363,7 @@ function coordinatorsOver(
     threads: world.threads,
     elsewhere,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
-    hasSyncDeadline: olderRelease?.behaviour.hasSyncDeadline,
+    older: olderRelease?.behaviour,
     onRefusedProtocol: refusedProtocols(image, loggers.of(COORDINATORS)),
     onFenced: (transactionalId, topic, index, error) => {
       // A former coordinator writes markers until it learns of its successor, which completes the transaction.

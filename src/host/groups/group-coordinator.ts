@@ -52,6 +52,7 @@ import { javaComputedMapOrder, topicPartitionHash } from '../../wire/java-hash.t
 import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomUuidText } from '../../wire/uuid.ts';
+import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import { giveWay, inSlices, Slices } from '../../world/slices.ts';
 
 export interface GroupCoordinatorOptions {
@@ -60,8 +61,8 @@ export interface GroupCoordinatorOptions {
   readonly settings: Pick<ConfigReader, 'int' | 'long'>;
   /** The current values, including dynamic configs. */
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;
-  /** False if the broker imitates a release without a deadline for SyncGroup. */
-  readonly hasSyncDeadline?: boolean | undefined;
+  /** Set if the broker imitates an older release. */
+  readonly older?: Behaviour | undefined;
   readonly image: MetadataImage;
   /** Needed for the offsets of share groups. */
   readonly partitions?: Pick<Partitions, 'nodeId' | 'find'> | undefined;
@@ -120,7 +121,7 @@ export class GroupCoordinator {
     this.#settings = groupSettingsOf(
       options.settings,
       consumerSettingsOf(options.configs, image, threads !== undefined),
-      options.hasSyncDeadline,
+      options.older,
     );
     this.#topics = topicsOf(image);
     this.#later = new LaterGroups({

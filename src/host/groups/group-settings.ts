@@ -1,6 +1,6 @@
 /** The broker configs of the group coordinator. Source: Kafka's broker configs of the same names. */
 import type { ConfigReader } from '../../config/reader.ts';
-import type { ConsumerGroupConfig } from '../../machine/group/input.ts';
+import type { ConsumerGroupConfig, GroupConfig } from '../../machine/group/input.ts';
 import { codecOf } from '../coordinated-topic.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 
@@ -11,7 +11,7 @@ const MS_PER_MINUTE = 60_000;
 export function groupSettingsOf(
   settings: Pick<ConfigReader, 'int' | 'long'>,
   consumer: ConsumerGroupConfig,
-  hasSyncDeadline = true,
+  older?: GroupConfig['older'],
 ) {
   return {
     machine: {
@@ -20,7 +20,7 @@ export function groupSettingsOf(
       offsetMetadataMaxBytes: settings.int('offset.metadata.max.bytes'),
       offsetsRetentionMs: settings.int('offsets.retention.minutes') * MS_PER_MINUTE,
       offsetsRetentionCheckIntervalMs: settings.long('offsets.retention.check.interval.ms'),
-      hasSyncDeadline,
+      older,
       consumer,
     },
     groupMinSessionTimeoutMs: settings.int('group.min.session.timeout.ms'),

@@ -1,4 +1,5 @@
 /** The inputs and replies of the group machine, and the callbacks that it needs once its records are committed. */
+import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import type { TopicsChange } from '../machine.ts';
 import type { AssignmentOutcome, GroupToAssign } from './assignor/job.ts';
@@ -197,8 +198,8 @@ export type MemberAlarm = Extract<GroupAlarm, { readonly memberId: string }>;
 export interface GroupConfig {
   readonly groupMaxSize: number;
   readonly groupInitialRebalanceDelayMs: number;
-  /** Not a config: false in older releases, whose groups wait for SyncGroup as long as the sessions last. */
-  readonly hasSyncDeadline?: boolean | undefined;
+  /** Not a config: set if the broker imitates an older release. */
+  readonly older?: Behaviour | undefined;
   readonly offsetMetadataMaxBytes: number;
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;

@@ -5,6 +5,7 @@ import { type ClassicGroup, EMPTY_ASSIGNMENT, checkMember, setPhase, storedGroup
 import { ConsumerKind } from './consumer/consumer-kind.ts';
 import { heartbeatToConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup } from './consumer/classic-members.ts';
 import type { GroupAfter } from './input.ts';
+import { checkedInstanceId } from './older-rules.ts';
 import {
   completeJoinWhenAllHaveJoined,
   dropAssignments,
@@ -19,7 +20,7 @@ export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'
   const found = turn.find(request.groupId);
   if (found instanceof ConsumerKind) return syncWithConsumerGroup(turn, requestId, found.group, request);
   const group = found?.classic;
-  const error = group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(group, request);
+  const error = group === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : checkSync(turn, group, request);
   const member = group?.members.get(request.memberId);
   if (group === undefined || member === undefined || error !== ErrorCode.NONE)
     return replySync(turn, requestId, syncResponse(error));
@@ -40,9 +41,9 @@ export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'
   }
 }
 
-function checkSync(group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
+function checkSync(turn: Turn, group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
   if (group.phase.state === 'Empty') return ErrorCode.UNKNOWN_MEMBER_ID;
-  const error = checkMember(group, request.memberId, request.groupInstanceId);
+  const error = checkMember(group, request.memberId, checkedInstanceId(turn, group, request));
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
   if (differ(request.protocolType, group.protocolType) || differ(request.protocolName, group.protocol)) {
@@ -95,7 +96,7 @@ export function heartbeat(turn: Turn, requestId: number, request: Request<'heart
   if (found instanceof ConsumerKind) return heartbeatToConsumerGroup(turn, requestId, found.group, request);
   const group = found?.classic;
   if (group === undefined) return refuse(turn, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
-  const error = checkMember(group, request.memberId, request.groupInstanceId);
+  const error = checkMember(group, request.memberId, checkedInstanceId(turn, group, request));
   if (error !== ErrorCode.NONE) return refuse(turn, requestId, error);
   if (request.generationId !== group.generation) return refuse(turn, requestId, ErrorCode.ILLEGAL_GENERATION);
   const member = group.members.get(request.memberId);
@@ -135,7 +136,7 @@ function leaveOne(turn: Turn, group: ClassicGroup, identity: Request<'leaveGroup
     endDeadline(turn, 'session', group.groupId, memberId);
     return ErrorCode.NONE;
   }
-  const error = checkMember(group, memberId, groupInstanceId);
+  const error = checkMember(group, memberId, checkedInstanceId(turn, group, identity));
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) return error;
   if (identity.reason?.includes(POLL_TIMEOUT) === true) turn.effects.push(evicted(turn, group, member, 'poll'));

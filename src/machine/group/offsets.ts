@@ -5,6 +5,7 @@ import { ZERO_UUID } from '../../wire/uuid.ts';
 import { OFFSET_COMMIT_NEW_ERRORS, checkCommitWithoutGroup } from './commit-errors.ts';
 import type { Group } from './group.ts';
 import type { GroupInput } from './input.ts';
+import { checkedInstanceId, checkOlderCommit } from './older-rules.ts';
 import { type StoredOffset, offsetRecord, offsetTombstone } from './record.ts';
 import { type TopicOffsets, partitionsIn } from './stored-offsets.ts';
 import { type Turn, refuse, reply } from './turn.ts';
@@ -19,9 +20,9 @@ export function commit(turn: Turn, requestId: number, input: CommitInput): void 
   const { request, client } = input;
   const group = turn.find(request.groupId);
   const error =
-    group === undefined
-      ? checkCommitWithoutGroup(request.generationIdOrMemberEpoch, client.apiVersion >= OFFSET_COMMIT_NEW_ERRORS)
-      : group.checkCommit(request, client.apiVersion);
+    checkOlderCommit(turn, group, request) ??
+    group?.checkCommit({ ...request, groupInstanceId: checkedInstanceId(turn, group.classic, request) }, client.apiVersion) ??
+    checkCommitWithoutGroup(request.generationIdOrMemberEpoch, client.apiVersion >= OFFSET_COMMIT_NEW_ERRORS);
   if (error !== ErrorCode.NONE) return refuse(turn, requestId, error);
   const refused = group === undefined ? ErrorCode.NONE : checkPartitions(turn, group, request);
   if (refused !== ErrorCode.NONE) return refuse(turn, requestId, refused);

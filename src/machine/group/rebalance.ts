@@ -116,7 +116,7 @@ function beginSync(turn: Turn, group: ClassicGroup): void {
     member.isNew = false;
   }
   const { groupId, generation } = group;
-  if (turn.config.hasSyncDeadline !== false)
+  if (turn.config.older?.hasSyncDeadline !== false)
     startDeadline(turn, rebalanceTimeoutMs(group), { kind: 'sync', groupId, generation });
 }
 

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Request } from '../../wire/message-types.ts';
 import { TXN_OFFSET_COMMIT_NEW_ERRORS, checkCommitWithoutGroup } from './commit-errors.ts';
 import { checkPartitions, commitTopics } from './offsets.ts';
+import { checkOlderCommitInTransaction } from './older-rules.ts';
 import { type Turn, refuse, reply } from './turn.ts';
 
 export function commitInTransaction(
@@ -17,6 +18,7 @@ export function commitInTransaction(
   const knowsNewErrors = apiVersion >= TXN_OFFSET_COMMIT_NEW_ERRORS;
   const group = turn.find(request.groupId);
   const error =
+    checkOlderCommitInTransaction(turn, group, request) ??
     group?.checkCommitInTransaction(request, apiVersion) ??
     checkCommitWithoutGroup(request.generationIdOrMemberEpoch, knowsNewErrors);
   if (error !== ErrorCode.NONE) return refuse(turn, requestId, error);

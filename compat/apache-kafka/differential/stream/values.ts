@@ -242,11 +242,11 @@ const generation = choice(
   (_, scene) => `$gen:${scene.group}`,
   (chance) => chance.one([-1, 0, 1, 99]),
 );
-// Before 3.0, a member may name an instance that the group does not know.
+// Before 3.0, LeaveGroup fails as a whole if it names an instance for a member that has not joined yet.
 const instance = choice(
   () => null,
   (chance, { api }) =>
-    isBefore3 && api !== 'joinGroup' ? null : chance.one<Json>([null, 'one', 'two', '', 'a/b', '.', 'x'.repeat(250)]),
+    isBefore3 && api === 'leaveGroup' ? null : chance.one<Json>([null, 'one', 'two', '', 'a/b', '.', 'x'.repeat(250)]),
 );
 const epoch = among([-1, -1, 0], [1, 7, -2, 2_147_483_647]);
 const offset = choice(
