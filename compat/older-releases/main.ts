@@ -1,6 +1,6 @@
 /**
  * Starts an older release of Apache Kafka, and Blumfeld with `--like`, and compares them: first the conversions between message
- * formats, then the responses to random requests, then secured clusters.
+ * formats, then former rules of groups and configs, the responses to random requests, and secured clusters.
  * `LIKE=kafka:2.8 node build/compat/older-releases/main.js JARS`. If GOLDEN is set, writes some of the conversions to this file.
  */
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { playStreams } from '../apache-kafka/differential/stream/streams.ts';
 import { warmUp } from '../apache-kafka/differential/warm-up.ts';
 import { compareClusters } from './clusters.ts';
+import { compareFormerRules } from './former-rules.ts';
 import { DELETES_TOPICS, startOlderKafka } from './kafka.ts';
 import { compareConversions } from './message-formats.ts';
 
@@ -29,6 +30,7 @@ async function compare(jars: string, like: string): Promise<void> {
     const brokers = { kafka: address(kafka.address), blumfeld: address(blumfeld.address) };
     const run = { prefix: `w${process.pid}`, timestamp: Date.now() };
     await Promise.all([brokers.kafka, brokers.blumfeld].map((broker) => warmUp(broker, run)));
+    await compareFormerRules(brokers, checks);
     const { failed } = await playStreams(brokers, { requests: Number(REQUESTS) });
     checks.check('random requests', failed === 0 ? undefined : `${failed} kinds of difference`);
   } catch (error) {

@@ -175,6 +175,7 @@ export class Broker {
       const settingsWith = (more: readonly SettingsSource[]): Settings =>
         new Settings([...sources, ...(secured === undefined ? [] : [secured.source]), ...more], {
           likeProduction: options.likeProduction === true,
+          like: options.like,
         });
       const settings = settingsWith([]);
       const log = loggers.of('kafka.server.BrokerServer');

@@ -1,6 +1,7 @@
 /** Which broker configs can be updated dynamically, and their effective values (KIP-226). */
 import { ConfigSource } from '../wire/config-resource.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../wire/generated/configs.ts';
+import { withFormerLimit } from './small-segments.ts';
 import { parseConfig, shownText } from './value.ts';
 import {
   BROKER_CONFIG_FACTS,
@@ -22,7 +23,11 @@ const UNCHECKED: ReadonlySet<string> = new Set(['config.providers']);
  * Kafka's error message for a whole set of dynamic broker configs; null when the set is valid. `perBroker` is false for the
  * cluster-wide defaults. Unknown names pass, as in Kafka: they may belong to a plug-in.
  */
-export function brokerConfigsError(configs: ReadonlyMap<string, string>, perBroker: boolean): string | null {
+export function brokerConfigsError(
+  configs: ReadonlyMap<string, string>,
+  perBroker: boolean,
+  isOlderRelease = false,
+): string | null {
   const names = [...configs.keys()];
   const fixed = names.filter((name) => BROKER_CONFIG_FACTS.get(name)?.update === 'read-only');
   if (fixed.length > 0) return `Cannot update these configs dynamically: [${fixed.join(', ')}]`;
@@ -33,8 +38,9 @@ export function brokerConfigsError(configs: ReadonlyMap<string, string>, perBrok
   }
   for (const [name, text] of configs) {
     const fact = BROKER_CONFIG_FACTS.get(listenerConfigBase(name) ?? name);
-    const parsed = fact === undefined || UNCHECKED.has(name) ? undefined : parseConfig(fact, text, 'refused');
-    if (parsed?.ok === false) return parsed.message;
+    if (fact === undefined || UNCHECKED.has(name)) continue;
+    const parsed = parseConfig(isOlderRelease ? withFormerLimit(fact) : fact, text, 'refused');
+    if (!parsed.ok) return parsed.message;
   }
   const own = perBroker ? [] : names.filter(isPerBrokerConfig);
   if (own.length === 0) return null;

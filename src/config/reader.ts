@@ -25,6 +25,8 @@ export interface ConfigReader {
 /** A broker's static configs: from its properties, environment and command line. */
 export interface BrokerConfigs extends ConfigReader {
   explicit(): ReadonlyMap<string, string>;
+  /** True if the broker imitates a release before Apache Kafka 4. */
+  readonly isOlderRelease?: boolean;
   /** Java `-D` options that Apache Kafka reads, such as org.apache.kafka.sasl.oauthbearer.allowed.urls. */
   readonly systemProperties?: ReadonlyMap<string, string>;
 }

@@ -32,6 +32,7 @@ export interface ConfigLayers {
   readonly perBroker: ReadonlyMap<string, string>;
   readonly clusterDefault: ReadonlyMap<string, string>;
   readonly properties: ReadonlyMap<string, string>;
+  readonly isOlderRelease?: boolean | undefined;
 }
 
 /** Dynamic configs by resource, as the metadata image holds them. */
@@ -53,12 +54,13 @@ export const BROKER_CONFIG_FACTS: ReadonlyMap<string, ConfigFact> = new Map(BROK
 export function configLayers(
   metadata: ConfigsByResource,
   nodeId: number,
-  brokerConfigs: Pick<BrokerConfigs, 'explicit'>,
+  brokerConfigs: Pick<BrokerConfigs, 'explicit' | 'isOlderRelease'>,
 ): ConfigLayers {
   return {
     perBroker: metadata.configsOf(ConfigResourceType.BROKER, String(nodeId)),
     clusterDefault: metadata.configsOf(ConfigResourceType.BROKER, ''),
     properties: brokerConfigs.explicit(),
+    isOlderRelease: brokerConfigs.isOlderRelease,
   };
 }
 

@@ -5,6 +5,7 @@
 import { ConfigSource } from '../wire/config-resource.ts';
 import { type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
 import { TOPIC_DEFINITION, undefinedName, valueError } from './definition.ts';
+import { formerConfigs, withFormerLimit } from './small-segments.ts';
 import { shownText } from './value.ts';
 import {
   BROKER_CONFIG_FACTS,
@@ -24,13 +25,14 @@ const fallbacksOf = ({ broker = [] }: ConfigFact) => (typeof broker === 'string'
 
 /**
  * Effective configs of a topic, sorted by name, as DescribeConfigs shows them. Internal configs appear only when they are set.
- * `own` contains the configs that are set for the topic itself.
+ * `stored` contains the configs that are set for the topic itself.
  */
 export function effectiveTopicConfigs(
-  own: ReadonlyMap<string, string>,
+  stored: ReadonlyMap<string, string>,
   layers: ConfigLayers,
   names?: ReadonlySet<string>,
 ): readonly EffectiveConfig[] {
+  const own = layers.isOlderRelease ? formerConfigs(stored) : stored;
   const facts = names === undefined ? TOPIC_CONFIGS : [...names].sort().flatMap((name) => TOPIC_CONFIG_FACTS.get(name) ?? []);
   return facts
     .filter((fact) => fact.internal !== true || own.has(fact.name))
@@ -60,7 +62,8 @@ export function topicConfigValue(name: string, own: ReadonlyMap<string, string>,
 }
 
 /** The configs that CreateTopics v5 and later returns (KIP-525). Value and source come from the first layer that has a value. */
-export function createdTopicConfigs(own: ReadonlyMap<string, string>, layers: ConfigLayers): readonly EffectiveConfig[] {
+export function createdTopicConfigs(stored: ReadonlyMap<string, string>, layers: ConfigLayers): readonly EffectiveConfig[] {
+  const own = layers.isOlderRelease ? formerConfigs(stored) : stored;
   const configs: EffectiveConfig[] = [];
   for (const fact of TOPIC_CONFIGS) {
     if (fact.internal === true && !own.has(fact.name)) continue;
@@ -94,7 +97,7 @@ function createdValue(
 export function topicConfigsError(configs: ReadonlyMap<string, string>, layers: ConfigLayers): string | null {
   const unknown = undefinedName(configs, TOPIC_DEFINITION);
   if (unknown !== undefined) return `Unknown topic config name: ${unknown}`;
-  const wrong = valueError(configs, TOPIC_DEFINITION);
+  const wrong = valueError(configs, layers.isOlderRelease ? formerDefinition() : TOPIC_DEFINITION);
   if (wrong !== null) return wrong;
   const valueOf = (name: string): string => topicConfigValue(name, configs, layers) ?? '';
   const minLag = valueOf('min.compaction.lag.ms');
@@ -107,6 +110,8 @@ export function topicConfigsError(configs: ReadonlyMap<string, string>, layers: 
   }
   return null;
 }
+
+const formerDefinition = () => new Map([...TOPIC_DEFINITION].map(([name, fact]) => [name, withFormerLimit(fact)]));
 
 /** The last value shown for each config. Most topics have the same values, so most values need no parsing. */
 const lastShown = new WeakMap<ConfigFact, { readonly text: string; readonly value: string | null }>();

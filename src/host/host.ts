@@ -240,7 +240,8 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     });
     if (step.atomic) return [written];
     const parts: (typeof written)[] = [];
-    const limit = this.#options.partition.log.config.maxMessageBytes;
+    const { maxMessageBytes, segmentBytes } = this.#options.partition.log.config;
+    const limit = Math.min(maxMessageBytes, segmentBytes);
     let bytes = Number.POSITIVE_INFINITY;
     for (const one of written) {
       const oneBytes = one.key.length + (one.value?.length ?? 0) + RECORD_OVERHEAD_BYTES;

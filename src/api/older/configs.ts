@@ -68,11 +68,14 @@ export function formerValueError({ name, value }: NamedValue, configs: OlderConf
   return parsed.ok ? undefined : parsed.message;
 }
 
-/** Expresses a config of the older release by today's configs: by none if it no longer has an effect. */
-export function inTodaysConfigs<C extends NamedValue>(config: C, configs: OlderConfigs): C[] {
+/**
+ * Expresses a config of the older release by today's configs: by none if it no longer has an effect. `all` are the configs of the
+ * request, which take precedence over a config that they have replaced.
+ */
+export function inTodaysConfigs<C extends NamedValue>(config: C, all: readonly C[], configs: OlderConfigs): C[] {
   const older: OlderConfig = configs.get(config.name) ?? { name: config.name };
   const { type, now = [], least: formerLeast } = older;
-  if (type !== undefined) return now.map((name) => ({ ...config, name }));
+  if (type !== undefined) return now.flatMap((name) => (all.some((one) => one.name === name) ? [] : { ...config, name }));
   if (formerLeast === undefined || config.value === null) return [config];
   const least = Number(/^\[(-?\d+)/.exec(TOPIC_CONFIG_FACTS.get(config.name)?.valid ?? '')?.[1]);
   const value = parseConfig({ name: config.name, type: 'LONG', importance: 'MEDIUM' }, config.value);

@@ -1,12 +1,12 @@
 /** CreateTopics, AlterConfigs, IncrementalAlterConfigs and DescribeConfigs with the topic configs of an older release. */
 import { TOPIC_CONFIG_FACTS } from '../../config/topic-configs.ts';
 import { shownText } from '../../config/value.ts';
-import { ConfigResourceType, ConfigSource, ConfigType } from '../../wire/config-resource.ts';
+import { ConfigOperation, ConfigResourceType, ConfigSource, ConfigType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { DescribeConfigsResponseDraft } from '../../wire/generated/older/describe-configs.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { type Handler, NO_REPLY, type OlderRelease, type Reply, type Request, type Response } from '../context.ts';
-import { formerValueError, inTodaysConfigs } from './configs.ts';
+import { type Context, type Handler, NO_REPLY, type OlderRelease, type Reply, type Request, type Response } from '../context.ts';
+import { formerValueError, inTodaysConfigs, type OlderConfigs } from './configs.ts';
 
 type NewTopic = Request<'createTopics'>['topics'][number];
 type TopicAnswer = Response<'createTopics'>['topics'][number];
@@ -23,7 +23,7 @@ export function olderCreateTopics(handler: Handler<'createTopics'>, release: Old
     const refused: TopicAnswer[] = [];
     const topics = request.topics.flatMap((topic) => {
       const problem = countProblem(topic, release) ?? configProblem(topic.configs, release);
-      if (problem === undefined) return { ...topic, configs: inTodays(topic.configs, release) };
+      if (problem === undefined) return { ...topic, configs: inTodays(topic.configs, 'topic', topic.name, release, context) };
       refused.push({ name: topic.name, ...problem });
       return [];
     });
@@ -57,8 +57,30 @@ function countProblem(topic: NewTopic, { behaviour }: OlderRelease): Problem | u
 
 type Configs = readonly { readonly name: string; readonly value: string | null }[];
 
-const inTodays = <C extends Configs[number]>(configs: readonly C[], { topicConfigs }: OlderRelease): C[] =>
-  configs.flatMap((config) => inTodaysConfigs(config, topicConfigs));
+type Owner = 'topic' | 'broker';
+
+/** Warns of each value that does not take effect as it is. */
+function inTodays<C extends Configs[number] & { readonly configOperation?: number }>(
+  configs: readonly C[],
+  of: Owner,
+  ownerName: string,
+  { topicConfigs, brokerConfigs }: OlderRelease,
+  { loggers }: Context,
+): C[] {
+  const older = of === 'topic' ? topicConfigs : brokerConfigs;
+  return configs.flatMap((config) => {
+    const { name, value, configOperation } = config;
+    const todays = inTodaysConfigs(config, configs, older);
+    const [first] = todays;
+    const usual = brokerConfigs.get(of === 'topic' ? `log.${name}` : name)?.default;
+    if (first?.value !== value && value !== usual && configOperation !== ConfigOperation.DELETE) {
+      const effect = first === undefined ? 'has no effect' : `counts as ${first.value}`;
+      const shown = older.get(name)?.type === 'PASSWORD' ? name : `${name}=${value}`;
+      loggers.of('kafka.server.ConfigAdminManager').warn(`${shown} (${of} ${ownerName || 'defaults'}) ${effect} in Blumfeld`);
+    }
+    return todays;
+  });
+}
 
 function configProblem(configs: Configs, { topicConfigs, behaviour }: OlderRelease): Problem | undefined {
   const unknown = configs.find(({ name }) => !topicConfigs.has(name));
@@ -84,9 +106,11 @@ export function olderAlterConfigs<N extends Altering>(handler: Handler<N>, relea
     const all: readonly Request<N>['resources'][number][] = request.resources;
     const resources = all.flatMap((resource) => {
       const { resourceType, resourceName, configs } = resource;
+      if (resourceType === ConfigResourceType.BROKER)
+        return { ...resource, configs: inTodays(configs, 'broker', resourceName, release, context) };
       if (resourceType !== ConfigResourceType.TOPIC) return resource;
       const problem = configProblem(configs, release);
-      if (problem === undefined) return { ...resource, configs: inTodays(configs, release) };
+      if (problem === undefined) return { ...resource, configs: inTodays(configs, 'topic', resourceName, release, context) };
       refused.push({ ...problem, resourceType, resourceName });
       return [];
     });
@@ -101,7 +125,12 @@ type OlderConfigAnswer = ConfigAnswer & Pick<DescribeConfigsResponseDraft['resul
 
 export function olderDescribeConfigs(handler: Handler<'describeConfigs'>, release: OlderRelease): Handler<'describeConfigs'> {
   return async (request, context) => {
-    const reply = await handler(request, context);
+    const resources = request.resources.map((resource) => {
+      const older = resource.resourceType === ConfigResourceType.TOPIC ? release.topicConfigs : release.brokerConfigs;
+      const configurationKeys = resource.configurationKeys?.flatMap((name) => [name, ...hiddenSuccessors(name, older)]) ?? null;
+      return { ...resource, configurationKeys };
+    });
+    const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
     const showsDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
     const results = reply.results.map((result, index) => {
@@ -125,16 +154,26 @@ const OF_LISTENER = /^listener\.name\.[^.]+\.(?:[^.]+\.(?=sasl\.|connections\.ma
 
 type Described = Partial<Pick<ConfigAnswer, 'name' | 'value' | 'configSource'>>;
 
-/** Expresses the configs of a topic or broker by those of the older release. Configs that no longer exist have their defaults. */
+/** The configs that have replaced this one, and that the release does not have yet. */
+const hiddenSuccessors = (name: string, older: OlderConfigs): readonly string[] =>
+  older.get(name)?.now?.filter((successor) => !older.has(successor)) ?? [];
+
+/**
+ * Expresses the configs of a topic or broker by those of the older release. A config that no longer exists has the value of its
+ * successor, or else its default.
+ */
 function inOlderConfigs<C extends Described>(
   configs: readonly C[],
-  of: 'topic' | 'broker',
+  of: Owner,
   { topicConfigs, brokerConfigs, defaults }: OlderRelease,
   wanted: readonly string[] = [],
 ): (C | ConfigAnswer)[] {
   const older = of === 'topic' ? topicConfigs : brokerConfigs;
-  const former = [...older.values()].flatMap(({ name, type, ...fact }): ConfigAnswer[] => {
+  const former = [...older.values()].flatMap(({ name, type, ...fact }): (C | ConfigAnswer)[] => {
     if (type === undefined || (wanted.length > 0 && !wanted.includes(name))) return [];
+    const [successor] = hiddenSuccessors(name, older);
+    const set = configs.find((config) => config.name === successor && config.configSource !== ConfigSource.DEFAULT_CONFIG);
+    if (set !== undefined) return [{ ...set, name, synonyms: [] }];
     const value = (of === 'topic' ? brokerConfigs.get(`log.${name}`) : fact)?.default ?? null;
     return [
       {
@@ -156,7 +195,7 @@ function inOlderConfigs<C extends Described>(
 }
 
 /** This broker sets the defaults of the older release as static configs. */
-function withOlderSource<C extends Described>(config: C, of: 'topic' | 'broker', defaults: OlderRelease['defaults']): C {
+function withOlderSource<C extends Described>(config: C, of: Owner, defaults: OlderRelease['defaults']): C {
   if (config.configSource !== ConfigSource.STATIC_BROKER_CONFIG) return config;
   const broker = of === 'topic' ? TOPIC_CONFIG_FACTS.get(config.name ?? '')?.broker : config.name;
   const name = typeof broker === 'object' ? broker[0]?.name : broker;

@@ -63,6 +63,7 @@ function isAmongOthers(settings: Settings, ownHosts: ReadonlySet<string>): boole
 export async function withKnownHosts(
   sources: readonly SettingsSource[],
   addressOf: (host: string) => Promise<string>,
+  like?: string,
 ): Promise<readonly SettingsSource[]> {
   const last = sources.findLast(({ values }) => values.has('listeners'));
   const listeners = last?.values.get('listeners') ?? '';
@@ -71,7 +72,7 @@ export async function withKnownHosts(
   hosts.delete('localhost');
   const unknown = new Set<string>();
   for (const host of hosts) await addressOf(host).catch(() => unknown.add(host));
-  if (unknown.size === 0 || isAmongOthers(new Settings(sources), hosts)) return sources;
+  if (unknown.size === 0 || isAmongOthers(new Settings(sources, { like }), hosts)) return sources;
   const values = new Map(last.values).set(
     'listeners',
     listeners.replaceAll(NAMED_HOST, (all, host: string) => (unknown.has(host) ? '://127.0.0.1:' : all)),

@@ -2,6 +2,7 @@
  * Configs and values that Apache Kafka 0.10 to 3.9 accept but 4.4 does not. Many properties files still contain them, so this
  * table lists their replacements. Source: a comparison of the config definitions of these releases.
  */
+import { FORMER_LEAST_SEGMENT_BYTES } from '../../config/small-segments.ts';
 import { parseConfig } from '../../config/value.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 
@@ -46,6 +47,14 @@ export function replacementOf(name: string): string | undefined {
   return replaced.get(name);
 }
 
+/** For a broker that imitates an older release: sets today's two limits of timestamps by the former one, unless they are set. */
+export function withTimestampLimits(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const nameOf = (limit: string): string => `log.message.timestamp.${limit}.max.ms`;
+  const text = values.get(nameOf('difference'));
+  const others = [...values].filter(([name]) => name !== nameOf('difference'));
+  return text === undefined ? values : new Map([[nameOf('before'), text], [nameOf('after'), text], ...others]);
+}
+
 export interface OlderValue {
   /** The replacement; undefined if the setting counts as not set. */
   readonly text: string | undefined;
@@ -53,7 +62,10 @@ export interface OlderValue {
 }
 
 /** The former minimum of configs whose minimum is higher now. */
-const FORMER_LEAST: Readonly<Record<string, number>> = { 'log.segment.bytes': 14, 'metadata.log.segment.bytes': 12 };
+const FORMER_LEAST: Readonly<Record<string, number>> = {
+  'log.segment.bytes': FORMER_LEAST_SEGMENT_BYTES,
+  'metadata.log.segment.bytes': 12,
+};
 
 /** Numeric configs that accepted any number in older releases. */
 const FORMERLY_ANY =

@@ -1,10 +1,11 @@
 /** The broker's static configs. Types, defaults, valid values and messages come from `protocol/configs.json`. */
 import { ConfigValues } from '../../config/reader.ts';
+import { withFormerLimit } from '../../config/small-segments.ts';
 import { BROKER_CONFIG_FACTS } from '../../config/sources.ts';
 import { type ConfigValue, parseConfig } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
-import { olderValue, replacementOf } from './older-releases.ts';
+import { olderValue, replacementOf, withTimestampLimits } from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { SettingsRemarks, shownValue, withoutEffect } from './settings-remarks.ts';
 
@@ -65,20 +66,28 @@ export class Settings extends ConfigValues {
   readonly warnings: readonly string[];
   readonly developmentDefaults: ReadonlyMap<string, string>;
   readonly systemProperties: ReadonlyMap<string, string>;
+  readonly isOlderRelease: boolean;
   readonly #explicit: ReadonlyMap<string, string>;
   readonly #values = new Map<string, ConfigValue>();
 
   /** Later sources override earlier ones. Throws SettingsError, whose message names the setting and its source. */
-  constructor(sources: readonly SettingsSource[], o: { readonly likeProduction?: boolean } = {}) {
+  constructor(
+    sources: readonly SettingsSource[],
+    o: { readonly likeProduction?: boolean; readonly like?: string | undefined } = {},
+  ) {
     super();
+    this.isOlderRelease = o.like !== undefined;
     const explicit = new Map<string, string>();
     const remarks = new SettingsRemarks();
     /** The origin of each value that comes from a file or the environment. Such a value may be valid only in an older release. */
     const found = new Map<string, string>();
     const systemProperties = new Map(sources.flatMap((source) => [...(source.systemProperties ?? [])]));
-    for (const source of sources) takeSource(source, { explicit, found, remarks, systemProperties });
+    for (const source of sources) {
+      const values = this.isOlderRelease ? withTimestampLimits(source.values) : source.values;
+      takeSource({ ...source, values }, { explicit, found, remarks, systemProperties });
+    }
     this.systemProperties = systemProperties;
-    for (const [name, origin] of found) takeOlderValue(name, origin, explicit, remarks);
+    for (const [name, origin] of found) takeOlderValue(this.#factOf(name), origin, explicit, remarks);
     const development = o.likeProduction === true ? [] : developmentDefaultsBeside(explicit);
     this.developmentDefaults = new Map(development);
     const id = explicit.get('node.id') ?? explicit.get('broker.id') ?? STANDALONE_ID;
@@ -88,10 +97,15 @@ export class Settings extends ConfigValues {
     this.warnings = [...withoutEffect(explicit), ...remarks.sentences(BROKER_CONFIG_FACTS, (as) => settingWritten(as, sources))];
     const last = sources.findLast(({ values }) => values.has('log.dirs'));
     for (const [name, text] of explicit) {
-      const fact = BROKER_CONFIG_FACTS.get(name);
+      const fact = this.#factOf(name);
       if (fact === undefined) continue;
       this.#values.set(name, name === 'log.dirs' && last?.isOnePath === true ? [text] : checked(fact, text, name));
     }
+  }
+
+  #factOf(name: string): ConfigFact | undefined {
+    const fact = BROKER_CONFIG_FACTS.get(name);
+    return fact !== undefined && this.isOlderRelease ? withFormerLimit(fact) : fact;
   }
 
   explicit(): ReadonlyMap<string, string> {
@@ -192,10 +206,15 @@ function takeUnknown(name: string, written: string, { origin, isFound }: Setting
   throw new SettingsError(`Unknown setting ${name} (${origin}); ${hint}`);
 }
 
-function takeOlderValue(name: string, origin: string, explicit: Map<string, string>, remarks: SettingsRemarks): void {
-  const text = explicit.get(name) ?? '';
-  const fact = BROKER_CONFIG_FACTS.get(name);
+function takeOlderValue(
+  fact: ConfigFact | undefined,
+  origin: string,
+  explicit: Map<string, string>,
+  remarks: SettingsRemarks,
+): void {
   if (fact === undefined) return;
+  const { name } = fact;
+  const text = explicit.get(name) ?? '';
   const older = olderValue(fact, text);
   if (older === undefined) return;
   if (older.text === undefined) explicit.delete(name);

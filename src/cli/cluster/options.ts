@@ -80,7 +80,7 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
   for (const text of topics) topicOfText(text, '--topic');
   const { host, 'like-production': likeProduction } = values;
   // Validates the settings here, so that an error is reported once and not by each process.
-  const settings = new Settings([shared, overrides], { likeProduction });
+  const settings = new Settings([shared, overrides], { likeProduction, ...likeOf(values.like, process.env) });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
   const premature = withoutEffect(settings.explicit());
   const people = securityOptions(values, process.env, new NodeFiles());

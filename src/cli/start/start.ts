@@ -49,7 +49,7 @@ export const START = command({
     };
     onSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
-    const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host));
+    const sources = await withKnownHosts(options.sources, (host) => new NodeNetwork().addressOf(host), options.like);
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));

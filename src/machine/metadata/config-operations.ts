@@ -11,6 +11,7 @@ import { javaHashMapOrder } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { brokerConfigsError } from '../../config/broker-configs.ts';
 import { clientMetricsConfigsError } from '../../config/client-metrics-configs.ts';
+import { storedChanges } from '../../config/small-segments.ts';
 import { BROKER_CONFIG_FACTS, configLayers } from '../../config/sources.ts';
 import { type ApiError, invalidConfig, invalidRequest } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
@@ -78,12 +79,16 @@ function alterEach<R extends Resource>(
     const altered =
       (counts.get(keyOf(resource)) ?? 0) > 1
         ? invalidRequest('Each resource must appear at most once.')
-        : (configListProblem(resource) ?? alter(resource));
+        : (configListProblem(resource) ?? alter({ ...resource, configs: asStored(resource, around) }));
     if ('error' in altered) return { resourceType, resourceName, errorCode: altered.error, errorMessage: altered.message };
     records.push(...altered);
     return { resourceType, resourceName, errorCode: ErrorCode.NONE, errorMessage: null };
   });
   return { records: validateOnly ? [] : [...records, ...clearedElrs(records, around)], reply: refusedIfTooLong(reply) };
+}
+
+function asStored({ resourceType, configs }: Resource, { brokerConfigs }: ConfigSurroundings): Resource['configs'] {
+  return brokerConfigs.isOlderRelease && resourceType === ConfigResourceType.TOPIC ? storedChanges(configs) : configs;
 }
 
 /** An error message too long for the response makes the whole request fail. */
@@ -258,7 +263,7 @@ function resourceConfigsProblem(
       if (around.isControllerListener === true) return undefined;
       const perBroker = resourceName !== '';
       const after = perBroker ? { ...layers, perBroker: configs } : { ...layers, clusterDefault: configs };
-      const message = brokerConfigsError(configs, perBroker) ?? reconfigurationError(layers, after);
+      const message = brokerConfigsError(configs, perBroker, layers.isOlderRelease) ?? reconfigurationError(layers, after);
       return message === null ? undefined : invalidRequest(message);
     }
     case ConfigResourceType.CLIENT_METRICS:
@@ -287,9 +292,10 @@ export function checkedTopicConfigs(
 ): { readonly configs: ReadonlyMap<string, string>; readonly records: readonly MetadataRecordDraft[] } | ApiError {
   const nulls = topic.configs.filter((config) => config.value === null).map((config) => config.name);
   if (nulls.length > 0) return invalidConfig(`Null value not supported for topic configs: ${nulls.join(',')}`);
-  const configs = new Map(topic.configs.map(({ name, value }) => [name, value ?? '']));
+  const last = new Map(topic.configs.map((config) => [config.name, config]));
+  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [...last.values()] };
+  const configs = new Map(asStored(resource, around).map(({ name, value }) => [name, value ?? '']));
   if (configs.size === 0) return { configs, records: [] };
-  const resource = { resourceType: ConfigResourceType.TOPIC, resourceName: topic.name, configs: [] };
   const records = [...configs].map(([name, value]) => configRecord(resource, name, value));
   return valuesProblem(resource, records, around) ?? { configs, records: [...records, ...clearedElrs(records, around)] };
 }
