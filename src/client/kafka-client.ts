@@ -13,16 +13,20 @@ import { CLOSED_BY_PEER, ConnectionFailure, REJECTED } from './connections/conne
 import type { Versions } from './connections/versions.ts';
 import { unlessOutage, whyTurnedAway } from './controller-outage.ts';
 import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
+import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
 
 export interface ClientConfig
-  extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'login' | 'tls'> {
+  extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'> {
   readonly brokers: readonly Address[];
   /** How long to retry while a broker is not ready for a request. */
   readonly timeoutMs: number;
   /** How long to retry while no broker can be reached. Default: one attempt for each broker. */
   readonly patienceMs?: number;
+  readonly backoff?: Kafka['backoff'];
+  readonly reconnectBackoffMs?: number | undefined;
+  readonly metadataMaxAgeMs?: number | undefined;
   /** Other properties in the file: producer and consumer configs with Java's names. */
   readonly others: ReadonlyMap<string, string>;
 }
@@ -45,13 +49,14 @@ const STALE: readonly number[] = [
   ...MOVED,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.INCONSISTENT_TOPIC_ID,
   ErrorCode.NOT_CONTROLLER,
   ErrorCode.REQUEST_TIMED_OUT,
 ];
 const isSignOfStaleMetadata = (errorCode: number): boolean => STALE.includes(errorCode);
 
-/** The defaults of metadata.max.age.ms and reconnect.backoff.ms. */
-const METADATA_MAX_AGE_MS = 300_000;
+/** The default of reconnect.backoff.ms. */
 const RECONNECT_BACKOFF_MS = 50;
 
 /** These requests change nothing, so they can be repeated after a lost connection. */
@@ -64,6 +69,7 @@ export class KafkaClient implements Kafka {
   readonly config: ClientConfig;
   readonly clock: Clock;
   readonly random: Random;
+  readonly backoff: Kafka['backoff'];
   readonly #network: ClientWorld['network'];
   /** By address and lane. */
   readonly #channels = new Map<string, ClientChannel>();
@@ -83,6 +89,7 @@ export class KafkaClient implements Kafka {
     this.config = config;
     this.clock = clock;
     this.random = random;
+    this.backoff = config.backoff;
     this.#network = network;
     this.#isAdmitted = config.login !== undefined;
   }
@@ -99,10 +106,10 @@ export class KafkaClient implements Kafka {
       isSent = true;
       try {
         const answer = await this.#request(channel, name, draft, o);
-        if (errorsIn(answer).some(isSignOfStaleMetadata)) this.#doubtMetadata();
+        if (errorsIn(answer).some(isSignOfStaleMetadata)) this.doubtMetadata();
         return answer;
       } catch (error) {
-        if (error instanceof ConnectionFailure) this.#doubtMetadata(channel);
+        if (error instanceof ConnectionFailure) this.doubtMetadata(channel);
         throw error;
       }
     };
@@ -149,12 +156,12 @@ export class KafkaClient implements Kafka {
         const errors = errorsIn(answer);
         const hasMoved = errors.some((errorCode) => MOVED.includes(errorCode));
         if (hasMoved) this.#coordinators.delete(groupId);
-        if (errors.some(isSignOfStaleMetadata)) this.#doubtMetadata();
+        if (errors.some(isSignOfStaleMetadata)) this.doubtMetadata();
         if (retries.isOver || !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))) return answer;
       } catch (error) {
         if (!(error instanceof ConnectionFailure)) throw error;
         this.#coordinators.delete(groupId);
-        this.#doubtMetadata(channel);
+        this.doubtMetadata(channel);
         if (!isRepeatable || !isRetriable(error.errorCode) || retries.isOver) throw inWords(error);
       }
     }
@@ -185,7 +192,7 @@ export class KafkaClient implements Kafka {
   /** Every response with metadata names all brokers. */
   #remember(answer: Cluster): Cluster {
     this.#cluster = { ...answer, topics: [] };
-    this.#clusterEndMs = this.clock.monotonic() + METADATA_MAX_AGE_MS;
+    this.#clusterEndMs = this.clock.monotonic() + (this.config.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS);
     return this.#cluster;
   }
 
@@ -214,7 +221,8 @@ export class KafkaClient implements Kafka {
     const key = `${host}:${port} ${lane}`;
     const known = this.#channels.get(key);
     if (known !== undefined) return known;
-    const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs: RECONNECT_BACKOFF_MS };
+    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS } = this.config;
+    const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs };
     const channel = new Channel<ApiName>({ ...options, address: { host, port } }, role);
     if (this.#closing.signal.aborted) channel.close();
     this.#channels.set(key, channel);
@@ -269,8 +277,7 @@ export class KafkaClient implements Kafka {
     this.#doubted.add(channel.name);
   }
 
-  /** Takes the next metadata from another broker, because a broker that is cut off from the controller stays out of date. */
-  #doubtMetadata(failed?: ClientChannel): void {
+  doubtMetadata(failed?: ClientChannel): void {
     this.#doubt(this.#candidates()[0]);
     this.#doubt(failed);
   }
@@ -307,7 +314,7 @@ export class KafkaClient implements Kafka {
     } catch (error) {
       if (!(error instanceof ConnectionFailure) || error.errorCode === REJECTED) throw error;
       failure = error;
-      this.#doubtMetadata(known);
+      this.doubtMetadata(known);
     }
     const found = channelIn(await this.#refreshed());
     if (found === undefined) {
@@ -325,10 +332,9 @@ export class KafkaClient implements Kafka {
     draft: Draft<N>,
     o: RequestOptions = {},
   ): Promise<Answer<N>> {
-    const { waitsMs = 0, signal } = o;
+    const { waitsMs = 0, signal, highestVersion = versionOf(name, APIS[name].maxVersion) } = o;
     const timeout = waitsMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + waitsMs } : {};
     try {
-      const highestVersion = versionOf(name, APIS[name].maxVersion);
       const asking = channel.request(name, draft, { highestVersion, signal, ...timeout });
       // Only the first group of a cluster needs the controller. A running member must not end because its request is slow.
       const answer = await (name === 'findCoordinator' && this.#hasFoundCoordinator

@@ -33,6 +33,8 @@ export interface RequestOptions {
   readonly lane?: string;
   /** Rejects the request at once. The broker may still process it. */
   readonly signal?: AbortSignal;
+  /** Replaces the limit of `versionOf`, for a request that has topic ids as well as names. */
+  readonly highestVersion?: number;
 }
 
 export interface Kafka {
@@ -55,6 +57,10 @@ export interface Kafka {
    * results.
    */
   brokerIds(): Promise<readonly number[]>;
+  /** Sends the next requests of `any` to another broker, because a broker that is cut off from the controller stays out of date. */
+  doubtMetadata?(): void;
+  /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
+  readonly backoff?: { readonly firstMs: number | undefined; readonly mostMs: number | undefined } | undefined;
   /** Limits the bytes of records that are read. Undefined: no limit. */
   readonly readRate?: ReadRate;
   /** Whether the brokers support this API in at least the given version. */

@@ -5,6 +5,12 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Kafka } from './kafka.ts';
 import { missing, refuse } from './refused.ts';
 
+/** The default of `metadata.max.age.ms`. A lower value than the least one would keep a consumer busy. */
+export const METADATA_MAX_AGE_MS = 300_000;
+export const LEAST_METADATA_AGE_MS = 100;
+/** How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait for their records. */
+export const NEW_PARTITIONS_MS = 5000;
+
 export type Topic = MetadataResponseMetadataResponseTopic & { readonly name: string };
 
 const missingTopic = (name: string) => missing(`topic ${name}`, 'topics', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);

@@ -7,7 +7,7 @@ import type { Random } from '../world/random.ts';
 import type { WriterOptions } from './writer/writer-options.ts';
 
 /** The default of `batch.size`. */
-const STICKY_BYTES = 16_384;
+export const JAVA_BATCH_BYTES = 16_384;
 const SEED = 0x9747b28c;
 const MULTIPLIER = 0x5bd1e995;
 
@@ -41,7 +41,7 @@ export class Partitioner {
   }
 
   next(key: Buffer | null, bytes: number): number {
-    const { ignoresKeys, isRoundRobin, batchBytes = STICKY_BYTES } = this.#options;
+    const { ignoresKeys, isRoundRobin, batchBytes = JAVA_BATCH_BYTES } = this.#options;
     const available = this.#available;
     if (key !== null && ignoresKeys !== true) return partitionOf(key, this.#count);
     if (isRoundRobin === true) return available[this.#turn++ % available.length] as number;

@@ -18,7 +18,7 @@ export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(
 export const isTransient = (thrown: unknown): thrown is Refusal =>
   thrown instanceof Refusal && thrown.error !== undefined && isRetriable(thrown.error.errorCode);
 
-type Timing = Pick<Kafka, 'clock' | 'random'>;
+export type Timing = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
 
 /** The attempts of one operation. The pauses between them double, and none lasts beyond the deadline. */
 export class Retries {
@@ -27,10 +27,10 @@ export class Retries {
   #backoffMs: number;
 
   /** `timeoutMs` can be infinite. */
-  constructor(timing: Timing, timeoutMs: number, backoffMs = BACKOFF_MS) {
+  constructor(timing: Timing, timeoutMs: number, backoffMs = timing.backoff?.firstMs ?? BACKOFF_MS) {
     this.#timing = timing;
     this.#endMs = timing.clock.monotonic() + timeoutMs;
-    this.#backoffMs = backoffMs;
+    this.#backoffMs = Math.max(1, Math.min(backoffMs, timing.backoff?.mostMs ?? Infinity));
   }
 
   get leftMs(): number {
@@ -45,7 +45,7 @@ export class Retries {
   nextPauseMs(): number {
     const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
     const pauseMs = (this.#backoffMs * percent) / 100;
-    this.#backoffMs = Math.max(this.#backoffMs, Math.min(2 * this.#backoffMs, MAX_BACKOFF_MS));
+    this.#backoffMs = Math.max(this.#backoffMs, Math.min(2 * this.#backoffMs, this.#timing.backoff?.mostMs ?? MAX_BACKOFF_MS));
     return Math.min(Math.ceil(pauseMs), this.leftMs);
   }
 

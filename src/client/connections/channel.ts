@@ -28,6 +28,8 @@ export interface ChannelOptions {
   readonly connectTimeoutMs: number;
   /** Minimum time between two connection attempts, such as reconnect.backoff.ms. */
   readonly backoffMs: number;
+  /** connections.max.idle.ms, for clients. */
+  readonly maxIdleMs?: number | undefined;
   /** Undefined if the listener does not use SASL. */
   readonly login?: Login | undefined;
   /** Undefined if the listener does not use TLS. */
@@ -167,8 +169,9 @@ export class Channel<Names extends ApiName> {
 
   #isReady(session: Session, needsVersions: boolean): boolean {
     const { connection, versions, renewsAtMs, throttledUntilMs, usedAtMs } = session;
-    const nowMs = this.#o.clock.monotonic();
-    if (this.#role.isClient && connection.inFlight === 0 && nowMs - usedAtMs > MAX_IDLE_MS) connection.close();
+    const { clock, maxIdleMs = MAX_IDLE_MS } = this.#o;
+    const nowMs = clock.monotonic();
+    if (this.#role.isClient && connection.inFlight === 0 && nowMs - usedAtMs > maxIdleMs) connection.close();
     session.usedAtMs = nowMs;
     return !connection.isClosed && nowMs < renewsAtMs && nowMs >= throttledUntilMs && !(needsVersions && versions === undefined);
   }

@@ -140,12 +140,12 @@ export class ConsumerMembership implements Membership {
 
   /** Returns false if the metadata lacks a topic of the target. */
   #takeTarget(): boolean {
-    const added: TopicPartition[] = [];
+    const added: (Assigned & TopicPartition)[] = [];
     for (const [key, { topicId, partition }] of this.#target) {
       const topic = this.#current.has(key) ? undefined : this.#subscription.nameOf(topicId);
       if (topic === undefined) continue;
       this.#current.set(key, { topicId, topic, partition });
-      added.push({ topic, partition });
+      added.push({ topicId, topic, partition });
     }
     if (added.length > 0) this.#owned.add(added);
     return this.#current.size === this.#target.size;

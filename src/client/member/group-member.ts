@@ -23,6 +23,8 @@ export interface MemberOptions extends SubscriptionOptions, ClassicOptions, Cons
   readonly instanceId?: string | undefined;
   /** How long a rebalance waits for this member: `max.poll.interval.ms`. */
   readonly rebalanceTimeoutMs?: number | undefined;
+  /** `max.poll.records`. A rebalance waits until so many records are written out. */
+  readonly recordsAtOnce?: number | undefined;
   /** With Infinity, nothing is committed. */
   readonly commitIntervalMs?: number | undefined;
   /** How long the last commit may take. */
@@ -33,6 +35,7 @@ export interface MemberOptions extends SubscriptionOptions, ClassicOptions, Cons
 }
 
 const REBALANCE_TIMEOUT_MS = 300_000;
+const RECORDS_AT_ONCE = 500;
 const CLOSE_TIMEOUT_MS = 30_000;
 /** Shorter than in Java, because people watch the lag. An offset that has not changed is not committed again. */
 const COMMIT_INTERVAL_MS = 1000;
@@ -66,10 +69,11 @@ export class GroupMember {
       warn: o.warn ?? (() => undefined),
     };
     this.#group = group;
-    this.#reader = new PartitionReader(kafka, o.reader);
+    this.#reader = new PartitionReader(kafka, { ...o.reader, keepsTopicIds: o.protocol === 'consumer' });
     this.#subscription = new Subscription(group, o);
     this.#owned = new OwnedPartitions(group, {
       reader: this.#reader,
+      recordsAtOnce: o.recordsAtOnce ?? RECORDS_AT_ONCE,
       commits: o.commitIntervalMs !== Infinity,
       membership: () => this.#membership,
       onAssignment: o.onAssignment,

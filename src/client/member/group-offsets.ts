@@ -1,5 +1,6 @@
 /** Reads and commits the offsets of a member's partitions. Each function makes one attempt, and throws a Refusal. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { mayBeSameTopic } from '../leaders.ts';
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
 import type { OffsetAndEpoch } from '../reader/fetched-records.ts';
 import { refuse } from '../refused.ts';
@@ -33,13 +34,29 @@ export async function committedOffsets(
   return found;
 }
 
+/** An offset, and the topic to which it belongs. */
+export interface Position extends OffsetAndEpoch {
+  readonly topicId: string;
+}
+
+/**
+ * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip records of its successor. This
+ * function commits only the other offsets, and then throws as a coordinator does for a deleted topic.
+ */
 export async function commitOffsets(
   group: Group,
   { memberId, epoch }: Pick<Membership, 'memberId' | 'epoch'>,
-  offsets: readonly (TopicPartition & OffsetAndEpoch)[],
+  offsets: readonly (TopicPartition & Position)[],
 ): Promise<void> {
   const { kafka, groupId, instanceId, signal } = group;
-  const topics = byTopic(offsets).map(([name, of]) => ({
+  const wanted = { topics: byTopic(offsets).map(([name]) => ({ name })), allowAutoTopicCreation: false };
+  const metadata = await kafka.coordinator(groupId, 'metadata', wanted, { signal });
+  const known = new Map(metadata.topics.map((topic) => [topic.name, topic]));
+  const isDeleted = ({ topic, topicId }: TopicPartition & Position): boolean => {
+    const found = known.get(topic);
+    return found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || !mayBeSameTopic(topicId, found?.topicId ?? topicId);
+  };
+  const topics = byTopic(offsets.filter((one) => !isDeleted(one))).map(([name, of]) => ({
     name,
     partitions: of.map(({ partition, offset, leaderEpoch }) => ({
       partitionIndex: partition,
@@ -49,7 +66,10 @@ export async function commitOffsets(
     })),
   }));
   const request = { groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: instanceId, topics };
-  const answer = await kafka.coordinator(groupId, 'offsetCommit', request, { signal });
-  for (const { name, partitions } of answer.topics)
-    for (const { errorCode } of partitions) refuseFor(group, name, 'did not accept the offsets', errorCode);
+  const answer = topics.length === 0 ? undefined : await kafka.coordinator(groupId, 'offsetCommit', request, { signal });
+  const undone = 'did not accept the offsets';
+  for (const { name, partitions } of answer?.topics ?? [])
+    for (const { errorCode } of partitions) refuseFor(group, name, undone, errorCode);
+  for (const { topic } of offsets.filter(isDeleted))
+    refuse(`topic ${topic}`, undone, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'it was deleted');
 }

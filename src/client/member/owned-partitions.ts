@@ -2,10 +2,11 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { errorCodeOf } from '../../wire/refusal.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
-import type { ConsumerRecord, OffsetAndEpoch, Polled } from '../reader/fetched-records.ts';
+import type { Assignment } from '../reader/assigned-partition.ts';
+import type { ConsumerRecord, Polled } from '../reader/fetched-records.ts';
 import type { PartitionReader } from '../reader/partition-reader.ts';
 import { isTransient, Retries } from '../retries.ts';
-import { commitOffsets, committedOffsets } from './group-offsets.ts';
+import { commitOffsets, committedOffsets, type Position } from './group-offsets.ts';
 import type { Group, Membership } from './group.ts';
 
 /**
@@ -16,24 +17,26 @@ export type Write = (records: readonly ConsumerRecord[], onWritten: (count: numb
 
 export interface OwnedOptions {
   readonly reader: PartitionReader;
+  readonly recordsAtOnce: number;
   readonly commits: boolean;
   readonly membership: () => Membership;
   readonly onAssignment: ((partitions: readonly TopicPartition[]) => void) | undefined;
 }
 
-interface Owned extends TopicPartition {
+/** Only the protocol `consumer` assigns partitions with the id of their topic. */
+type Assigned = Pick<Assignment, 'topic' | 'topicId' | 'partition'>;
+
+interface Owned extends Assigned {
   /** False from the moment in which the member begins to give the partition up. */
   isRead: boolean;
   /** All records before this offset were written out. */
-  written?: OffsetAndEpoch | undefined;
-  committedOffset?: number | undefined;
+  written?: Position | undefined;
+  /** The same object as `written` after its commit. An equal offset may belong to a former topic. */
+  committed?: Position | undefined;
   /** A commit without a response may still arrive, and overwrite a later one. Java's consumer always repeats its commits. */
   hasLostCommit?: boolean;
   writing?: Promise<boolean>;
 }
-
-/** The default of `max.poll.records`. A rebalance waits until so many records are written out. */
-const RECORDS_AT_ONCE = 500;
 
 /** The group has moved on without this member. Its heartbeats find that out, too. */
 const OUTDATED: ReadonlySet<number> = new Set([
@@ -47,19 +50,25 @@ const OUTDATED: ReadonlySet<number> = new Set([
 /** A heartbeat in flight has raised the member epoch, so the next attempt has the new one. */
 const isWorthRetry = (thrown: unknown): boolean => isTransient(thrown) || errorCodeOf(thrown) === ErrorCode.STALE_MEMBER_EPOCH;
 
-const isUncommitted = ({ written, committedOffset }: Owned): boolean =>
-  written !== undefined && written.offset !== committedOffset;
+const isUncommitted = ({ written, committed }: Owned): boolean => written !== committed;
 
 const isDue = (one: Owned): boolean => one.hasLostCommit === true || isUncommitted(one);
 
-/** Writes the next records from `index` on. Resolves with false if `write` has left some of them. */
-async function writeSome(write: Write, owned: Owned, { records, next }: Polled, index: number): Promise<boolean> {
-  const some = records.slice(index, index + RECORDS_AT_ONCE);
+/** Writes the records from `index` up to `end`. Resolves with false if `write` has left some of them. */
+async function writeSome(
+  write: Write,
+  owned: Owned,
+  { records, next, topicId }: Polled,
+  index: number,
+  end: number,
+): Promise<boolean> {
+  const some = records.slice(index, end);
   let writtenCount: number | undefined;
   const onWritten = (count: number): void => {
     const left = records[index + count];
     writtenCount = count;
-    owned.written = left === undefined ? next : { offset: left.record.offset, leaderEpoch: left.leaderEpoch };
+    const position = left === undefined ? next : { offset: left.record.offset, leaderEpoch: left.leaderEpoch };
+    owned.written = { ...position, topicId };
   };
   await write(some, onWritten);
   if (writtenCount === undefined) onWritten(some.length);
@@ -87,10 +96,10 @@ export class OwnedPartitions {
    * Begins to read these partitions at their committed offsets. With `continues`, no other member has had a partition since the
    * last `revoke`. Those that return then continue where they were, even if nothing was committed.
    */
-  add(partitions: readonly TopicPartition[], continues = false): void {
-    const added = partitions.map(({ topic, partition }): Owned => {
+  add(partitions: readonly Assigned[], continues = false): void {
+    const added = partitions.map(({ topic, topicId, partition }): Owned => {
       const written = continues ? this.#revoked.get(placeOf({ topic, partition }))?.written : undefined;
-      return { topic, partition, isRead: true, written };
+      return { topic, topicId, partition, isRead: true, written };
     });
     for (const one of added) this.#owned.set(placeOf(one), one);
     this.#group.spawn(this.#start(added));
@@ -119,15 +128,16 @@ export class OwnedPartitions {
 
   /** Passes records to `write`, until the signal aborts or `write` leaves records. */
   async read(write: Write, signal: AbortSignal): Promise<void> {
+    const { recordsAtOnce } = this.#o;
     while (!signal.aborted) {
       const polled = await this.#o.reader.poll(signal);
       if (polled === undefined) return;
       const owned = this.#owned.get(placeOf(polled));
       if (owned === undefined) continue;
-      const { records, next } = polled;
-      if (records.length === 0 && owned.isRead) owned.written = next;
-      for (let index = 0; index < records.length && owned.isRead && !signal.aborted; index += RECORDS_AT_ONCE) {
-        owned.writing = writeSome(write, owned, polled, index);
+      const { records, next, topicId } = polled;
+      if (records.length === 0 && owned.isRead) owned.written = { ...next, topicId };
+      for (let index = 0; index < records.length && owned.isRead && !signal.aborted; index += recordsAtOnce) {
+        owned.writing = writeSome(write, owned, polled, index, index + recordsAtOnce);
         if (!(await owned.writing)) return;
       }
     }
@@ -163,14 +173,15 @@ export class OwnedPartitions {
   async #commitOnce(): Promise<void> {
     const due = this.#o.commits ? [...this.#owned.values()].filter(isDue) : [];
     if (due.length === 0) return;
-    const offsets = due.map(({ topic, partition, written }) => ({ topic, partition, ...(written as OffsetAndEpoch) }));
+    const positions = due.map(({ written }) => written);
+    const offsets = due.map(({ topic, partition, written }) => ({ topic, partition, ...(written as Position) }));
     try {
       await commitOffsets(this.#group, this.#o.membership(), offsets);
     } catch (thrown) {
       if (isTransient(thrown)) for (const one of due) one.hasLostCommit = true;
       throw thrown;
     }
-    for (const [index, one] of due.entries()) one.committedOffset = offsets[index]?.offset;
+    for (const [index, one] of due.entries()) one.committed = positions[index];
   }
 
   async #start(added: readonly Owned[]): Promise<void> {
@@ -181,11 +192,10 @@ export class OwnedPartitions {
       signal,
     );
     for (const one of stillRead()) {
-      const { topic, partition } = one;
+      const { topic, topicId, partition, written } = one;
       const found = committed?.get(placeOf(one));
-      one.committedOffset = found?.offset;
-      const start = one.written ?? found;
-      this.#o.reader.assign(start === undefined ? { topic, partition } : { topic, partition, start });
+      if (written?.offset === found?.offset) one.committed = written;
+      this.#o.reader.assign({ topic, topicId: written?.topicId ?? topicId, partition, start: written ?? found });
     }
   }
 

@@ -1,5 +1,6 @@
 /** The topics that a member subscribes to. Watches the metadata for new topics and partitions. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { LEAST_METADATA_AGE_MS, METADATA_MAX_AGE_MS, NEW_PARTITIONS_MS } from '../metadata.ts';
 import { refuse } from '../refused.ts';
 import { isRetriable, Retries } from '../retries.ts';
 import { Alarm } from './alarm.ts';
@@ -14,10 +15,8 @@ export interface SubscriptionOptions {
   readonly metadataMaxAgeMs?: number | undefined;
 }
 
-const METADATA_MAX_AGE_MS = 300_000;
 /** The interval while a topic is missing. Java's consumer reaches it with `retry.backoff.max.ms`. */
 const MISSING_TOPIC_MS = 1000;
-const LEAST_INTERVAL_MS = 100;
 
 export class Subscription {
   readonly #group: Group;
@@ -70,7 +69,9 @@ export class Subscription {
   /** Calls `onMetadata` after each periodic refresh, until the group's signal aborts. */
   async watch(onMetadata: () => void): Promise<void> {
     const { signal } = this.#group;
-    const maxAgeMs = Math.max(this.#o.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS, LEAST_INTERVAL_MS);
+    // A pattern needs the metadata of all topics, which can be large.
+    const usualMs = this.#o.topics instanceof RegExp ? METADATA_MAX_AGE_MS : NEW_PARTITIONS_MS;
+    const maxAgeMs = Math.max(this.#o.metadataMaxAgeMs ?? usualMs, LEAST_METADATA_AGE_MS);
     for (;;) {
       await this.#alarm.sleep(this.#lacksTopic ? Math.min(MISSING_TOPIC_MS, maxAgeMs) : maxAgeMs, signal);
       if (signal.aborted) return;

@@ -5,16 +5,17 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import type { Kafka } from '../kafka.ts';
+import { ZERO_UUID } from '../../wire/uuid.ts';
+import { contradicts, isBefore, isSameTopic, type Leader } from '../leaders.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
-import { isTransient, Retries } from '../retries.ts';
+import { isTransient, Retries, type Timing } from '../retries.ts';
 import { type FetchOptions, subjectOf, unreadable } from './fetch.ts';
 import type { OffsetAndEpoch } from './fetched-records.ts';
-import type { FoundOffset, Leader } from './leader-offsets.ts';
+import type { FoundOffset } from './leader-offsets.ts';
 
-/** How long brokers may disagree about a topic or a leader epoch because their metadata lags. */
+/** A topic that is missing for a shorter time may be about to appear. */
 const MISSING_TOPIC_MS = 1000;
-const OLDER_EPOCH_MS = 10_000;
+const REPLACED = 'the topic was deleted and created again';
 
 export type AutoOffsetReset = 'earliest' | 'latest' | 'none' | { readonly agoMs: number };
 
@@ -25,11 +26,17 @@ export interface ReaderOptions extends FetchOptions {
   readonly timeoutMs?: number | undefined;
   /** Fails if a topic is deleted. By default, the reader waits until the topic exists again. */
   readonly requiresTopics?: boolean | undefined;
+  /** Does not go on with a new topic of the same name, because a coordinator assigns partitions by topic id. */
+  readonly keepsTopicIds?: boolean | undefined;
+  /** `metadata.max.age.ms`. */
+  readonly metadataMaxAgeMs?: number | undefined;
   /** Called once for each outage that lasts, and if a log was truncated or replaced. */
   readonly warn?: ((text: string) => void) | undefined;
 }
 
 export interface Assignment extends TopicPartition {
+  /** The topic to which the offsets belong. Default: the first one that the reader finds. */
+  readonly topicId?: string | undefined;
   /** Default: `autoOffsetReset`. With a leader epoch, the reader detects that the log was truncated before the offset. */
   readonly start?:
     | { readonly offset: number; readonly leaderEpoch?: number | undefined }
@@ -62,18 +69,24 @@ export class AssignedPartition implements TopicPartition {
   /** Whether a request for this partition is in flight. */
   isBusy = false;
   outage: Outage | undefined;
-  readonly #kafka: Pick<Kafka, 'clock' | 'random'>;
+  /** The topic to which the position belongs; ZERO_UUID until a broker tells an id. */
+  topicId: string;
+  readonly #kafka: Timing;
   readonly #options: ReaderOptions;
-  #lastLeader: Leader | undefined;
+  /** The epoch of the last leader. Undefined before the first one. */
+  #lastEpoch: number | undefined;
+  /** All brokers have lacked the partition since the last leader. */
+  #wasMissing = false;
   /** The leader epoch in which the position was known to be part of the log. */
-  #validEpoch = -1;
+  #validEpoch: number | undefined;
   #isResetDue = false;
   #isLeaderOutdated = false;
 
-  constructor(kafka: Pick<Kafka, 'clock' | 'random'>, { topic, partition, start, endOffset }: Assignment, o: ReaderOptions) {
+  constructor(kafka: Timing, { topic, topicId, partition, start, endOffset }: Assignment, o: ReaderOptions) {
     this.#kafka = kafka;
     this.#options = o;
     this.topic = topic;
+    this.topicId = topicId ?? ZERO_UUID;
     this.partition = partition;
     this.endOffset = endOffset ?? Infinity;
     if (start === undefined) this.#isResetDue = true;
@@ -118,28 +131,55 @@ export class AssignedPartition implements TopicPartition {
   /** Handles OFFSET_OUT_OF_RANGE. Throws a Refusal if `auto.offset.reset` is `none`. */
   leaveRange(offset: number): void {
     this.#reset(`offset ${offset} is out of range`);
+    if (this.#validEpoch !== undefined)
+      this.#options.warn?.(`${placeOf(this)} continues at another offset, because its log no longer has offset ${offset}`);
     // The topic may have been replaced. Finding that out later would cause a second reset.
     this.fail(unreadable(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
   }
 
-  /** Takes the leader from new metadata. Throws a Refusal if it cannot be used. */
-  follow(leader: Leader): void {
+  /** Whether this metadata would cost the position or its epoch, so that all brokers have to confirm it. */
+  isDoubtful(told: Leader | number): boolean {
+    if (typeof told !== 'number') return !this.#isStale(told) && (this.#isNewTopic(told) || this.#isBeforePosition(told));
+    return told === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
+  }
+
+  /** Takes the leader from new metadata, or the error code that explains why there is none. Throws a Refusal without a leader. */
+  follow(told: Leader | number): void {
+    if (typeof told === 'number') {
+      this.#wasMissing ||= this.isDoubtful(told);
+      throw unreadable(this, told);
+    }
+    if (this.#isStale(told)) throw unreadable(this, ErrorCode.UNKNOWN_LEADER_EPOCH, 'the metadata names a former leader');
     if (this.#isResetDue) this.#reset('it has no committed offset');
     this.#isResetDue = false;
-    const last = this.#lastLeader;
-    if (last !== undefined && last.topicId !== leader.topicId) {
-      const why = 'the topic was deleted and created again';
-      if (this.endOffset !== Infinity) throw this.#lost(why);
-      this.#reset(why);
-      this.#options.warn?.(`${placeOf(this)} is read anew, because ${why}`);
-    } else if (leader.epoch >= 0 && leader.epoch < Math.max(last?.epoch ?? -1, this.position?.leaderEpoch ?? -1)) {
-      // Usually the metadata is stale. If the epoch stays lower, the cluster was restored or replaced.
-      if (this.#failsForMs(ErrorCode.UNKNOWN_LEADER_EPOCH) < OLDER_EPOCH_MS)
-        throw unreadable(this, ErrorCode.UNKNOWN_LEADER_EPOCH);
+    if (this.#isNewTopic(told)) {
+      if (this.#options.keepsTopicIds === true) throw unreadable(this, ErrorCode.UNKNOWN_TOPIC_ID, REPLACED);
+      if (this.endOffset !== Infinity) throw this.#lost(REPLACED);
+      this.#reset(REPLACED);
+      this.#options.warn?.(`${placeOf(this)} is read anew, because ${REPLACED}`);
+      this.topicId = ZERO_UUID;
+    } else if (this.#isBeforePosition(told)) {
+      // The commit comes from another cluster, or this cluster was restored.
       this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
     }
-    this.leader = leader;
-    this.#lastLeader = leader;
+    if (told.topicId !== ZERO_UUID) this.topicId = told.topicId;
+    this.leader = told;
+    this.#lastEpoch = told.epoch;
+    this.#wasMissing = false;
+  }
+
+  #isStale(told: Leader): boolean {
+    return isSameTopic(told.topicId, this.topicId) && isBefore(told, this.#lastEpoch ?? -1);
+  }
+
+  /** Without ids, the signs are a time without the topic, and a leader epoch that has begun again. */
+  #isNewTopic(told: Leader): boolean {
+    if (isSameTopic(told.topicId, this.topicId)) return false;
+    return this.#wasMissing || contradicts(told, { topicId: this.topicId, epoch: this.#lastEpoch ?? -1 });
+  }
+
+  #isBeforePosition(told: Leader): boolean {
+    return isBefore(told, this.position?.leaderEpoch ?? -1);
   }
 
   /** Applies `auto.offset.reset`. Throws a Refusal if it is `none`. */
@@ -185,14 +225,11 @@ export class AssignedPartition implements TopicPartition {
     });
     if (outage.errorCode !== errorCode) outage.errorSinceMs = nowMs;
     outage.errorCode = errorCode;
-    const isDeleted = this.#failsForMs(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) >= MISSING_TOPIC_MS && this.leader === undefined;
+    const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
+    const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_MS;
     if (outage.retries.isOver || (isDeleted && this.#options.requiresTopics === true)) throw thrown;
     outage.retryAtMs = nowMs + outage.retries.nextPauseMs();
     this.leader = undefined;
-  }
-
-  #failsForMs(errorCode: number): number {
-    return this.outage?.errorCode === errorCode ? this.#kafka.clock.monotonic() - this.outage.errorSinceMs : 0;
   }
 
   /** The position no longer exists. The message for OFFSET_OUT_OF_RANGE in general would suggest another offset. */

@@ -1,11 +1,13 @@
 /** Sends one Fetch request, and interprets the batches of its response. Source: Java's CompletedFetch. */
+import { groupedBy } from '../../basics/grouped-by.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchResponsePartitionData } from '../../wire/generated/fetch.ts';
 import { batchesOf, type RecordBatch, wholeBatches } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
+import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka, ReadRate } from '../kafka.ts';
-import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
+import { placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { refusalFor, refuse } from '../refused.ts';
 
 export const READ_UNCOMMITTED = 0;
@@ -14,6 +16,8 @@ export const READ_COMMITTED = 1;
 /** The defaults of `fetch.max.bytes` and `max.partition.fetch.bytes`. */
 const MAX_BYTES = 50 * 1024 * 1024;
 const PARTITION_MAX_BYTES = 1024 * 1024;
+/** The version of Apache Kafka 3.1, in which a broker refuses the id of a former topic. */
+const TOPIC_IDS_VERSION = 13;
 
 export interface FetchOptions {
   /** Default: READ_UNCOMMITTED. */
@@ -31,6 +35,7 @@ export interface FetchOptions {
 export interface FetchPosition extends TopicPartition {
   readonly fetchOffset: number;
   readonly currentLeaderEpoch?: number;
+  readonly topicId?: string | undefined;
 }
 
 /** What the leader has returned for one partition. */
@@ -70,8 +75,9 @@ export async function fetchFrom(
 ): Promise<ReadonlyMap<string, Fetched>> {
   const { maxWaitMs = 0, minBytes = 1, maxBytes = MAX_BYTES, partitionMaxBytes = PARTITION_MAX_BYTES } = options;
   const { isolationLevel = READ_UNCOMMITTED, rate } = options;
-  const topics = byTopic(positions).map(([topic, ofTopic]) => ({
-    topic,
+  const topics = [...groupedBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values()].map((ofTopic) => ({
+    topic: ofTopic[0]?.topic ?? '',
+    topicId: ofTopic[0]?.topicId ?? ZERO_UUID,
     partitions: ofTopic.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({
       partition,
       fetchOffset,
@@ -86,13 +92,15 @@ export async function fetchFrom(
     waitsMs: maxWaitMs,
     ...(maxWaitMs > 0 && { lane: 'fetch' }),
     ...(signal && { signal }),
+    ...(topics.every(({ topicId }) => topicId !== ZERO_UUID) && { highestVersion: TOPIC_IDS_VERSION }),
   });
   refuse(`topic ${topics[0]?.topic}`, 'cannot be read', errorCode);
   const found = new Map<string, Fetched>();
-  for (const { topic, partitions } of responses) {
+  const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
+  for (const { topic, topicId, partitions } of responses) {
     for (const data of partitions) {
       rate?.add(data.records?.length ?? 0);
-      const fetched = fetchedOf(topic, data);
+      const fetched = fetchedOf(topic || (names.get(topicId) ?? ''), data);
       found.set(placeOf(fetched), fetched);
     }
   }

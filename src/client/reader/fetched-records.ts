@@ -22,17 +22,22 @@ export interface OffsetAndEpoch {
   readonly leaderEpoch: number;
 }
 
-export interface Polled extends TopicPartition {
+export interface Part extends TopicPartition {
   /** Empty if only the position has moved: after a reset, or past markers, aborted records and gaps. */
   readonly records: readonly ConsumerRecord[];
   readonly next: OffsetAndEpoch;
+}
+
+export interface Polled extends Part {
+  /** The topic to which the offsets belong; ZERO_UUID if the brokers tell no id. */
+  readonly topicId: string;
 }
 
 /**
  * Yields the records from the offset `from` up to `end`, without markers and aborted records. Yields the records before a corrupt
  * batch, and then throws a Refusal.
  */
-export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, checksCrcs: boolean): Generator<Polled, void> {
+export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, checksCrcs: boolean): Generator<Part, void> {
   const { topic, partition, batches, aborted } = fetched;
   let records: ConsumerRecord[] = [];
   let bytes = 0;
@@ -63,7 +68,7 @@ export function* partsOf(fetched: Fetched, from: number, end: OffsetAndEpoch, ch
 }
 
 /** Yields a part that ends after its last record, if there is one. */
-function* ending(records: readonly ConsumerRecord[]): Generator<Polled, void> {
+function* ending(records: readonly ConsumerRecord[]): Generator<Part, void> {
   const last = records.at(-1);
   if (last === undefined) return;
   const { topic, partition, record, leaderEpoch } = last;

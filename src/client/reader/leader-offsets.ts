@@ -3,44 +3,30 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
+import { type Leader, leadersIn } from '../leaders.ts';
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { Retries } from '../retries.ts';
 import { unreadable } from './fetch.ts';
 
 const CONSUMER = -1;
-/** Before Apache Kafka 2.4, the leader epochs in metadata may be stale during a reassignment. */
-const RELIABLE_EPOCHS_VERSION = 9;
-const CONSUMERS_EPOCH_VERSION = 3;
-
-export interface Leader {
-  readonly nodeId: number;
-  /** -1 if the cluster has no reliable epochs. */
-  readonly epoch: number;
-  /** The same for all topics in releases before 2.8. */
-  readonly topicId: string;
-}
 
 /** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
 export async function leadersOf(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
+  ask = kafka.any,
 ): Promise<(partition: TopicPartition) => Leader | number> {
   const names = byTopic(partitions).map(([name]) => ({ name }));
-  const { brokers, topics } = await kafka.any('metadata', { topics: names, allowAutoTopicCreation: false });
+  const { brokers, topics } = await ask('metadata', { topics: names, allowAutoTopicCreation: false });
   // A broker that has just started knows neither brokers nor topics.
   if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
-  const hasEpochs =
-    (await kafka.takes('metadata', RELIABLE_EPOCHS_VERSION)) &&
-    (await kafka.takes('offsetForLeaderEpoch', CONSUMERS_EPOCH_VERSION));
-  const errors = new Map(topics.map(({ name, errorCode }) => [name, errorCode]));
-  const leaders = new Map<string, Leader | number>();
-  for (const { name, topicId, partitions: described } of topics) {
-    for (const { partitionIndex: partition, leaderId: nodeId, leaderEpoch } of described) {
-      const leader = { nodeId, epoch: hasEpochs ? leaderEpoch : -1, topicId };
-      leaders.set(placeOf({ topic: name ?? '', partition }), nodeId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : leader);
-    }
-  }
-  return (one) => leaders.get(placeOf(one)) ?? (errors.get(one.topic) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  const found = new Map<string | null, { readonly errorCode: number; readonly leaders: readonly Leader[] }>();
+  for (const topic of topics) found.set(topic.name, { errorCode: topic.errorCode, leaders: await leadersIn(kafka, topic) });
+  return ({ topic, partition }) => {
+    const leader = found.get(topic)?.leaders[partition];
+    if (leader === undefined) return found.get(topic)?.errorCode || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    return leader.nodeId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : leader;
+  };
 }
 
 interface OfLeader extends TopicPartition {

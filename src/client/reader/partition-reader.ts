@@ -8,27 +8,30 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
-import type { Kafka } from '../kafka.ts';
+import type { Ask, Kafka } from '../kafka.ts';
+import { allBrokersConfirm } from '../leaders.ts';
+import { LEAST_METADATA_AGE_MS, METADATA_MAX_AGE_MS, NEW_PARTITIONS_MS, topicOf } from '../metadata.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { AssignedPartition, type Assignment, type ReaderOptions } from './assigned-partition.ts';
 import { type Fetched, fetchFrom, READ_UNCOMMITTED, unreadable } from './fetch.ts';
-import { type OffsetAndEpoch, partsOf, type Polled } from './fetched-records.ts';
+import { type OffsetAndEpoch, type Part, partsOf, type Polled } from './fetched-records.ts';
 import { epochEnds, leadersOf, listOffsets } from './leader-offsets.ts';
 
-/** The defaults of `fetch.max.wait.ms` and `metadata.max.age.ms`. */
+/** The default of `fetch.max.wait.ms`. */
 const MAX_WAIT_MS = 500;
-const METADATA_MAX_AGE_MS = 300_000;
 /** Leaders move without a warning if it takes less than this time. */
 const WARN_AFTER_MS = 2000;
 /** Stands for a node id, for requests that go to any broker. */
 const ANY_BROKER = -1;
+const UNCONFIRMED = 'a broker tells of a former leader or another topic, and not all brokers confirm that';
 
 /** A response for one partition that the caller has not received yet. */
 interface Pending {
   readonly assigned: AssignedPartition;
   /** The leader that has sent records. */
   readonly nodeId?: number;
-  readonly parts: Iterator<Polled, void>;
+  readonly topicId: string;
+  readonly parts: Iterator<Part, void>;
 }
 
 type Positioned = AssignedPartition & { readonly position: OffsetAndEpoch };
@@ -46,7 +49,9 @@ export class PartitionReader {
   #current: Pending | undefined;
   #failure: { readonly thrown: unknown } | undefined;
   #retryTimer: Timer | undefined;
-  #metadataEndMs: number;
+  #growthTimer: Timer | undefined;
+  /** Infinite until the next metadata arrives. */
+  #metadataEndMs = Infinity;
   #hasWarned = false;
   #isChanged = false;
   #wake = (): void => undefined;
@@ -54,13 +59,28 @@ export class PartitionReader {
   constructor(kafka: Kafka, options: ReaderOptions) {
     this.#kafka = kafka;
     this.#options = { ...options, maxWaitMs: options.maxWaitMs ?? MAX_WAIT_MS, rate: options.rate ?? kafka.readRate };
-    this.#metadataEndMs = kafka.clock.monotonic() + METADATA_MAX_AGE_MS;
   }
 
   /** Adds a partition, or moves its position. */
   assign(assignment: Assignment): void {
     this.unassign(assignment);
     this.#assigned.set(placeOf(assignment), new AssignedPartition(this.#kafka, assignment, this.#options));
+  }
+
+  /** Watches a topic that has `count` partitions, and reads each added partition from its beginning. For one topic. */
+  assignAdded(topic: string, count: number): void {
+    const look = async (): Promise<void> => {
+      // The requests for the other partitions report what is wrong.
+      const found = (await topicOf(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
+      if (this.#closing.signal.aborted) return;
+      for (let partition = count; partition < found; partition++) this.assign({ topic, partition, start: 'earliest' });
+      this.assignAdded(topic, Math.max(count, found));
+    };
+    this.#growthTimer = this.#kafka.clock.after(this.#maxAgeMs(NEW_PARTITIONS_MS), () => void look());
+  }
+
+  #maxAgeMs(otherwiseMs: number): number {
+    return Math.max(this.#options.metadataMaxAgeMs ?? otherwiseMs, LEAST_METADATA_AGE_MS);
   }
 
   /** No later `poll` returns records of this partition, and neither does one that waits. */
@@ -107,14 +127,16 @@ export class PartitionReader {
   close(): void {
     this.#closing.abort();
     this.#retryTimer?.cancel();
+    this.#growthTimer?.cancel();
     this.#wake();
   }
 
   #nextPart(): Polled | undefined {
     for (;;) {
       try {
-        const part = this.#current?.parts.next();
-        if (part?.done === false) return part.value;
+        const current = this.#current;
+        const part = current?.parts.next();
+        if (current !== undefined && part?.done === false) return { ...part.value, topicId: current.topicId };
       } catch (thrown) {
         // Later responses would skip the corrupt batch.
         this.#failure = { thrown };
@@ -140,7 +162,7 @@ export class PartitionReader {
     const nowMs = clock.monotonic();
     const idle = [...this.#assigned.values()].filter(({ isAtEnd, isBusy }) => !isAtEnd && !isBusy);
     // An isolated leader never reports that it was replaced.
-    if (nowMs >= this.#metadataEndMs) this.#forgetLeaders(nowMs);
+    if (nowMs >= this.#metadataEndMs) this.#forgetLeaders();
     const retryAtMs = ({ leader, outage }: AssignedPartition): number => (leader === undefined ? (outage?.retryAtMs ?? 0) : 0);
     const nextMs = idle.reduce((ms, one) => (retryAtMs(one) > nowMs ? Math.min(ms, retryAtMs(one)) : ms), Infinity);
     if (nextMs !== Infinity) this.#retryTimer = clock.after(Math.ceil(nextMs - nowMs), () => this.#sendRequests());
@@ -159,8 +181,9 @@ export class PartitionReader {
     }
   }
 
-  #forgetLeaders(nowMs: number): void {
-    this.#metadataEndMs = nowMs + METADATA_MAX_AGE_MS;
+  #forgetLeaders(): void {
+    this.#metadataEndMs = Infinity;
+    this.#kafka.doubtMetadata?.();
     for (const one of this.#assigned.values()) one.forgetLeader();
   }
 
@@ -204,11 +227,25 @@ export class PartitionReader {
   }
 
   async #findLeaders(partitions: readonly AssignedPartition[]) {
-    const leaderOf = await leadersOf(this.#kafka, partitions);
+    const kafka = this.#kafka;
+    const leaderOf = await leadersOf(kafka, partitions);
+    const doubtful = new Set(partitions.filter((one) => one.isDoubtful(leaderOf(one))));
+    const confirms = async (ask: Ask): Promise<boolean> => {
+      const toldOf = await leadersOf(kafka, [...doubtful], ask);
+      return [...doubtful].every((one) => one.isDoubtful(toldOf(one)));
+    };
+    if (doubtful.size > 0 && (await allBrokersConfirm(kafka, confirms))) doubtful.clear();
+    this.#metadataEndMs = Math.min(this.#metadataEndMs, kafka.clock.monotonic() + this.#maxAgeMs(METADATA_MAX_AGE_MS));
+    let isDoubted = false;
     return (one: AssignedPartition): void => {
-      const leader = leaderOf(one);
-      if (typeof leader === 'number') throw unreadable(one, leader);
-      one.follow(leader);
+      try {
+        if (doubtful.has(one)) throw unreadable(one, ErrorCode.LEADER_NOT_AVAILABLE, UNCONFIRMED);
+        one.follow(leaderOf(one));
+      } catch (thrown) {
+        if (!isDoubted) kafka.doubtMetadata?.();
+        isDoubted = true;
+        throw thrown;
+      }
     };
   }
 
@@ -236,12 +273,16 @@ export class PartitionReader {
 
   /** Tells the caller about a position that has moved without records. */
   #report(assigned: AssignedPartition, next: OffsetAndEpoch): void {
-    const { topic, partition } = assigned;
-    this.#pending.push({ assigned, parts: [{ topic, partition, records: [], next }].values() });
+    const { topic, topicId, partition } = assigned;
+    this.#pending.push({ assigned, topicId, parts: [{ topic, partition, records: [], next }].values() });
   }
 
   async #fetch(nodeId: number, partitions: readonly Positioned[]) {
-    const positions = partitions.map((one) => ({ ...requestedOf(one), fetchOffset: one.position.offset }));
+    const positions = partitions.map((one) => ({
+      ...requestedOf(one),
+      topicId: one.leader?.topicId,
+      fetchOffset: one.position.offset,
+    }));
     const response = await fetchFrom(this.#kafka, nodeId, positions, this.#options, this.#closing.signal);
     const isEmpty = [...response.values()].every(({ batches }) => batches.length === 0);
     return (one: Positioned): void => {
@@ -266,7 +307,8 @@ export class PartitionReader {
     // A batch keeps its last offset when compaction removes its last records.
     const next = { offset: Math.min(last.lastOffset + 1, assigned.endOffset), leaderEpoch: last.partitionLeaderEpoch };
     assigned.moveTo(next);
-    this.#pending.push({ assigned, nodeId, parts: partsOf(fetched, from, next, this.#options.checksCrcs ?? true) });
+    const parts = partsOf(fetched, from, next, this.#options.checksCrcs ?? true);
+    this.#pending.push({ assigned, nodeId, topicId: assigned.topicId, parts });
     // Brokers fill a response in the order of the request, so the other partitions come first next time.
     this.#assigned.delete(placeOf(assigned));
     this.#assigned.set(placeOf(assigned), assigned);

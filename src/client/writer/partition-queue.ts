@@ -12,8 +12,7 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { buildBatch, type RecordDraft, recordBytes } from '../../wire/record-batch-builder.ts';
 import { RECORDS_AT } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import type { Kafka } from '../kafka.ts';
-import { isTransient, Retries } from '../retries.ts';
+import { isTransient, Retries, type Timing } from '../retries.ts';
 import { codeOf, type Failed, isAboutRecords, isTooLarge, mayHaveStored, type Outcome } from './outcome.ts';
 import type { PartitionAnswer, ProducerState } from './produce-request.ts';
 import { NO_IDEMPOTENCE, type ProducerId } from './producer-id.ts';
@@ -40,7 +39,7 @@ export interface Batch {
 }
 
 export interface QueueOwner {
-  readonly timing: Pick<Kafka, 'clock' | 'random'>;
+  readonly timing: Timing;
   readonly topic: string;
   readonly options: WriterOptions;
   /** The records of a batch have got their outcomes. */
@@ -282,7 +281,7 @@ export class PartitionQueue {
   #retry(batch: Batch, refusal: Refusal): void {
     const { timing, options } = this.#owner;
     this.#lastRefusal = refusal;
-    this.#backoff ??= new Retries(timing, Infinity, options.retryMs);
+    this.#backoff ??= new Retries(timing, Infinity);
     this.#retryAtMs = timing.clock.monotonic() + this.#backoff.nextPauseMs();
     if (++batch.failures > (options.retries ?? Infinity)) this.#failFirst(refusal);
   }

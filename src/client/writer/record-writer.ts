@@ -10,20 +10,19 @@ import { Refusal } from '../../wire/refusal.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
-import { missingPartition } from '../metadata.ts';
-import { Partitioner } from '../partitioner.ts';
+import { METADATA_MAX_AGE_MS, missingPartition } from '../metadata.ts';
+import { JAVA_BATCH_BYTES, Partitioner } from '../partitioner.ts';
 import { isTransient, Retries } from '../retries.ts';
 import type { Outcome } from './outcome.ts';
 import { PartitionQueue, type QueuedRecord, type QueueOwner, REMEMBERED_BATCHES, stopsWriter } from './partition-queue.ts';
 import { type NewRecord, sendBatches } from './produce-request.ts';
 import { newProducerId, type ProducerId } from './producer-id.ts';
-import { BLOCK_MS, currentLeaders, firstLeaders, type Leaders } from './topic-leaders.ts';
+import { BLOCK_MS, currentLeaders, firstLeaders, type Leaders, maxBatchBytesOf } from './topic-leaders.ts';
 import type { WriterOptions } from './writer-options.ts';
 
-/** The defaults of `buffer.memory`, `max.request.size` and `metadata.max.age.ms`. */
+/** The defaults of `buffer.memory` and `max.request.size`. */
 const BUFFER_BYTES = 32 * 1024 * 1024;
 const REQUEST_BYTES = 1024 * 1024;
-const METADATA_MAX_AGE_MS = 300_000;
 /** With acks=0, no answer tells that a partition has another leader. */
 const UNACKNOWLEDGED_MAX_AGE_MS = 1000;
 /** The approximate memory for the objects of a waiting record. */
@@ -32,11 +31,19 @@ const NO_HEADERS: NonNullable<NewRecord['headers']> = [];
 
 const refusalOf = (thrown: unknown): Refusal => (thrown instanceof Refusal ? thrown : new Refusal('invalid', messageOf(thrown)));
 
+interface Opened {
+  readonly leaders: Leaders;
+  readonly producer: ProducerId | undefined;
+  readonly maxBatchBytes: number;
+}
+
 export class RecordWriter {
   readonly #kafka: Kafka;
   readonly #topic: string;
   readonly #options: WriterOptions;
   readonly #producer: ProducerId | undefined;
+  /** The writer itself refuses larger batches. */
+  readonly #maxBatchBytes: number;
   readonly #partitioner: Partitioner;
   readonly #owner: QueueOwner;
   readonly #queues = new Map<number, PartitionQueue>();
@@ -59,11 +66,12 @@ export class RecordWriter {
   #timerAtMs = Infinity;
   #stoppedBy: Refusal | undefined;
 
-  private constructor(kafka: Kafka, topic: string, options: WriterOptions, leaders: Leaders, producer: ProducerId | undefined) {
+  private constructor(kafka: Kafka, topic: string, options: WriterOptions, { leaders, producer, maxBatchBytes }: Opened) {
     this.#kafka = kafka;
     this.#topic = topic;
     this.#options = options;
     this.#producer = producer;
+    this.#maxBatchBytes = maxBatchBytes;
     this.#partitioner = new Partitioner(kafka.random, options);
     this.#owner = {
       timing: kafka,
@@ -77,11 +85,15 @@ export class RecordWriter {
 
   /** Lets the broker create a missing topic. Throws a Refusal. */
   static async open(kafka: Kafka, topic: string, options: WriterOptions = {}): Promise<RecordWriter> {
-    const retries = new Retries(kafka, options.blockMs ?? BLOCK_MS, options.retryMs);
+    const retries = new Retries(kafka, options.blockMs ?? BLOCK_MS);
     const leaders = await firstLeaders(kafka, topic, options);
     const producer = await retries.run(() => newProducerId(kafka, options));
     await prepareToCompress(options.codec ?? 0);
-    return new RecordWriter(kafka, topic, options, leaders, producer);
+    if (options.acks !== 0) return new RecordWriter(kafka, topic, options, { leaders, producer, maxBatchBytes: Infinity });
+    // No response would tell that a batch is too large. The broker would drop it, and the next requests with the connection.
+    const maxBatchBytes = await maxBatchBytesOf(kafka, topic);
+    const batchBytes = Math.min(options.batchBytes ?? JAVA_BATCH_BYTES, maxBatchBytes);
+    return new RecordWriter(kafka, topic, { ...options, batchBytes }, { leaders, producer, maxBatchBytes });
   }
 
   get partitionCount(): number {
@@ -185,7 +197,7 @@ export class RecordWriter {
   }
 
   #leaderOf({ partition }: PartitionQueue): number {
-    return this.#leaders[partition] ?? -1;
+    return this.#leaders[partition]?.nodeId ?? -1;
   }
 
   #readyAtMs(queue: PartitionQueue): number {
@@ -213,7 +225,14 @@ export class RecordWriter {
 
   async #send(leader: number, queues: readonly PartitionQueue[]): Promise<void> {
     const { acks, requestTimeoutMs } = this.#options;
-    const taken = queues.map((queue) => ({ queue, ...queue.take(leader) }));
+    const taken = queues
+      .map((queue) => ({ queue, ...queue.take(leader) }))
+      .filter(({ queue, batch, encoded }) => {
+        if (encoded.length <= this.#maxBatchBytes) return true;
+        queue.answered(batch, { errorCode: ErrorCode.MESSAGE_TOO_LARGE, baseOffset: -1 });
+        return false;
+      });
+    if (taken.length === 0) return this.#schedule();
     for (const queue of queues) if (this.#busy.delete(queue)) this.#busy.add(queue);
     this.#requests.set(leader, (this.#requests.get(leader) ?? 0) + 1);
     const batches = taken.map(({ queue, encoded }) => ({ index: queue.partition, records: encoded }));
@@ -227,17 +246,19 @@ export class RecordWriter {
   /** Finds the leaders again, and replaces producer ids whose epochs are used up. */
   async #refresh(): Promise<void> {
     const kafka = this.#kafka;
+    const known = this.#leaders;
     this.#isRefreshing = true;
     try {
-      this.#setLeaders(await currentLeaders(kafka, this.#topic));
+      this.#setLeaders(await currentLeaders(kafka, this.#topic, known));
       for (const queue of this.#busy) if (queue.needsProducerId) queue.restart(await newProducerId(kafka, this.#options));
       this.#obstacle = undefined;
     } catch (thrown) {
       this.#obstacle = refusalOf(thrown);
       if (!isTransient(thrown)) for (const queue of this.#busy) queue.failWaiting(this.#obstacle);
     }
-    if (this.#obstacle === undefined && !this.#leaders.includes(-1)) this.#refreshBackoff = undefined;
-    this.#refreshBackoff ??= new Retries(kafka, Infinity, this.#options.retryMs);
+    if (this.#leaders === known || this.#leaders.some(({ nodeId }) => nodeId < 0)) kafka.doubtMetadata?.();
+    else if (this.#obstacle === undefined) this.#refreshBackoff = undefined;
+    this.#refreshBackoff ??= new Retries(kafka, Infinity);
     this.#refreshAtMs = kafka.clock.monotonic() + this.#refreshBackoff.nextPauseMs();
     this.#isRefreshing = false;
     this.#schedule();
@@ -247,7 +268,7 @@ export class RecordWriter {
     const { acks, metadataMaxAgeMs = acks === 0 ? UNACKNOWLEDGED_MAX_AGE_MS : METADATA_MAX_AGE_MS } = this.#options;
     this.#leaders = leaders;
     this.#leadersEndMs = this.#kafka.clock.monotonic() + metadataMaxAgeMs;
-    this.#partitioner.setLeaders(leaders);
+    this.#partitioner.setLeaders(leaders.map(({ nodeId }) => nodeId));
   }
 
   /** Keeps an earlier timer, because most steps only postpone the next expiry. */

@@ -1,13 +1,15 @@
 /** Finds the leaders of a writer's topic. Lets the broker create a missing topic, or finds out why it does not. */
+import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import type { Answer, Kafka } from '../kafka.ts';
+import type { Answer, Ask, Kafka } from '../kafka.ts';
+import { allBrokersConfirm, contradicts, isSameTopic, type Leader, leadersIn } from '../leaders.ts';
 import { refusalFor, refuse } from '../refused.ts';
 import { isRetriable, isTransient, Retries } from '../retries.ts';
 import type { WriterOptions } from './writer-options.ts';
 
-/** The id of the leader of each partition, or -1. */
-export type Leaders = readonly number[];
+/** By partition. */
+export type Leaders = readonly Leader[];
 
 /** The default of `max.block.ms`. */
 export const BLOCK_MS = 60_000;
@@ -16,7 +18,6 @@ const NEW_TOPIC_MS = 20;
 const USUAL_CREATION_MS = 250;
 /** A controller that does not know the topic after this time was not asked to create it. */
 const LONGEST_CREATION_MS = 5000;
-const BROKER_RESOURCE = 4;
 /** From this version on, CreateTopics can use the defaults of the broker. */
 const DEFAULTS_VERSION = 4;
 const AUTO_CREATE = 'auto.create.topics.enable';
@@ -28,40 +29,62 @@ const OBSTACLES: readonly number[] = [
   ErrorCode.POLICY_VIOLATION,
 ];
 
-const metadataOf = (kafka: Kafka, name: string, allowAutoTopicCreation: boolean): Promise<Answer<'metadata'>> =>
-  kafka.any('metadata', { topics: [{ name }], allowAutoTopicCreation });
+const metadataOf = (ask: Ask, name: string, allowAutoTopicCreation: boolean): Promise<Answer<'metadata'>> =>
+  ask('metadata', { topics: [{ name }], allowAutoTopicCreation });
 
 const errorIn = ({ topics: [found] }: Answer<'metadata'>): number => found?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
-function leadersIn(metadata: Answer<'metadata'>, topic: string): Leaders {
-  const partitions = metadata.topics[0]?.partitions ?? [];
-  const errorCode = errorIn(metadata) || (partitions.length === 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE);
+async function leadersOf(kafka: Kafka, metadata: Answer<'metadata'>, topic: string): Promise<Leaders> {
+  const [found] = metadata.topics;
+  const leaders = found === undefined ? [] : await leadersIn(kafka, found);
+  const errorCode = errorIn(metadata) || (leaders.length === 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE);
   refuse(`topic ${topic}`, 'cannot be written to', errorCode);
-  return partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex).map(({ leaderId }) => leaderId);
+  return leaders;
 }
 
-/** Asks once. As with Java's producer, the broker may create a deleted topic again. Throws a Refusal. */
-export const currentLeaders = async (kafka: Kafka, topic: string): Promise<Leaders> =>
-  leadersIn(await metadataOf(kafka, topic, true), topic);
+/**
+ * Asks once, and returns `known` if the answer is stale. As with Java's producer, the broker may create a deleted topic again.
+ * Throws a Refusal.
+ */
+export async function currentLeaders(kafka: Kafka, topic: string, known: Leaders): Promise<Leaders> {
+  const askFor = async (ask: Ask, creates: boolean) => leadersOf(kafka, await metadataOf(ask, topic, creates), topic);
+  const isContrary = (leaders: Leaders): boolean =>
+    known.some((one, partition) => leaders[partition] === undefined || contradicts(leaders[partition], one));
+  const told = await askFor(kafka.any, true);
+  if (!isContrary(told)) return told;
+  if (isSameTopic(told[0]?.topicId ?? '', known[0]?.topicId ?? '')) return known;
+  return (await allBrokersConfirm(kafka, async (ask) => isContrary(await askFor(ask, false)))) ? told : known;
+}
+
+/** Returns `max.message.bytes`, or Infinity if the cluster does not tell it to this user. */
+export async function maxBatchBytesOf(kafka: Kafka, topic: string): Promise<number> {
+  const value = await configOf(kafka.any, ConfigResourceType.TOPIC, topic, 'max.message.bytes').catch(() => undefined);
+  return Number(value ?? Infinity);
+}
+
+async function configOf(ask: Ask, resourceType: number, resourceName: string, config: string): Promise<string | undefined> {
+  const { results } = await ask('describeConfigs', { resources: [{ resourceType, resourceName, configurationKeys: [config] }] });
+  return results[0]?.configs.find(({ name }) => name === config)?.value ?? undefined;
+}
 
 /** Waits until the topic exists. Throws a Refusal as soon as it is clear that the topic will not be created. */
 export async function firstLeaders(kafka: Kafka, topic: string, options: WriterOptions): Promise<Leaders> {
   const retries = new Retries(kafka, options.blockMs ?? BLOCK_MS, NEW_TOPIC_MS);
   // A cluster that cannot be reached at all is reported at once.
-  const first = await metadataOf(kafka, topic, false);
+  const first = await metadataOf(kafka.any, topic, false);
   const isMissing = errorIn(first) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   if (errorIn(first) === ErrorCode.INVALID_TOPIC_EXCEPTION) throw notCreated(topic, errorIn(first));
-  if (errorIn(first) === ErrorCode.NONE || !isRetriable(errorIn(first))) return leadersIn(first, topic);
+  if (errorIn(first) === ErrorCode.NONE || !isRetriable(errorIn(first))) return leadersOf(kafka, first, topic);
   if (isMissing) await options.onMissing?.();
   const startMs = kafka.clock.monotonic();
   return retries.run(async () => {
     const waitedMs = kafka.clock.monotonic() - startMs;
-    const metadata = await metadataOf(kafka, topic, true);
+    const metadata = await metadataOf(kafka.any, topic, true);
     const errorCode = errorIn(metadata);
     if (isMissing && errorCode !== ErrorCode.NONE && !isRetriable(errorCode)) throw notCreated(topic, errorCode);
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && waitedMs >= USUAL_CREATION_MS)
       await requireCreation(kafka, topic, metadata, waitedMs);
-    return leadersIn(metadata, topic);
+    return leadersOf(kafka, metadata, topic);
   });
 }
 
@@ -93,10 +116,9 @@ function unknownIfRefused(thrown: unknown): undefined {
 /** Returns undefined if this user may not read the configs of brokers. */
 async function createsTopics(kafka: Kafka, nodeId: number | undefined): Promise<boolean | undefined> {
   if (nodeId === undefined || !(await kafka.takes('describeConfigs'))) return undefined;
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: String(nodeId), configurationKeys: [AUTO_CREATE] }];
-  const { results } = await kafka.broker(nodeId, 'describeConfigs', { resources });
-  const value = results[0]?.configs.find(({ name }) => name === AUTO_CREATE)?.value;
-  return typeof value === 'string' ? value === 'true' : undefined;
+  const ask: Ask = (name, request) => kafka.broker(nodeId, name, request);
+  const value = await configOf(ask, ConfigResourceType.BROKER, String(nodeId), AUTO_CREATE);
+  return value === undefined ? undefined : value === 'true';
 }
 
 /** Asks the controller whether it would create the topic with the defaults. Creates nothing. */

@@ -8,7 +8,7 @@ export interface WriterOptions {
   readonly level?: number | undefined;
   /** Default: true if `acks`, `retries` and the cluster allow it. If it is set to true, the cluster has to allow it. */
   readonly isIdempotent?: boolean | undefined;
-  /** `batch.size`. Default: slightly below the default `max.message.bytes` of brokers. */
+  /** `batch.size`. Default: slightly below the default `max.message.bytes` of brokers, except with acks=0. */
   readonly batchBytes?: number | undefined;
   /** Default: a batch is sent at the end of the turn. */
   readonly lingerMs?: number | undefined;
@@ -22,8 +22,6 @@ export interface WriterOptions {
   readonly deliveryMs?: number | undefined;
   readonly requestTimeoutMs?: number | undefined;
   readonly retries?: number | undefined;
-  /** `retry.backoff.ms`. */
-  readonly retryMs?: number | undefined;
   /**
    * `max.in.flight.requests.per.connection`. Without idempotence, a retry can change the order of several batches in flight, so
    * the default then is one batch for each partition.

@@ -188,6 +188,50 @@ for (const protocol of ['classic', 'consumer'] as const) {
       expect([seen.values.toSorted().join(''), await committed()]).to.deep.equal(['abcde', [-1, -1]]);
     });
 
+    async function createAgain(values: readonly string[]): Promise<void> {
+      await admin.any('deleteTopics', { topicNames: [name], timeoutMs: 30_000 });
+      await create(name, 2);
+      await produce(values, name, 1);
+    }
+
+    it('commits the same offset again in a topic that was created again', async () => {
+      await produce(['a', 'b'], name, 1);
+      const { seen, stop } = join({ commitIntervalMs: 300 });
+      await until(async () => (await committed())[0] === 2);
+      await createAgain(['c', 'd']);
+      await until(() => seen.values.length >= 4);
+      await stop();
+      expect([seen.values.join(''), (await committed())[0]]).to.deep.equal(['abcd', 2]);
+    });
+
+    it('commits no offset of a former topic', async () => {
+      await produce(['a', 'b'], name, 1);
+      let unblock: ((count: number) => void) | undefined;
+      const { failure } = join({}, () => new Promise<number>((resolve) => (unblock = resolve)));
+      await until(() => unblock !== undefined);
+      await createAgain(['c', 'd', 'e']);
+      unblock?.(1);
+      await failure;
+      expect((await committed())[0]).to.be.lessThan(1);
+    });
+
+    it('reads a topic that was created again once and whole, without commits and during a rebalance', async () => {
+      await produce(['a', 'b'], name, 1);
+      let unblock: (() => void) | undefined;
+      const options = { commitIntervalMs: Infinity, topics: new RegExp(`^${name}(-new)?$`), metadataMaxAgeMs: 0 };
+      const { seen } = join(options, () =>
+        unblock === undefined ? new Promise<void>((resolve) => (unblock = resolve)) : Promise.resolve(),
+      );
+      await until(() => unblock !== undefined);
+      await createAgain(['c', 'd', 'e']);
+      await create(`${name}-new`, 1);
+      unblock?.();
+      await until(() => seen.places.length === 3);
+      await produce(['f'], name, 1);
+      await until(() => seen.values.includes('f'));
+      expect(seen.values.join('')).to.equal('abcdef');
+    });
+
     it('shares a group with a member of other topics', async () => {
       await create(`${name}-other`, 1);
       const first = join();

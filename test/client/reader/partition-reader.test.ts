@@ -5,6 +5,7 @@ import type { Polled } from '../../../src/client/reader/fetched-records.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
+import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { messageOf } from '../../../src/basics/thrown.ts';
 import { legacyBatch } from '../../support/legacy-batch.ts';
 import { NOW_MS, ScriptedCluster, ScriptedPartition } from './scripted-cluster.ts';
@@ -166,13 +167,96 @@ describe('the reader of partitions', () => {
     expect(strict.end).to.match(/truncated from offset 3 to 1, and auto.offset.reset is none/);
   });
 
-  it('ignores an older leader, unless the cluster stays at its epoch', async () => {
+  it('ignores the leader epoch of a commit only if no broker knows it', async () => {
     const cluster = clusterWith([batch(0), batch(1)]);
+    cluster.isSecondReachable = false;
     const seen = reading(cluster, [{ start: { offset: 1, leaderEpoch: 4 } }]);
-    await cluster.pass(5000);
+    await cluster.pass(15_000);
     expect(cluster.at(0).fetches).to.equal(0);
-    await cluster.pass(7000);
+    cluster.isSecondReachable = true;
+    await cluster.pass(2000);
     expect(seen.offsets()).to.deep.equal([1]);
+  });
+
+  for (const [what, topicId, staleId] of [
+    ['an older leader epoch', 'first', 'first'],
+    ['an older leader epoch without a topic id', ZERO_UUID, ZERO_UUID],
+    ['a former topic', 'second', 'first'],
+  ] as const)
+    it(`keeps its position while an isolated broker tells ${what}`, async () => {
+      const cluster = Object.assign(clusterWith([batch(0, 3)]), { topicId });
+      Object.assign(cluster.at(0), { leaderId: 2, leaderEpoch: 1 });
+      const seen = reading(cluster);
+      await cluster.pass(0);
+      cluster.isolated = Object.assign(clusterWith([batch(0)]), { topicId: staleId });
+      cluster.isSecondReachable = false;
+      await cluster.pass(30_000);
+      cluster.isSecondReachable = true;
+      cluster.at(0).log.push(batch(3));
+      await cluster.pass(4000);
+      expect([seen.offsets(), seen.warnings.length]).to.deep.equal([[0, 1, 2, 3], 1]);
+    });
+
+  it('keeps its position while an upgrade gives the topic its first id', async () => {
+    const cluster = Object.assign(clusterWith([batch(0)]), { topicId: ZERO_UUID });
+    const all = [reading(cluster), reading(cluster, [{ endOffset: 4 }])];
+    // Brokers that are not upgraded yet still tell no id.
+    for (const [index, topicId] of ['first', ZERO_UUID, 'first'].entries()) {
+      await cluster.pass(2000);
+      cluster.topicId = topicId;
+      cluster.at(0).leaderEpoch++;
+      cluster.at(0).log.push(batch(index + 1));
+    }
+    await cluster.pass(2000);
+    expect(all.map(({ offsets }) => offsets().join(''))).to.deep.equal(['0123', '0123']);
+    expect([all[0]?.warnings, all[1]?.end]).to.deep.equal([[], 'done']);
+  });
+
+  for (const [sign, topicIds, leaderEpoch, missingMs] of [
+    ['its id', ['first', 'second'], 0, 0],
+    ['a lower leader epoch', [ZERO_UUID, ZERO_UUID], 3, 0],
+    ['its absence', [ZERO_UUID, ZERO_UUID], 0, 1000],
+  ] as const)
+    it(`recognizes a new topic that is longer than the former one by ${sign}`, async () => {
+      const cluster = Object.assign(clusterWith([batch(0, 2)]), { topicId: topicIds[0] as string });
+      cluster.at(0).leaderEpoch = leaderEpoch;
+      const seen = reading(cluster);
+      await cluster.pass(0);
+      cluster.partitions = [];
+      await cluster.pass(missingMs);
+      Object.assign(cluster, { topicId: topicIds[1], partitions: clusterWith([batch(0, 3)]).partitions });
+      await cluster.pass(2000);
+      expect(seen.offsets()).to.deep.equal([0, 1, 0, 1, 2]);
+      expect(seen.warnings).to.deep.equal(['t-0 is read anew, because the topic was deleted and created again']);
+    });
+
+  it('refuses a range of offsets that belongs to a former topic', async () => {
+    const cluster = clusterWith([batch(0, 2)]);
+    const seen = reading(cluster, [{ topicId: 'former', start: { offset: 1 }, endOffset: 2 }]);
+    await cluster.pass(0);
+    expect(seen.end).to.match(/the topic was deleted and created again$/);
+  });
+
+  it('warns if records are deleted before it has read them', async () => {
+    const cluster = clusterWith([batch(0)]);
+    const seen = reading(cluster);
+    await cluster.pass(0);
+    Object.assign(cluster.at(0), { startOffset: 2, log: [batch(2)] });
+    await cluster.pass(1000);
+    expect(seen.offsets()).to.deep.equal([0, 2]);
+    expect(seen.warnings).to.deep.equal(['t-0 continues at another offset, because its log no longer has offset 1']);
+  });
+
+  it('reads added partitions from their beginning', async () => {
+    const cluster = clusterWith([batch(0)]);
+    const seen = reading(cluster, [{}], { autoOffsetReset: 'latest' });
+    seen.reader.assignAdded('t', 1);
+    for (const offset of [5, 7]) {
+      await cluster.pass(1000);
+      cluster.partitions.push(...clusterWith([batch(offset)]).partitions);
+      await cluster.pass(6000);
+    }
+    expect(seen.offsets()).to.deep.equal([5, 7]);
   });
 
   it('reads a topic anew that was deleted and created again, unless it requires its topics', async () => {

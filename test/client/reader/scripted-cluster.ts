@@ -4,6 +4,8 @@ import type { ApiName } from '../../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
+import { Refusal } from '../../../src/wire/refusal.ts';
+import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 
@@ -41,18 +43,24 @@ export class ScriptedPartition {
   }
 }
 
-/** Has one topic, `t`. */
+const UNREACHABLE = new Refusal('unavailable', 'no answer', { what: 'broker 2', errorCode: ErrorCode.NETWORK_EXCEPTION });
+
+/** Has the brokers 1 and 2, and one topic, `t`. */
 export class ScriptedCluster {
   readonly clock = new VirtualClock(NOW_MS);
   /** Empty if the topic does not exist. */
   partitions: ScriptedPartition[];
   topicId = 'first';
+  /** What broker 1 knows while it is cut off from the cluster. */
+  isolated: ScriptedCluster | undefined;
+  isSecondReachable = true;
   readonly kafka: Kafka;
+  #anyId = 1;
 
   constructor(partitions: number) {
     this.partitions = Array.from({ length: partitions }, () => new ScriptedPartition());
     const broker = (nodeId: number, name: ApiName, request: unknown) => this.#answer(nodeId, name, request) as Promise<never>;
-    const askFirst = (name: ApiName, request: unknown) => broker(1, name, request);
+    const askFirst = (name: ApiName, request: unknown) => broker(this.isSecondReachable ? this.#anyId : 1, name, request);
     this.kafka = {
       clock: this.clock,
       random: new SeededRandom(1),
@@ -61,6 +69,7 @@ export class ScriptedCluster {
       broker,
       coordinator: (_groupId, name, request) => askFirst(name, request),
       brokerIds: () => Promise.resolve([1, 2]),
+      doubtMetadata: () => void (this.#anyId = 3 - this.#anyId),
       takes: () => Promise.resolve(true),
     };
   }
@@ -78,6 +87,8 @@ export class ScriptedCluster {
   }
 
   async #answer(nodeId: number, name: ApiName, request: unknown): Promise<unknown> {
+    if (nodeId === 1 && this.isolated !== undefined) return this.isolated.#answer(nodeId, name, request);
+    if (nodeId === 2 && !this.isSecondReachable) throw UNREACHABLE;
     if (name === 'metadata') return this.#metadata();
     if (name === 'fetch') return this.#fetch(nodeId, request as Draft<'fetch'>);
     if (name === 'listOffsets') {
@@ -107,16 +118,21 @@ export class ScriptedCluster {
       leaderEpoch,
     }));
     const errorCode = partitions.length > 0 ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    return { brokers: [{ nodeId: 1 }], topics: [{ name: 't', topicId: this.topicId, errorCode, partitions }] };
+    return { brokers: [{ nodeId: 1 }, { nodeId: 2 }], topics: [{ name: 't', topicId: this.topicId, errorCode, partitions }] };
   }
 
   async #fetch(nodeId: number, { topics, maxWaitMs }: Draft<'fetch'>) {
+    const { topicId = ZERO_UUID } = topics[0] ?? {};
+    const topicError = (partition: number): number => {
+      if (topicId !== ZERO_UUID && topicId !== this.topicId) return ErrorCode.UNKNOWN_TOPIC_ID;
+      return partition < this.partitions.length ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    };
     const read = () =>
       (topics[0]?.partitions ?? []).map(({ partition, fetchOffset, currentLeaderEpoch }) => {
         const one = this.at(partition);
         const isInRange = fetchOffset >= one.startOffset && fetchOffset <= one.endOffset;
         const rangeError = isInRange ? ErrorCode.NONE : ErrorCode.OFFSET_OUT_OF_RANGE;
-        const errorCode = one.fetchError || one.errorFor(nodeId, currentLeaderEpoch) || rangeError;
+        const errorCode = topicError(partition) || one.fetchError || one.errorFor(nodeId, currentLeaderEpoch) || rangeError;
         const batches = one.batches.filter(({ lastOffset }) => errorCode === ErrorCode.NONE && lastOffset >= fetchOffset);
         const records = Buffer.concat(batches.slice(0, one.batchesPerFetch).map(({ bytes }) => bytes));
         return { partitionIndex: partition, errorCode, records, abortedTransactions: one.abortedTransactions };
@@ -124,6 +140,6 @@ export class ScriptedCluster {
     for (const { partition } of topics[0]?.partitions ?? []) this.at(partition).fetches++;
     if (read().every(({ errorCode, records }) => errorCode === ErrorCode.NONE && records.length === 0))
       await new Promise<void>((resolve) => void this.clock.after(maxWaitMs, resolve));
-    return { errorCode: ErrorCode.NONE, responses: [{ topic: 't', partitions: read() }] };
+    return { errorCode: ErrorCode.NONE, responses: [{ topic: topicId === ZERO_UUID ? 't' : '', topicId, partitions: read() }] };
   }
 }

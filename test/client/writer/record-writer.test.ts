@@ -3,9 +3,12 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../../src/client/kafka-client.ts';
+import type { Answer } from '../../../src/client/kafka.ts';
 import type { Outcome } from '../../../src/client/writer/outcome.ts';
 import { RecordWriter } from '../../../src/client/writer/record-writer.ts';
 import type { WriterOptions } from '../../../src/client/writer/writer-options.ts';
+import { GZIP } from '../../../src/wire/compression/codec.ts';
+import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 
 const VALUES = Array.from({ length: 60 }, (_unused, i) => String(i));
 
@@ -16,9 +19,12 @@ describe('the writer', function () {
   let topic: string;
   let topics = 0;
 
+  const properties = new Map([['retry.backoff.ms', '1']]);
+  const connect = () => clientOf(clientConfig({ servers: broker.bootstrapServers, file: undefined, properties }, {}));
+
   before(async () => {
     broker = await Broker.start({ port: 0, settings: { 'message.max.bytes': '300' } });
-    client = clientOf(clientConfig({ servers: broker.bootstrapServers, file: undefined }, {}));
+    client = connect();
   });
 
   beforeEach(() => {
@@ -32,7 +38,7 @@ describe('the writer', function () {
   });
 
   async function write(options: WriterOptions, values = VALUES): Promise<Outcome[]> {
-    const writer = await RecordWriter.open(client, topic, { batchBytes: 100, retryMs: 1, ...options });
+    const writer = await RecordWriter.open(client, topic, { batchBytes: 100, ...options });
     const outcomes: Outcome[] = [];
     for (const [index, value] of values.entries())
       writer.write({ key: null, value: Buffer.from(value) }, (outcome) => void (outcomes[index] = outcome));
@@ -82,6 +88,79 @@ describe('the writer', function () {
     expect(offsetsOf(await write({ stopsAtFailure: true }, values))).to.deep.equal([3, 'not stored', 'not stored', 'not stored']);
     expect(await stored()).to.deep.equal(['a', 'b', 'c', 'a']);
   });
+
+  for (const batchBytes of [undefined, 1000])
+    it(`keeps batches below the topic's limit with acks=0 and batch.size ${batchBytes ?? 'unset'}`, async () => {
+      await write({ acks: 0, batchBytes });
+      await broker.waitFor({ topic, messages: VALUES.length });
+      expect(await stored()).to.deep.equal(VALUES);
+    });
+
+  it('reports a record that is too large with acks=0, unless compression makes it fit', async () => {
+    const values = ['a', 'x'.repeat(400), 'b'];
+    expect(offsetsOf(await write({ acks: 0 }, values))).to.deep.equal([-1, 'not stored', -1]);
+    expect(offsetsOf(await write({ acks: 0, codec: GZIP }, values))).to.deep.equal([-1, -1, -1]);
+    await broker.waitFor({ topic, messages: 5 });
+    expect(await stored()).to.deep.equal(['a', 'b', ...values]);
+  });
+
+  it("uses Java's batch size with acks=0 if it may not read the topic's limit", async () => {
+    await client.any('createTopics', {
+      topics: [
+        {
+          name: topic,
+          numPartitions: 1,
+          replicationFactor: 1,
+          assignments: [],
+          configs: [{ name: 'max.message.bytes', value: '17000' }],
+        },
+      ],
+      timeoutMs: 30_000,
+    });
+    broker.faults.on('DescribeConfigs').error('TOPIC_AUTHORIZATION_FAILED').once();
+    await write(
+      { acks: 0, batchBytes: undefined },
+      VALUES.map((value) => value.padEnd(1000)),
+    );
+    await broker.waitFor({ topic, messages: VALUES.length });
+    expect(await stored()).to.have.length(VALUES.length);
+  });
+
+  for (const [what, topicId, later] of [
+    ['an older leader epoch', undefined, { leaderEpoch: 4 }],
+    ['an older leader epoch without a topic id', ZERO_UUID, { leaderEpoch: 4 }],
+    ['fewer partitions', undefined, undefined],
+  ] as const)
+    it(`ignores metadata with ${what}`, async () => {
+      const topics = [{ name: topic, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }];
+      await client.any('createTopics', { topics, timeoutMs: 30_000 });
+      const own = connect();
+      const { any } = own;
+      const ask = own.broker.bind(own);
+      let refreshes = -1;
+      const edited = <T>(answer: T, isStale: boolean): T => {
+        for (const one of (answer as Partial<Answer<'metadata'>>).topics ?? []) {
+          const all = one.partitions.map((partition) => ({ ...partition, leaderEpoch: 5 }));
+          const stale =
+            later === undefined ? all.slice(0, 1) : all.map((partition) => ({ ...partition, ...later, leaderId: 99 }));
+          Object.assign(one, { topicId: topicId ?? one.topicId, partitions: isStale ? stale : all });
+        }
+        return answer;
+      };
+      Object.assign(own, {
+        any: (async (name, draft) => edited(await any(name, draft), name === 'metadata' && ++refreshes > 0)) as typeof any,
+        broker: (async (id, name, draft) => edited(await ask(id, name, draft), false)) as typeof ask,
+      });
+      const writer = await RecordWriter.open(own, topic, { metadataMaxAgeMs: 0, retries: 0 });
+      const statuses = new Set<string>();
+      while (refreshes < 3 && !statuses.has('not stored')) {
+        writer.write({ key: null, value: null, partition: 1 }, ({ status }) => void statuses.add(status));
+        await writer.flush();
+      }
+      writer.close();
+      own.close();
+      expect([...statuses]).to.deep.equal(['stored']);
+    });
 
   it('continues after a batch whose outcome is unknown', async () => {
     broker.faults.on('Produce').after().error('REQUEST_TIMED_OUT').times(2);
