@@ -8,6 +8,8 @@ import { NodeClock } from '../world/node-clock.ts';
 import { type Action, clientCommand, type Session } from './client/command.ts';
 import { FORMAT_FLAGS, FormatDecoder, loadFormats, PARTS } from './client/data-formats.ts';
 import { EXIT, Failure } from './client/failure.ts';
+import { type Harmless, warnOfIgnored } from './client/ignored-configs.ts';
+import { memberLimits, OF_CONSUMERS, readerLimits } from './client/java-configs.ts';
 import { type Output, warn } from './client/output.ts';
 import { recordFormat, type TopicRecord } from './client/record-format.ts';
 import { jsonLine } from './client/record-json.ts';
@@ -46,6 +48,7 @@ export const CONSUME = clientCommand({
     const printing =
       (read: (session: Session, printer: Printer) => Promise<void>): Action =>
       async (session) => {
+        warnOfIgnored(session.client.config.others, harmlessFor(values.group, from, values.uncommitted), warn);
         const schemas = schemasFor(session.client);
         const decoder = new FormatDecoder(await loadFormats(formats));
         const printer = new Printer(session.out, max, async (one) => {
@@ -68,6 +71,20 @@ export const CONSUME = clientCommand({
     const options = { partitions, from, isFollowing: values.follow, isolationLevel };
     return printing((session, printer) => consume(session, topic, options, printer));
   },
+});
+
+/** The flags decide what the command reads, whatever the client's file says. */
+const harmlessFor = (group: string | undefined, from: StartPosition, isUncommitted: boolean): Harmless => ({
+  ...OF_CONSUMERS,
+  'group.id': (value) => value === group,
+  'isolation.level': isUncommitted ? 'read_uncommitted' : 'read_committed',
+  'auto.offset.reset': (value) => value === from || typeof from === 'object',
+  ...(group !== undefined && {
+    'enable.auto.commit': 'true',
+    'group.instance.id': '',
+    'group.protocol': 'classic',
+    'partition.assignment.strategy': '',
+  }),
 });
 
 /** Prints records, up to the last one that the user wants. */
@@ -128,6 +145,7 @@ async function consume({ client }: Session, name: string, o: ConsumeOptions, pri
   ]);
   const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
   const reader = new PartitionReader(client, {
+    ...readerLimits(client.config.others),
     isolationLevel,
     autoOffsetReset: 'earliest',
     timeoutMs,
@@ -135,7 +153,8 @@ async function consume({ client }: Session, name: string, o: ConsumeOptions, pri
     warn,
   });
   for (const [partition, offset] of from)
-    reader.assign({ topic: name, partition, start: { offset }, endOffset: until?.get(partition) });
+    reader.assign({ topic: name, topicId: topic.topicId, partition, start: { offset }, endOffset: until?.get(partition) });
+  if (isFollowing && o.partitions.length === 0) reader.assignAdded(name, there.length);
   for await (const { records } of reader) {
     if (records.length > 0) await printer.print(records);
     if (printer.isOver) return;
@@ -150,7 +169,15 @@ async function consumeAsMember(
   printer: Printer,
 ): Promise<void> {
   await topicsOf(client, [topic]);
-  const member = new GroupMember(client, { groupId, topics: [topic], reader, timeoutMs: client.config.timeoutMs, warn });
+  const { others: configs, timeoutMs } = client.config;
+  const member = new GroupMember(client, {
+    ...memberLimits(configs),
+    groupId,
+    topics: [topic],
+    reader: { ...readerLimits(configs), ...reader },
+    timeoutMs,
+    warn,
+  });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => member.stop());
   out.onGone(() => member.stop());
   await member.read(async (records, onWritten) => {

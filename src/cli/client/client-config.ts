@@ -22,6 +22,7 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { contextOf } from '../../world/node-tls.ts';
 import { type Properties, refused, requireOwnClasses } from './client-file.ts';
 import { EXIT, Failure } from './failure.ts';
+import { OF_CONNECTIONS, warnOfIgnored } from './ignored-configs.ts';
 import { misspeltNames } from './misspelt-names.ts';
 import { shownLines } from './output.ts';
 import { JAAS_FILE, loginOf } from './sasl-login.ts';
@@ -76,20 +77,26 @@ export function clientConfig(
   const system = systemPropertiesOf(environment);
   const properties = provided(new Map([...found, ...(o.properties ?? [])]), where, environment, system);
   for (const warning of misspeltNames(properties.keys(), where)) warn(warning);
+  warnOfIgnored(properties, OF_CONNECTIONS, warn);
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
   if (!PROTOCOLS.includes(protocol))
     throw refused('security.protocol', where, `${protocol} is not one of ${PROTOCOLS.join(', ')}`);
   const servers = o.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
+  const ms = (name: string): number | undefined => msOf(properties, name, where);
   return {
     clientId: properties.get('client.id') ?? 'blumfeld',
     brokers: addressesOf(servers),
-    connectTimeoutMs: msOf(properties, 'socket.connection.setup.timeout.ms', where) ?? CONNECT_TIMEOUT_MS,
-    requestTimeoutMs: msOf(properties, 'request.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
+    connectTimeoutMs: ms('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
+    requestTimeoutMs: ms('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
+    maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : ms('connections.max.idle.ms'),
+    backoff: { firstMs: ms('retry.backoff.ms'), mostMs: ms('retry.backoff.max.ms') },
+    reconnectBackoffMs: ms('reconnect.backoff.ms'),
+    metadataMaxAgeMs: ms('metadata.max.age.ms'),
     tls: protocol.endsWith('SSL') ? tlsOf(properties, where) : undefined,
     login: protocol.startsWith('SASL')
       ? loginOf({ properties, where, jaasFile: system.get(JAAS_FILE), warn, trust: termsOf })
       : undefined,
-    timeoutMs: msOf(properties, 'default.api.timeout.ms', where) ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: ms('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
     others: properties,
   };
 }

@@ -1,11 +1,12 @@
 /** Reads the configs of Java's producer from a client's properties. */
 import { CODEC_NAMES, type CompressionCodec } from '../../wire/compression/codec.ts';
+import type { WriterOptions } from '../../client/writer/writer-options.ts';
+import type { Harmless } from './ignored-configs.ts';
 import { type Configs, readerOf } from './java-configs.ts';
 
 /** Undefined values were not set. */
 export type ProducerConfigs = ReturnType<typeof producerConfigs>;
 
-/** The only producer config that `produce` and `copy` read from a client's properties. */
 export const deliveryMsOf = (configs: Configs): number | undefined => readerOf(configs).count('delivery.timeout.ms');
 
 export const ACKS: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
@@ -33,16 +34,40 @@ export function producerConfigs(configs: Configs) {
     codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
     isIdempotent,
     level: count(`compression.${compression}.level`, -Infinity),
+    ...producerLimits(configs),
+    ignoresKeys: partitioner === ROUND_ROBIN || builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
+    isRoundRobin: partitioner === ROUND_ROBIN,
+  };
+}
+
+/** The sizes, times and counts, which apply to every command that writes records. Throws an Error. */
+export function producerLimits(configs: Configs) {
+  const { count } = readerOf(configs);
+  // Java forgets the leaders of an idle topic.
+  const agesMs = ['metadata.max.age.ms', 'metadata.max.idle.ms'].flatMap((name) => count(name) ?? []);
+  return {
     batchBytes: count('batch.size'),
     lingerMs: count('linger.ms'),
     maxRequestBytes: count('max.request.size'),
     bufferBytes: count('buffer.memory'),
     retries: count('retries'),
-    retryMs: count('retry.backoff.ms'),
     requestsAtOnce: count('max.in.flight.requests.per.connection', 1),
     deliveryMs: deliveryMsOf(configs),
-    metadataMaxAgeMs: count('metadata.max.age.ms'),
-    ignoresKeys: partitioner === ROUND_ROBIN || builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
-    isRoundRobin: partitioner === ROUND_ROBIN,
+    metadataMaxAgeMs: agesMs.length === 0 ? undefined : Math.min(...agesMs),
+  };
+}
+
+/** The values of the other configs that agree with these options. */
+export function harmlessFor({ acks = -1, codec = 0, level, retries, isIdempotent, ignoresKeys }: WriterOptions): Harmless {
+  return {
+    acks: (value) => ACKS[value] === acks,
+    'compression.type': CODEC_NAMES[codec],
+    [`compression.${CODEC_NAMES[codec]}.level`]: () => level !== undefined,
+    'enable.idempotence': String(isIdempotent ?? (acks === -1 && retries !== 0)),
+    'partitioner.class': (value) => ignoresKeys === true || /^$|\.DefaultPartitioner$/.test(value),
+    'partitioner.ignore.keys': (value) => ignoresKeys === true || value.toLowerCase() === 'false',
+    'partitioner.availability.timeout.ms': '0',
+    'transactional.id': '',
+    'interceptor.classes': '',
   };
 }

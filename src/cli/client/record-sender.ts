@@ -6,13 +6,19 @@ import { type Failed, isAboutRecords, type Outcome } from '../../client/writer/o
 import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import { EXIT, exitCodeOf, Failure } from './failure.ts';
+import { warnOfIgnored } from './ignored-configs.ts';
+import { readerOf } from './java-configs.ts';
 import { warn } from './output.ts';
+import { harmlessFor, producerLimits } from './producer-configs.ts';
 import type { ReadRecord } from './record-json.ts';
 import { type Unconfirmed, unconfirmedLines, unconfirmedRecords } from './unconfirmed.ts';
 
 /** The first versions of Produce with record batches, and with zstd. */
 const BATCHES_VERSION = 3;
 const ZSTD_VERSION = 7;
+
+/** `copy` opens a sender for each topic, and warns only once. */
+const warned = new WeakSet<KafkaClient>();
 
 export interface SenderOptions extends WriterOptions {
   readonly topic: string;
@@ -56,13 +62,18 @@ export class RecordSender {
       );
     if (options.codec === ZSTD && !(await client.takes('produce', ZSTD_VERSION)))
       throw new Failure('The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression');
-    const writer = await RecordWriter.open(client, topic, {
-      blockMs: client.config.timeoutMs,
-      requestTimeoutMs: client.config.requestTimeoutMs,
+    const { others: configs, timeoutMs, requestTimeoutMs } = client.config;
+    const writerOptions = {
+      ...producerLimits(configs),
+      blockMs: readerOf(configs).count('max.block.ms') ?? timeoutMs,
+      requestTimeoutMs,
       stopsAtFailure: true,
       skipsInvalid: onRefused !== undefined,
       ...options,
-    });
+    };
+    if (!warned.has(client)) warnOfIgnored(configs, harmlessFor(writerOptions), warn);
+    warned.add(client);
+    const writer = await RecordWriter.open(client, topic, writerOptions);
     if (partition !== undefined && partition >= writer.partitionCount)
       throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT.missing);
     return new RecordSender(writer, options);

@@ -8,6 +8,7 @@ import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksZone, timestampOfDate } from './date-time.ts';
+import { readerLimits } from './java-configs.ts';
 import { warn } from './output.ts';
 
 /** Describes the forms of a position in the help. */
@@ -84,6 +85,7 @@ async function offsetsOfLast(
     step *= 2
   ) {
     const reader = new PartitionReader(client, {
+      ...readerLimits(client.config.others),
       isolationLevel,
       autoOffsetReset: 'earliest',
       timeoutMs: client.config.timeoutMs,

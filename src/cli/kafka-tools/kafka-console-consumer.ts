@@ -14,7 +14,8 @@ import { propertiesIn } from '../client/client-config.ts';
 import { statusOf } from '../../world/node-program.ts';
 import { pause } from '../../world/pause.ts';
 import { failureFor } from '../client/failure.ts';
-import { type ConsumerConfigs, consumerConfigs } from '../client/java-configs.ts';
+import { warnOfIgnored } from '../client/ignored-configs.ts';
+import { type ConsumerConfigs, consumerConfigs, OF_CONSUMERS } from '../client/java-configs.ts';
 import { shownBytes } from '../client/output.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import { recordFormatter } from './record-formatter.ts';
@@ -46,6 +47,7 @@ export const KAFKA_CONSOLE_CONSUMER: Tool = {
     const group = options.value('group') ?? client.config.others.get('group.id');
     if (group !== undefined && options.has('partition'))
       throw new UsageError('Options group and partition cannot be specified together.');
+    warnOfIgnored(client.config.others, OF_CONSUMERS, warn);
     const printer = new Printer(call, formatterOf(options));
     try {
       if (group === undefined && include === undefined) await readPartitions(call, printer, configs);
@@ -166,6 +168,7 @@ async function readPartitions({ client, options }: ToolCall, printer: Printer, c
   const start = startOf(options, configs);
   const reader = new PartitionReader(client, { ...configs.reader, warn });
   for (const one of partitions) reader.assign({ topic: topic.name, partition: one, start });
+  if (partition === undefined) reader.assignAdded(topic.name, partitions.length);
   printer.onOver(() => reader.close());
   for await (const { records } of reader) {
     await printer.print(records);
