@@ -2,6 +2,7 @@
  * The HTTP interface of the registry, which is that of Confluent's registry. Every response, including an error, has a media type
  * that the client accepts.
  */
+import { fileText } from '../basics/file-text.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Found } from '../basics/router.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
@@ -133,7 +134,7 @@ function subjectOf(state: RegistryState, path: string, given = ''): string {
 async function bodyOf(request: HttpRequest): Promise<Json> {
   const bytes = await request.body(MAX_BODY_BYTES);
   if (bytes === undefined) throw tooLarge(`The request is larger than ${MAX_BODY_BYTES} bytes`);
-  const body = bytes.length === 0 ? {} : parsedJson(bytes.toString());
+  const body = bytes.length === 0 ? {} : parsedJson(fileText(bytes));
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;
 }

@@ -89,6 +89,11 @@ describe('the settings of the schema registry', () => {
     await registry.register(':.ctx:a', 'x');
     await registry.register(':.ctx:b', '@a', { references: [{ name: 'a', subject: 'a', version: 1 }] });
     expect(await valueOf('GET /subjects?subjectPrefix=:.:&limit=0')).to.deep.equal(['a']);
+    for (const path of ['/subjects?subjectPrefix=', '/contexts/./subjects'])
+      expect(await valueOf(`GET ${path}`), path).to.deep.equal(['a']);
+    await valueOf('PUT /config/:.ctx:c', { alias: 'b' });
+    for (const [query, count] of Object.entries({ '': 1, 'aliases=true': 1, 'subjectPrefix=:.ctx:': 2, 'subjectPrefix=:*:': 3 }))
+      expect(await valueOf(`GET /schemas?${query}`), query).to.have.lengthOf(count);
     expect(await valueOf('GET /subjects/:.ctx:b/versions/1?referenceFormat=qualified')).to.deep.include({
       references: [{ name: 'a', subject: ':.ctx:a', version: 1 }],
     });

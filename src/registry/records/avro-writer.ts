@@ -36,6 +36,7 @@ const LOSS = { none: 0, double: 1, float: 2, textAsBytes: 3 };
 const LIKE_DECIMAL = /^-?\d+(?:\.\d+(?:[eE][+-]?\d+)?)?$/;
 /** The bytes of these logical types are never plain text. */
 const BINARY_TYPES = ['big-decimal', 'duration', 'uuid'];
+const MOST_FILLED_BYTES = 1024;
 const UTF8 = new TextEncoder();
 
 export class AvroWriter {
@@ -74,6 +75,9 @@ export class AvroWriter {
       }
       case 'fixed': {
         const bytes = this.#bytesOf(type, json, path);
+        // Avro for Java fills a short default with zeros.
+        if (this.#isDefault && bytes.length < type.size && type.size <= MOST_FILLED_BYTES)
+          return this.#append(Uint8Array.from({ length: type.size }, (_unused, i) => bytes[i] ?? 0));
         if (bytes.length !== type.size) throw wrongAt(path, `expected ${type.size} bytes, not ${bytes.length}`);
         return this.#append(bytes);
       }
@@ -306,7 +310,7 @@ function bytesOf(type: BytesType, json: Json, path: string, isDefault: boolean):
     if (json instanceof JsonNumber) return decimalBytes(type, json, path);
     if (typeof json === 'string' && LIKE_DECIMAL.test(json)) {
       if (json.includes('.')) return decimalBytes(type, new JsonNumber(json), path);
-      throw wrongAt(path, `"${json}" can be a number or bytes; write the number without quotes`);
+      if (!isDefault) throw wrongAt(path, `"${json}" can be a number or bytes; write the number without quotes`);
     }
     if (typeof json === 'string' && !isDefault && isLikeText(json)) throw mismatch(path, expectedFor(type), json);
   }

@@ -3,9 +3,9 @@ import { appendTo } from '../../basics/map-entries.ts';
 import { schemaNotFound } from '../errors.ts';
 import { integerOf } from '../json.ts';
 import { forbidden } from '../permissions.ts';
-import { idsWithGuid, sharing, subjectsWithPrefix, withId } from '../schemas/look-ups.ts';
+import { hasPrefix, idsWithGuid, sharing, subjectsWithPrefix, withId } from '../schemas/look-ups.ts';
 import type { SchemaVersion } from '../entities.ts';
-import { contextOf, EVERY_CONTEXT, prefixOf, relativeTo } from '../subject.ts';
+import { contextOf, prefixOf, relativeTo } from '../subject.ts';
 import { BareText, type Call, contentIn, entryOf, formattedText, type Route, withReferenceFormat } from './route.ts';
 
 /** The most schemas in one response, as in Confluent's registry. */
@@ -34,7 +34,8 @@ export const SCHEMA_ROUTES: readonly Route[] = [
         const rules = [ruleSet?.migrationRules, ruleSet?.domainRules, ruleSet?.encodingRules].flatMap((one) => one ?? []);
         return (query.is('deleted') || !isDeleted) && (!ruleType || rules.some(({ type }) => type === ruleType));
       };
-      const prefix = query.text('subjectPrefix') ?? EVERY_CONTEXT;
+      // Unlike /subjects, this route lists only the default context unless the prefix names others.
+      const prefix = query.text('subjectPrefix') ?? '';
       const named = subjectsWithPrefix(state, prefix);
       const aliases = query.is('aliases') ? aliasesOf(state, prefix) : new Map<string, string[]>();
       const found = [...new Set([...named, ...aliases.keys()])].filter(mayRead).flatMap((subject) => {
@@ -109,7 +110,7 @@ export const SCHEMA_ROUTES: readonly Route[] = [
 function aliasesOf(state: Call['state'], prefix: string): Map<string, string[]> {
   const aliases = new Map<string, string[]>();
   for (const [subject, { alias }] of state.subjectsWithConfig()) {
-    if (!alias || !(prefix.startsWith(EVERY_CONTEXT) || subject.startsWith(prefix))) continue;
+    if (!alias || !hasPrefix(subject, prefix)) continue;
     const target = relativeTo(subject, alias);
     appendTo(aliases, target, subject);
   }

@@ -69,12 +69,15 @@ export function idsWithGuid(state: RegistryState, guid: string): readonly { read
   return [...current, ...Array.from(ids, ([context, id]) => ({ context, id }))];
 }
 
-/** Subjects by prefix. The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
-export function subjectsWithPrefix(state: RegistryState, prefix: string): readonly string[] {
-  const isSelected = (subject: string): boolean => {
-    if (prefix.startsWith(EVERY_CONTEXT)) return partsOf(subject).name.startsWith(prefix.slice(EVERY_CONTEXT.length));
-    if (!prefix.startsWith(`:${DEFAULT_CONTEXT}:`)) return subject.startsWith(prefix);
-    return contextOf(subject) === DEFAULT_CONTEXT && subject.startsWith(partsOf(prefix).name);
-  };
-  return state.subjects().filter(isSelected).toSorted();
+/** The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
+export function hasPrefix(subject: string, prefix: string): boolean {
+  if (prefix.startsWith(EVERY_CONTEXT)) return partsOf(subject).name.startsWith(prefix.slice(EVERY_CONTEXT.length));
+  if (contextOf(prefix) !== DEFAULT_CONTEXT) return subject.startsWith(prefix);
+  return contextOf(subject) === DEFAULT_CONTEXT && subject.startsWith(partsOf(prefix).name);
 }
+
+export const subjectsWithPrefix = (state: RegistryState, prefix: string): readonly string[] =>
+  state
+    .subjects()
+    .filter((subject) => hasPrefix(subject, prefix))
+    .toSorted();

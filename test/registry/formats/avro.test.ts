@@ -97,6 +97,11 @@ describe('Avro schemas', () => {
       expect(parseNew(defaults)).to.throw(InvalidSchema, 'Invalid default for field a: "one" not a "int"');
       expect(parseNew(names)).to.throw(InvalidSchema, 'Namespace part "dbserver-1" is invalid');
     });
+
+    it("for a wrong name of a field also without validateNewSchemas, as in Confluent's registry", () => {
+      const text = JSON.stringify(record([field('2nd-name', 'int')]));
+      expect(() => avro.parse(text, new Map())).to.throw(InvalidSchema, 'Illegal initial character: 2nd-name');
+    });
   });
 
   describe('are compatible', () => {

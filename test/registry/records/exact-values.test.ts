@@ -36,6 +36,14 @@ describe('values with an Avro schema', () => {
     expect(hexOf(codecOf(DECIMAL, { default: 'd' }), '{}')).to.equal('0264');
   });
 
+  it('get the default of a decimal whose bytes are digits, or fewer than its size', () => {
+    expect(hexOf(codecOf(DECIMAL, { default: '0' }), '{}')).to.equal('0230');
+    expect(hexOf(codecOf([DECIMAL, 'null'], { default: '12' }), '{}')).to.equal('00043132');
+    const fixed = { ...DECIMAL, type: 'fixed', name: 'F', size: 4 };
+    expect(hexOf(codecOf(fixed, { default: '\u0000' }), '{}')).to.equal('00000000');
+    expect(() => codecOf(fixed).encode('{"v":"\\u0000"}')).to.throw('expected 4 bytes');
+  });
+
   it('can be decimals with an exponent', () => {
     const codec = codecOf({ ...DECIMAL, scale: 4 });
     for (const number of ['1.0E-4', '"1.0E-4"', '100e-6']) expect(hexOf(codec, `{"v":${number}}`)).to.equal('0201');
