@@ -6,12 +6,14 @@ import { clientCommand, type Session } from './client/command.ts';
 import { encoderOf, FORMAT_FLAGS, loadFormats, PARTS } from './client/data-formats.ts';
 import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
+import { JsonInput } from './client/json-input.ts';
 import { warn } from './client/output.ts';
 import { ACKS, deliveryMsOf } from './client/producer-configs.ts';
-import { type Encoder, type Encoders, type ReadRecord, recordOfJson } from './client/record-json.ts';
-import { JsonLines, lineText, piecesOf } from './client/record-lines.ts';
-import { SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
+import { type Encoder, type Encoders, IN_ONE_LINE, type ReadRecord } from './client/record-json.ts';
+import { lineText, piecesOf, plainLine, TextLines } from './client/record-lines.ts';
+import { type RecordSchemas, SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
 import { type Pieces, RecordSender, type SenderOptions } from './client/record-sender.ts';
+import { CR_PROBLEM, type SavedForm, watched } from './client/saved-form.ts';
 import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { messageOf } from '../basics/thrown.ts';
@@ -23,6 +25,7 @@ const FLAGS = {
   header: repeated('NAME=VALUE', 'header for all records'),
   partition: single('N', 'partition for all records', { parse: wholeNumber(0), otherwise: 'chosen by key' }),
   delimiter: single('TEXT', 'separates records; if it is empty, the whole input is one record', { default: '\\n' }),
+  text: toggle('reads the input as a text file: UTF-8 or UTF-16, with any line ends; the records are UTF-8'),
   compression: single('TYPE', '`none`, `gzip`, `snappy`, `lz4` or `zstd`', { parse: oneOf(CODEC_NAMES), default: 'none' }),
   acks: single('all|1|0', 'acknowledgement to wait for: all in-sync replicas, the leader, or none', { default: 'all' }),
   ...FORMAT_FLAGS,
@@ -33,7 +36,11 @@ const FLAGS = {
   message: single('NAME', 'Protobuf message of the value', { otherwise: 'the first one of the schema' }),
   ...SCHEMA_FLAGS,
   json: toggle('reads the output of `blumfeld consume --json`'),
+  'from-decoded': toggle("with `--json`: encodes `decoded` by this cluster's schemas, instead of writing the bytes of a line"),
 };
+
+/** With `--json`, the lines contain all parts of their records. */
+const PLAIN_FLAGS = ['key', 'key-separator', 'header'] as const;
 
 export const PRODUCE = clientCommand({
   usage: 'TOPIC [VALUE...]',
@@ -45,26 +52,65 @@ export const PRODUCE = clientCommand({
     const acks = ACKS[values.acks];
     if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
     const options: SenderOptions = { topic, partition: values.partition, codec, acks, isRoundRobin: true };
-    const readerWith = values.json ? jsonReader : plainReader(values);
+    const prefersDecoded = values['from-decoded'];
+    if (prefersDecoded && (!values.json || values.raw)) throw new Error('--from-decoded needs --json, and no --raw');
+    for (const flag of values.json ? PLAIN_FLAGS : [])
+      if ((values[flag]?.length ?? 0) > 0) warn(`--${flag} has no effect with --json; write it into the lines`);
+    const readerWith = values.json ? undefined : plainReader(values);
+    const schemasFor = schemasOf(values);
     const encodersFor = encodersOf(values, topic);
-    const delimiter = unescaped(values.delimiter);
-    const valueFormat = values['value-format'];
     return async (session) => {
-      const encoders = await encodersFor(session);
-      const read = readerWith(encoders);
-      if (records.length > 0) return produce(session, options, read, [records.map((text) => Buffer.from(text))]);
-      // An empty line is a text, but no other value.
-      if (!values.json && (encoders.value === undefined || (valueFormat !== undefined && isText(valueFormat))))
-        return produce(session, options, read, piecesOf(process.stdin, delimiter));
-      const lines = new JsonLines(delimiter);
-      return produce(session, options, read, lines.ofStream(process.stdin), lines);
+      const schemas = schemasFor(session.client);
+      const encoders = await encodersFor(schemas);
+      const [input, lines] = records.length > 0 ? [[records.map((text) => Buffer.from(text))]] : inputOf(values, encoders);
+      if (readerWith !== undefined) {
+        const read = readerWith(encoders);
+        return produce(session, options, records.length > 0 ? read : checking(values, encoders, read), input, lines);
+      }
+      const json = new JsonInput({ topic, encoders, schemas, prefersDecoded });
+      const read: Read = (piece, number) => naming(`Line ${number}`, () => json.read(lineText(piece), number));
+      return produce(session, options, read, json.checked(input), lines);
     };
   },
 });
 
+function inputOf(values: Values<typeof FLAGS>, encoders: Encoders): readonly [Pieces, TextLines?] {
+  const delimiter = unescaped(values.delimiter);
+  const format = values['value-format'];
+  // An empty line is a text, but no other value.
+  const isJson = values.json || (encoders.value !== undefined && (format === undefined || !isText(format)));
+  if (!isJson && !values.text)
+    return [piecesOf(values.raw ? process.stdin : watched(process.stdin, delimiter, warnOfForm), delimiter)];
+  const jsonKind = values.text ? 'json text' : 'json';
+  const lines = new TextLines(delimiter, isJson ? jsonKind : 'text');
+  return [lines.ofStream(process.stdin), lines];
+}
+
+function warnOfForm({ problem, isUnicode }: SavedForm): void {
+  const advice = isUnicode ? 'add --text to read it as a text file' : 'save it as UTF-8';
+  warn(`The input ${problem}; ${advice}, or add --raw if these bytes are intended`);
+}
+
+/** Looks for mistakes that only the lines of standard input show. */
+function checking(values: Values<typeof FLAGS>, encoders: Encoders, read: Read): Read {
+  // Only this format stores the white space around JSON.
+  let keepsCr = !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
+  const keepsParts = !values.raw && encoders.value === undefined;
+  return (piece, number) => {
+    if (values.text) naming(`Line ${number}`, () => plainLine(piece));
+    if (keepsCr && piece.at(-1) === 0x0d) {
+      keepsCr = false;
+      warnOfForm({ problem: CR_PROBLEM, isUnicode: true });
+    }
+    if (number === 1 && keepsParts && /^\s*[[{]\s*$/.test(piece.toString()))
+      warn(`Line 1 begins JSON with several lines, and each line becomes a record; ${IN_ONE_LINE}`);
+    return read(piece, number);
+  };
+}
+
 type Read = (piece: Buffer, number: number) => ReadRecord;
 
-async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces, lines?: JsonLines): Promise<void> {
+async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces, lines?: TextLines): Promise<void> {
   const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
   const sender = await RecordSender.open(client, { ...options, onMissing, deliveryMs: deliveryMsOf(client.config.others) });
   try {
@@ -89,14 +135,12 @@ async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<v
 }
 
 /** By default, the topic determines the subjects of its schemas. */
-function encodersOf(values: Values<typeof FLAGS>, topic: string): (session: Session) => Promise<Encoders> {
-  const schemasFor = schemasOf(values);
+function encodersOf(values: Values<typeof FLAGS>, topic: string): (schemas?: RecordSchemas) => Promise<Encoders> {
   const formats = { key: formatOf(values, 'key'), value: formatOf(values, 'value') };
-  return async ({ client }) => {
+  return async (schemas) => {
     const loaded = await loadFormats(formats);
     const chosen = { key: loaded.key && encoderOf(loaded.key), value: loaded.value && encoderOf(loaded.value) };
     if (PARTS.every((part) => chosen[part] !== undefined)) return chosen;
-    const schemas = schemasFor(client);
     const isNamed = (values['key-schema'] ?? values['value-schema']) !== undefined;
     if (!isNamed && (await schemas?.mayHaveSubjects(topic)) !== true) return chosen;
     const bySchema = async (part: 'key' | 'value'): Promise<Encoder | undefined> => {
@@ -123,11 +167,6 @@ function formatOf(values: Values<typeof FLAGS>, part: 'key' | 'value'): DataForm
     throw new Error(`--message ${message} contradicts --value-format; write --value-format FILE.proto#${message}`);
   return { ...format, message };
 }
-
-const jsonReader =
-  (encoders: Encoders): Read =>
-  (piece, number) =>
-    naming(`Line ${number}`, () => recordOfJson(lineText(piece), encoders));
 
 /** `source` begins the sentence of an error. */
 function naming<T>(source: string, read: () => T): T {

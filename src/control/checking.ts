@@ -49,8 +49,7 @@ function sentenceOf(errors: readonly Found[], schema: TSchema, value: unknown, {
   const path = found.instancePath.split('/').slice(1);
   const where = path.length === 0 ? whole : path.join('.');
   if (found.keyword === 'additionalProperties') {
-    const known = Object.keys(propertiesAt(schema, path));
-    const names = known.length === 0 ? 'it takes none' : `valid ones: ${known.join(', ')}`;
+    const names = adviceFor(path.reduce(innerAt, schema as Inner));
     return `${where} has no ${member} ${JSON.stringify(found.params.additionalProperties[0])}; ${names}`;
   }
   if (found.keyword === 'required') return `${where} needs the ${member} ${found.params.requiredProperties.join(', ')}`;
@@ -77,6 +76,8 @@ function at(value: unknown, path: readonly string[]): unknown {
 }
 
 interface Inner {
+  readonly type?: string;
+  readonly anyOf?: readonly Inner[];
   readonly properties?: Readonly<Record<string, Inner>>;
   readonly patternProperties?: Readonly<Record<string, Inner>>;
   readonly items?: Inner;
@@ -86,7 +87,13 @@ interface Inner {
 const innerAt = ({ properties, patternProperties, items }: Inner, name: string): Inner =>
   properties?.[name] ?? Object.values(patternProperties ?? {})[0] ?? items ?? {};
 
-const propertiesAt = (schema: TSchema, path: readonly string[]): object => path.reduce(innerAt, schema as Inner).properties ?? {};
+function adviceFor({ properties, anyOf = [] }: Inner): string {
+  const namesIn = (members: object = {}): string => Object.keys(members).join(', ');
+  const object = anyOf.find((one) => one.properties !== undefined);
+  if (object !== undefined && anyOf.some(({ type }) => type === 'string'))
+    return `write it as a string, or as an object with ${namesIn(object.properties)}`;
+  return namesIn(properties) === '' ? 'it takes none' : `valid ones: ${namesIn(properties)}`;
+}
 
 /** Schemas mark secrets as `writeOnly`. Error messages never repeat them. */
 function isSecret(schema: TSchema, path: readonly string[]): boolean {

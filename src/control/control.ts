@@ -1,4 +1,6 @@
 /** The control interface: an HTTP handler for the operations in the table. */
+import { isUtf8 } from 'node:buffer';
+import { encodingOf, fileText } from '../basics/file-text.ts';
 import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
@@ -159,13 +161,10 @@ async function perform(
 ): Promise<HttpAnswer> {
   const named = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
   if (options.isCluster) query.delete('broker');
-  const input: Checked = {
-    parameters: checkedParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters }),
-    body: await bodyOf(operation, request),
-    signal: request.signal,
-    accept: request.headers['accept'],
-  };
-  const warning = await settledFor(operation, input, named, options);
+  const checked = checkedParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
+  const { body, bodyWarning } = await bodyOf(operation, request);
+  const input: Checked = { parameters: checked, body, signal: request.signal, accept: request.headers['accept'] };
+  const warning = (await settledFor(operation, input, named, options)) ?? bodyWarning;
   const answer = await performed(operation, input, { request, named }, options);
   if (warning === undefined) return answer;
   return { ...answer, headers: { ...answer.headers, 'blumfeld-warning': warning.replaceAll(/[^ -~]/g, '?') } };
@@ -234,15 +233,16 @@ async function* lines(things: AsyncIterable<unknown>): AsyncGenerator<string> {
   for await (const thing of things) yield `${JSON.stringify(thing)}\n`;
 }
 
-async function bodyOf(operation: Operation, request: HttpRequest): Promise<unknown> {
+async function bodyOf(operation: Operation, request: HttpRequest): Promise<{ body: unknown; bodyWarning?: string }> {
   const { maxBodyBytes = MAX_BODY_BYTES } = operation;
   const bytes = await request.body(maxBodyBytes);
   if (bytes === undefined) throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
-  const body = bytes.length === 0 ? undefined : parsedJson(bytes.toString());
+  const body = bytes.length === 0 ? undefined : parsedJson(fileText(bytes));
   if (bytes.length > 0 && body === undefined) throw new Failure('invalid', 'the body is not valid JSON');
   if (operation.body !== undefined) checkBody(operation.body, body);
   else if (body !== undefined) throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
-  return body;
+  if (isUtf8(bytes) || encodingOf(bytes) !== undefined) return { body };
+  return { body, bodyWarning: 'The body is not UTF-8, so some characters were replaced; send it as UTF-8' };
 }
 
 const json = (status: number, value: unknown, headers: HttpAnswer['headers'] = {}): HttpAnswer => ({

@@ -170,6 +170,16 @@ describe('a masked value that is repeated in another field', () => {
       ]);
     });
 
+  it('gets no warning if it is the default of a Protobuf field that is not set', async () => {
+    const fields = 'int32 id = 1; int64 total = 2; double rate = 3; double tax = 4; Kind kind = 5; Kind was = 6; Part part = 7;';
+    const text = `syntax = "proto3"; message M { ${fields} } message Part { int32 id = 1; } enum Kind { NONE = 0; ONE = 1; }`;
+    const schema: WholeSchema = { schemaType: 'PROTOBUF', references: [], schema: text };
+    const warningsOf = async (value: object) =>
+      (await copyOf({ schema, value }, 'mask', 'value.id', 'value.rate', 'value.kind')).warnings;
+    expect(await warningsOf({ part: {} })).to.deep.equal([]);
+    expect(await warningsOf({ id: 7, total: 7 })).to.have.lengthOf(1);
+  });
+
   it('gets no warning if it is short, and only a part of a word or a number', async () => {
     expect([await warningsFor('Zoe', 'Zoetrope'), await warningsFor('12', 'room 12')]).to.deep.equal([[], []]);
   });

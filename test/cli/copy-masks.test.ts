@@ -34,6 +34,17 @@ describe('masks', () => {
     expect(new Set(codes).size).to.equal(ids.length);
   });
 
+  it("are equal for a number in text and in the bytes of Java's serializers", () => {
+    for (const number of [4711, -4711, 0, 2 ** 31 - 1, -(2 ** 31)]) {
+      const long = Buffer.alloc(8);
+      long.writeBigInt64BE(BigInt(number));
+      const binary = [masks.bytes(long).readBigInt64BE(), masks.bytes(long.subarray(4)).readInt32BE()];
+      expect(binary.map(String)).to.deep.equal([masks.text(String(number)), masks.text(String(number))]);
+    }
+    const digits = Array.from({ length: 19 }, (_unused, i) => i - 9);
+    expect(digits.map((digit) => Number(masks.text(String(digit))) + 0)).to.have.members(digits);
+  });
+
   it('fit into the type of the number', () => {
     for (const limit of [2n ** 31n - 1n, 2n ** 32n - 1n, 2n ** 63n - 1n, 2n ** 64n - 1n])
       for (let below = 0n; below < 20n; below++) {

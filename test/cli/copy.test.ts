@@ -319,6 +319,20 @@ describe('blumfeld copy', function () {
     expect((await read(target, 'late')).map(({ value }) => value)).to.have.members(['99', '50', '51', '52']);
   });
 
+  it('masks keys and values in their formats, so that they still join', async () => {
+    await create(source, 'balances:1');
+    // The bytes of this Long begin like the id of a schema.
+    const formats = ['--key-format', 'time-window:long', '--value-format', 'gzip:msgpack'];
+    await produce('balances', ...formats, '--key', '{"key":471147114711,"start":5}', '{"id":471147114711,"total":1.5}');
+    await produce('balances', '--key', 'other', 'data');
+    const { code, stderr } = await copy('--topic', 'balances', '--last', '2', ...formats, '--mask', 'key', '--mask', 'value.id');
+    expect(`${code} ${stderr}`).to.match(/^0 blumfeld: Left out 1 .* does not fit --key-format time-window:long\n$/);
+    const { stdout } = await runClient(target.bootstrapServers, ['consume', 'balances', ...formats, '--format', '%k %s']);
+    expect(stdout.toString())
+      .to.match(/^\{"key":(\d{12}),"start":5\} \{"id":\1,"total":1.5\}$/)
+      .and.not.include('471147114711');
+  });
+
   it('puts masked keys into the partitions of producers', async () => {
     await create(source, 'keyed:5');
     const lines = Array.from({ length: 20 }, (_unused, i) => `user-${i}:x`);

@@ -57,7 +57,7 @@ describe('blumfeld produce and consume', function () {
   });
 
   it('write each line as a record, and print the same lines again', async () => {
-    await produce(['lines'], 'one\ntwo\r\n\nlast');
+    await produce(['lines', '--raw'], 'one\ntwo\r\n\nlast');
     expect((await run(['consume', 'lines'])).stdout.toString()).to.equal('one\ntwo\r\n\nlast\n');
     await produce(['lines', 'of', 'arguments']);
     expect((await run(['consume', 'lines', '--from', '-2'])).stdout.toString()).to.equal('of\narguments\n');

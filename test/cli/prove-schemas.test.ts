@@ -70,6 +70,15 @@ describe('The schemas of a proof', () => {
     expect(String(error)).to.include('does not match the schema of orders-value');
   });
 
+  it('encode a value that is written as JSON, if its topic has a subject', async () => {
+    const mapping = new SchemaMapping(undefined, false);
+    const written = { ...order(0, '{"id":7}'), value: Buffer.from('{"id":7}') };
+    expect(await bytesOf(mapping, written)).to.deep.equal([[...written.value]]);
+    await register('orders-value', avro(ID));
+    expect(await bytesOf(mapping, written)).to.deep.equal([[0, 0, 0, 0, 1, 14]]);
+    expect([...mapping.notes]).to.deep.equal([]);
+  });
+
   it('are asked for if nothing names them', async () => {
     const mapping = new SchemaMapping(undefined, false);
     expect(await bytesOf(mapping, order(90, '{"id":7}'))).to.deep.equal([[0, 0, 0, 0, 90, 14]]);

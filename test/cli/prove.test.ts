@@ -38,6 +38,12 @@ describe('blumfeld prove', () => {
     ).to.deep.equal([7]);
   });
 
+  it('takes an object as the JSON text of a value', () => {
+    writeFileSync(input, '{"value":{"order": 1}}');
+    const [record] = parsed('--input', `orders=${input}`).input;
+    expect([String(record?.value), record?.decoded]).to.deep.equal(['{"order":1}', { value: '{"order":1}' }]);
+  });
+
   it('selects events and ignored fields', () => {
     const { events, ignored } = parsed(
       '--input',

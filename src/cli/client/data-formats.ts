@@ -10,7 +10,7 @@ import { single } from '../flags.ts';
 import { EXIT, Failure } from './failure.ts';
 import { warn } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
-import type { Encoder } from './record-json.ts';
+import { adviceOnJson, type Encoder } from './record-json.ts';
 import { textIn } from './schema-file.ts';
 
 function parse(text: string, flag: string): DataFormat {
@@ -32,9 +32,10 @@ export const FORMAT_FLAGS = {
 
 export const PARTS = ['key', 'value'] as const;
 
-type ByPart<T> = { readonly [Part in RecordPart]?: T | undefined };
+export type ByPart<T> = { readonly [Part in RecordPart]?: T | undefined };
 
-interface LoadedFormat {
+export interface LoadedFormat {
+  /** With the content of its files. */
   readonly format: DataFormat;
   readonly codec: RecordCodec;
   /** The flag with its value, for messages. */
@@ -54,7 +55,8 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
     if (file === undefined) return { format, flag, codec: await codecOfFormat(format) };
     const schema = await textIn(file);
     const references = name === 'protobuf' ? await importedBy(file, schema) : [];
-    return { format, flag, codec: await codecOfFormat({ ...format, schema, references }) };
+    const whole = { ...format, schema, references };
+    return { format: whole, flag, codec: await codecOfFormat(whole) };
   } catch (error) {
     throw new Failure(`${flag}: ${messageOf(error)}`, EXIT.misused);
   }
@@ -84,18 +86,27 @@ const foldersAbove = (path: string): readonly string[] =>
   dirname(path) === path ? [] : [dirname(path), ...foldersAbove(dirname(path))];
 
 export function encoderOf({ format, codec, flag }: LoadedFormat): Encoder {
-  const fitting = <T>(convert: () => T, advice = ''): T => {
+  const fitting = <T>(convert: () => T, adviceOf: () => string | undefined): T => {
     try {
       return convert();
     } catch (error) {
-      throw new Error(`does not fit ${flag}: ${messageOf(error)}${advice}`, { cause: error });
+      const advice = adviceOf();
+      throw new Error(`does not fit ${flag}: ${messageOf(error)}${advice === undefined ? '' : `; ${advice}`}`, { cause: error });
     }
   };
-  const ofJson = (json: string): Buffer => fitting(() => Buffer.from(codec.encode(json)));
+  const ofJson = (json: string): Buffer =>
+    fitting(
+      () => Buffer.from(codec.encode(json)),
+      () => adviceOnJson(json),
+    );
   return {
     ofJson,
     ofText: (text) => ofJson(jsonOfText(format, text)),
-    check: (bytes) => void fitting(() => codec.decode(bytes), '; "key" and "value" are bytes, and "decoded" is encoded'),
+    check: (bytes) =>
+      void fitting(
+        () => codec.decode(bytes),
+        () => '"key" and "value" are bytes, and "decoded" is encoded',
+      ),
   };
 }
 

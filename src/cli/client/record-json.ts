@@ -2,12 +2,16 @@
  * Converts records to and from JSON. `produce --json` creates the same records from the output of `consume --json`. Text becomes
  * a string, and binary data `{"base64": ...}`. Headers are a list of pairs, because a name can occur several times. `decoded`
  * contains the JSON of keys and values with a schema or a chosen format, beside their bytes, and `errors` says why they do not
- * fit that format. If a record to produce has no bytes, it is encoded.
+ * fit that format. If a record to produce has no bytes, it is encoded. So is other JSON in place of the bytes.
  */
-import { type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
+import { isArray, isObject, type Json, parseJson, printJson } from '../../registry/formats/json-text.ts';
+import { type RecordPart, schemaHeaderName } from '../../registry/records/schema-id.ts';
 import { bytesOfBase64 } from '../../basics/base64.ts';
+import { nearestName } from '../../basics/nearest-name.ts';
+import { shortened } from '../../basics/shortened.ts';
 import { textOf } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
+import { WITH_NUL } from './record-lines.ts';
 
 type JsonBytes = string | null | { readonly base64: string };
 
@@ -61,61 +65,141 @@ export interface Encoder {
   check?(bytes: Buffer): void;
 }
 
-/** Throws an Error whose message completes a sentence that begins with `Line 7`. */
-export function recordOfJson(line: string, encoders: Encoders = {}): ReadRecord {
-  const found = parsed(line);
-  const members = (typeof found === 'object' ? (found ?? {}) : {}) as Members;
-  const value = partOf('value', members, line, encoders);
-  if (value === undefined) throw new Error('has no value');
-  const { headers, timestamp } = members;
+const PARTS = ['key', 'value'] as const;
+const MEMBERS = [...PARTS, 'headers', 'timestamp', 'decoded', 'formats', 'errors', 'topic', 'partition', 'offset'];
+const MOST_NAME_LENGTH = 40;
+const MOST_WARNINGS = 10;
+
+type Members = Readonly<Record<string, unknown>>;
+type Path = readonly (string | number)[];
+
+export interface JsonRecord extends ReadRecord {
+  /** The parts that were encoded, with their JSON. */
+  readonly encoded: Partial<Record<RecordPart, string>>;
+  /** What `consume` has decoded by the schema that the bytes of a part name. */
+  readonly expected: Partial<Record<RecordPart, unknown>>;
+}
+
+interface Line {
+  readonly members: Members;
+  /** Returns the text of a part of the line, with all digits of its numbers. */
+  jsonAt(path: Path): string;
+  warn(warning: string): void;
+}
+
+/**
+ * The message of an Error, and each warning, completes a sentence that begins with `Line 7`. With `prefersDecoded`, `decoded`
+ * is encoded even if the line has the bytes.
+ */
+export function recordOfJson(text: string, encoders: Encoders, warn: Line['warn'], prefersDecoded = false): JsonRecord {
+  const members = membersOf(parsed(text));
+  const line: Line = { members, warn, jsonAt: (path) => jsonAt(text, path) };
+  const decoded = membersOf(members['decoded']);
+  warnOfUnknown(members, MEMBERS, '', warn);
+  warnOfUnknown(decoded, PARTS, ' in "decoded"', warn);
+  if (members['value'] === undefined && decoded['value'] === undefined) throw new Error('has no value');
+  const { timestamp } = members;
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) throw new Error('has a timestamp that is not a number');
-  return {
-    key: partOf('key', members, line, encoders) ?? null,
-    value,
-    headers: headersOf(headers),
-    timestamp: timestamp as number | undefined,
+  const encoded: JsonRecord['encoded'] = {};
+  const expected: JsonRecord['expected'] = {};
+  let headers = headersOf(line);
+  const [key = null, value = null] = PARTS.map((part) => {
+    const encoder = encoders[part];
+    const hasFormat = membersOf(members['formats'])[part] !== undefined;
+    // The bytes of a format name no schema, so they are valid in any cluster.
+    const isReplaced = members[part] === undefined || (prefersDecoded && (encoder !== undefined || !hasFormat));
+    const isDecoded = isReplaced && decoded[part] !== undefined;
+    const bytes = isDecoded ? undefined : bytesOf(part, members[part], warn);
+    if (bytes !== undefined) {
+      // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that `consume` has marked.
+      if (bytes !== null && membersOf(members['errors'])[part] === undefined) encoder?.check?.(bytes);
+      if (!hasFormat) expected[part] = decoded[part];
+      return bytes;
+    }
+    const json = line.jsonAt(isDecoded ? ['decoded', part] : [part]);
+    encoded[part] = json;
+    if (encoder === undefined && isDecoded)
+      throw new Error(
+        `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
+      );
+    if (encoder === undefined) return Buffer.from(json);
+    if (encoder.ofText !== undefined) return isDecoded ? encoder.ofJson(json) : encoder.ofText(json);
+    // Readers would take the former id from the header, and the new one for data.
+    headers = headers.filter(([name]) => name.toString() !== schemaHeaderName(part));
+    return encoder.ofJson(json);
+  });
+  return { key, value, headers, timestamp: timestamp as number | undefined, encoded, expected };
+}
+
+/** Returns the function for the warnings of a line, such as `Line 7`. Only the first line with a warning is reported. */
+export function lineWarnings(report: (sentence: string) => void): (line: string) => Line['warn'] {
+  const known = new Set<string>();
+  return (line) => (warning) => {
+    if (known.has(warning) || known.size === MOST_WARNINGS) return;
+    known.add(warning);
+    report(`${line} ${warning}`);
   };
 }
 
-type Members = Readonly<Record<string, unknown>>;
+const membersOf = (json: unknown): Members => (typeof json === 'object' ? (json ?? {}) : {}) as Members;
 
-function partOf(part: keyof Encoders, members: Members, line: string, encoders: Encoders): Buffer | null | undefined {
-  const encoder = encoders[part];
-  if (members[part] !== undefined) {
-    const bytes = bytesOf(part, members[part]);
-    // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that `consume` has marked.
-    if (bytes !== null && (members['errors'] as Members | undefined)?.[part] === undefined) encoder?.check?.(bytes);
-    return bytes;
+function warnOfUnknown(members: Members, known: readonly string[], place: string, warn: Line['warn']): void {
+  for (const name of Object.keys(members)) {
+    if (known.includes(name)) continue;
+    const nearest = nearestName(name, known);
+    const advice = nearest === undefined ? 'the data belongs in "key", "value" and "headers"' : `did you mean "${nearest}"?`;
+    warn(`has the unknown member "${shortened(name, MOST_NAME_LENGTH)}"${place}, which is ignored; ${advice}`);
   }
-  if ((members['decoded'] as Members | undefined)?.[part] === undefined) return undefined;
-  if (encoder === undefined)
-    throw new Error(
-      `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
-    );
-  // This parser keeps all digits of integers.
-  const exact = parseJson(line) as ReadonlyMap<string, ReadonlyMap<string, Json>>;
-  return encoder.ofJson(printJson(exact.get('decoded')?.get(part) ?? null));
 }
+
+function jsonAt(text: string, path: Path): string {
+  const onDuplicate = (twice: Path): void => {
+    if (path[0] !== 'decoded' && path.every((name, i) => twice[i] === name))
+      throw new Error(`has the member "${twice.at(-1)}" twice`);
+  };
+  let json: Json | undefined = parseJson(text, { onDuplicate });
+  for (const name of path) {
+    if (isObject(json)) json = json.get(String(name));
+    else if (isArray(json)) json = json[Number(name)];
+  }
+  return printJson(json ?? null);
+}
+
+const WITHOUT_ARRAY = 'write one object in each line, without an array';
+export const IN_ONE_LINE = 'write each record in one line, as `jq -c .` does';
 
 function parsed(line: string): unknown {
+  let json: unknown;
   try {
-    return JSON.parse(line) as unknown;
+    json = JSON.parse(line);
   } catch {
-    if (line.trimEnd().includes('\r')) throw new Error('is not valid JSON; save the file with LF or CRLF as line ends, not CR');
-    if (line.trimStart().startsWith('[')) throw new Error('is not valid JSON; write one object in each line, without an array');
-    throw new Error('is not valid JSON');
+    const advice = line.trimStart().startsWith('[') ? WITHOUT_ARRAY : adviceOnJson(line);
+    throw new Error(line.includes('\0') ? WITH_NUL : `is not valid JSON${advice === undefined ? '' : `; ${advice}`}`);
   }
+  if (Array.isArray(json)) throw new Error(`is not a record; ${WITHOUT_ARRAY}`);
+  return json;
 }
 
-function bytesOf(what: string, value: unknown): Buffer | null {
+/** What to do about a line that is not valid JSON, if the form of its file is the cause. */
+export function adviceOnJson(line: string): string | undefined {
+  if (line.trimEnd().includes('\r')) return 'save the file with LF or CRLF as line ends, not CR';
+  const brackets = /^\s*[[{]/.test(line) ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '') : '';
+  return 2 * brackets.replaceAll(/[^[{]/g, '').length > brackets.length ? IN_ONE_LINE : undefined;
+}
+
+/** Returns undefined for JSON that does not describe bytes. */
+function bytesOf(what: string, value: unknown, warn: Line['warn']): Buffer | null | undefined {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string') return bytesOfText(what, value);
-  if (typeof value === 'object' && 'base64' in value && typeof value.base64 === 'string') {
-    const bytes = bytesOfBase64(value.base64);
-    if (bytes === undefined) throw new Error(`has a ${what} that is not valid base64`);
-    return bytes;
-  }
-  throw new Error(`has a ${what} that is neither text nor null nor {"base64": ...}`);
+  const { base64, ...others } = Array.isArray(value) ? membersOf(null) : membersOf(value);
+  const [other, second] = Object.keys(others);
+  if (base64 === undefined && second === undefined && other?.toLowerCase() === 'base64')
+    warn(`has a ${what} with the member "${other}", so it is taken as JSON; did you mean "base64"?`);
+  if (base64 === undefined || (typeof base64 !== 'string' && other !== undefined)) return undefined;
+  if (other !== undefined) warn(`has a ${what} with other members beside "base64", which are ignored; write JSON as a string`);
+  const bytes = typeof base64 === 'string' ? bytesOfBase64(base64) : undefined;
+  if (bytes === undefined) throw new Error(`has a ${what} that is not valid base64`);
+  return bytes;
 }
 
 /** UTF-8 cannot store an escape such as `\ud83d` without its second half. */
@@ -125,11 +209,16 @@ function bytesOfText(what: string, text: string): Buffer {
   return Buffer.from(text);
 }
 
-function headersOf(headers: unknown): [Buffer, Buffer | null][] {
+function headersOf({ members: { headers }, jsonAt, warn }: Line): [Buffer, Buffer | null][] {
   if (headers === undefined || headers === null) return [];
-  const pairs = Array.isArray(headers) ? (headers as unknown[]) : Object.entries(headers);
-  return pairs.map((pair) => {
+  if (typeof headers !== 'object')
+    warn('has headers that are neither {NAME: VALUE} nor [[NAME, VALUE]], so their names are wrong');
+  const isList = Array.isArray(headers);
+  const pairs = isList ? (headers as unknown[]) : Object.entries(headers);
+  return pairs.map((pair, index) => {
     if (!Array.isArray(pair) || typeof pair[0] !== 'string') throw new Error('has a header that is not [NAME, VALUE]');
-    return [bytesOfText('header', pair[0]), bytesOf('header', pair[1])];
+    const bytes = bytesOf('header', pair[1], warn);
+    const path = isList ? ['headers', index, 1] : ['headers', pair[0]];
+    return [bytesOfText('header', pair[0]), bytes === undefined ? Buffer.from(jsonAt(path)) : bytes];
   });
 }

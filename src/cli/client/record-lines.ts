@@ -47,20 +47,47 @@ async function* split(input: AsyncIterable<Buffer>, splitter: Pick<Splitter, 'pu
 export const piecesOf = (input: AsyncIterable<Buffer>, delimiter: Buffer): AsyncGenerator<Buffer[]> =>
   split(input, new Splitter(delimiter));
 
+const LF = Buffer.from('\n');
+
+/** Converts CRLF and CR to LF. A line ends at its CR, without waiting for the next chunk. */
+class LineEnds {
+  #isAfterCr = false;
+
+  convert(chunk: Buffer): Buffer {
+    const bytes = this.#isAfterCr && chunk[0] === LF[0] ? chunk.subarray(1) : chunk;
+    if (chunk.length > 0) this.#isAfterCr = chunk.at(-1) === 0x0d;
+    return bytes.includes('\r') ? Buffer.from(bytes.toString('latin1').replaceAll(/\r\n?/g, '\n'), 'latin1') : bytes;
+  }
+}
+
+/** The lines of Java's BufferedReader. */
+export function javaLinesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
+  const splitter = new Splitter(LF);
+  const lineEnds = new LineEnds();
+  return split(input, { push: (chunk) => splitter.push(lineEnds.convert(chunk)), end: () => splitter.end() });
+}
+
 const SPACES = Buffer.from(' \t\r\n');
 const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 
-/** Lines of JSON, as editors and Windows save them. Converts UTF-16 to UTF-8, and leaves out blank lines. */
-export class JsonLines {
+/** `text` converts the line ends, `json` leaves out blank lines, and `json text` does both. */
+export type LineKind = 'text' | 'json' | 'json text';
+
+/** Lines as editors and Windows save them. Converts UTF-16 to UTF-8, and removes byte-order marks. */
+export class TextLines {
   readonly #splitter: Splitter;
+  readonly #lineEnds: LineEnds | undefined;
+  readonly #keepsBlank: boolean;
   readonly #numbers = new WeakMap<Buffer, number>();
   #count = 0;
   /** The first bytes, until they show the encoding. */
   #start: Buffer | undefined = Buffer.alloc(0);
   #utf16: Utf16Converter | undefined;
 
-  constructor(delimiter: Buffer = Buffer.from('\n')) {
-    this.#splitter = new Splitter(delimiter);
+  constructor(delimiter: Buffer = LF, kind: LineKind = 'json') {
+    this.#splitter = new Splitter(kind === 'json' ? delimiter : new LineEnds().convert(delimiter));
+    this.#lineEnds = kind === 'json' ? undefined : new LineEnds();
+    this.#keepsBlank = kind === 'text';
   }
 
   ofStream(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
@@ -85,13 +112,16 @@ export class JsonLines {
       const encoding = encodingOf(bytes);
       if (encoding !== undefined) this.#utf16 = new Utf16Converter(encoding);
     }
-    const utf8 = this.#utf16?.convert(bytes) ?? bytes;
-    return this.#filled(this.#splitter.push(utf8));
+    return this.#linesIn(this.#utf16?.convert(bytes) ?? bytes);
   }
 
   end(): Buffer[] {
     const rest = this.#start ?? this.#utf16?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
-    return this.#filled([...(rest.length > 0 ? this.#splitter.push(rest) : []), ...this.#splitter.end()]);
+    return [...this.#linesIn(rest), ...this.#filled(this.#splitter.end()).filter((line) => line.length > 0)];
+  }
+
+  #linesIn(utf8: Buffer): Buffer[] {
+    return this.#filled(this.#splitter.push(this.#lineEnds?.convert(utf8) ?? utf8));
   }
 
   #filled(pieces: readonly Buffer[]): Buffer[] {
@@ -101,7 +131,7 @@ export class JsonLines {
       // Files that were joined have a mark in the middle.
       const isMarked = piece[0] === BYTE_ORDER_MARK[0] && piece.indexOf(BYTE_ORDER_MARK) === 0;
       const line = isMarked ? piece.subarray(BYTE_ORDER_MARK.length) : piece;
-      if (line.every((byte) => SPACES.includes(byte))) continue;
+      if (!this.#keepsBlank && line.every((byte) => SPACES.includes(byte))) continue;
       this.#numbers.set(line, this.#count);
       lines.push(line);
     }
@@ -111,6 +141,16 @@ export class JsonLines {
 
 /** Throws an Error whose message completes a sentence that begins with `Line 7`. */
 export function lineText(line: Buffer): string {
-  if (!isUtf8(line)) throw new Error(encodingProblemOf(line));
+  if (!isUtf8(line)) throw new Error(line.includes(0) ? WITH_NUL : encodingProblemOf(line));
   return line.toString();
+}
+
+/** PowerShell's `>>` appends UTF-16 to a file in UTF-8. */
+export const WITH_NUL = 'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
+
+/** Returns a line of a text file. Throws like `lineText`. */
+export function plainLine(line: Buffer): Buffer {
+  if (line.includes(0)) throw new Error(WITH_NUL);
+  if (!isUtf8(line)) throw new Error(encodingProblemOf(line));
+  return line;
 }

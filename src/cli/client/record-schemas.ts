@@ -1,4 +1,5 @@
 /** Reads records by the schemas that they name, and writes records by the schemas of their topic. */
+import { isDeepStrictEqual } from 'node:util';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
@@ -11,7 +12,7 @@ import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { toggle, type Values } from '../flags.ts';
 import { shownLines } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
-import type { Encoder } from './record-json.ts';
+import { adviceOnJson, type Encoder } from './record-json.ts';
 import { mayHaveSubjects, missingAsUndefined, namedRegistry, ownRegistry, REGISTRY_FLAGS, schemasError } from './registry.ts';
 
 export const SCHEMA_FLAGS = {
@@ -90,14 +91,30 @@ export class RecordSchemas {
       try {
         return Buffer.concat([prefix, codec.encode(json, message)]);
       } catch (error) {
-        if (error instanceof InvalidSchema)
-          throw new Error(`is not the JSON that schema ${found.id} (${schema}) needs; --raw writes it as it is`, {
-            cause: error,
-          });
+        if (error instanceof InvalidSchema) {
+          // With --raw, broken JSON would be stored.
+          const advice = adviceOnJson(json) ?? (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
+          throw new Error(`is not the JSON that schema ${found.id} (${schema}) needs; ${advice}`, { cause: error });
+        }
         throw new Error(`does not match schema ${found.id} (${schema}): ${messageOf(error)}`, { cause: error });
       }
     };
     return { ofJson };
+  }
+
+  /** Says why readers in this cluster would not get the `expected` JSON from the data. Returns undefined if they get it. */
+  async misreading({ id, data }: SchemaOfBytes, subject: string, expected: unknown): Promise<string | undefined> {
+    try {
+      const known = await this.find(id, subject);
+      if (known !== undefined)
+        return isDeepStrictEqual(JSON.parse(known.codec.decode(data)), expected)
+          ? undefined
+          : 'by which it reads here as other data than "decoded"';
+      const hasRegistry = (await this.registry()) !== undefined;
+      return hasRegistry ? 'which the registry does not have' : 'which cannot be checked without --schema-registry URL';
+    } catch (error) {
+      return `by which it cannot be read here (${messageOf(error)})`;
+    }
   }
 
   /** Returns false if the topic has neither a subject for its keys nor one for its values. */

@@ -4,9 +4,11 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { READ_COMMITTED } from '../../client/reader/fetch.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { BoundedRate } from '../../client/reader/read-rate.ts';
+import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { clientConfig, clientOf } from '../client/client-config.ts';
 import { clientCommand, type Session } from '../client/command.ts';
+import { type ByPart, FORMAT_FLAGS, loadFormats, PARTS } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
 import { deliveryMsOf } from '../client/producer-configs.ts';
@@ -16,12 +18,13 @@ import { RecordSender } from '../client/record-sender.ts';
 import { clusterRegistry, namedRegistry, REGISTRY_FLAGS, sourceRegistryOf } from '../client/registry.ts';
 import { POSITIONS, positionOf } from '../client/start-position.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../client/topic-partitions.ts';
-import { maskedFieldOf, Unmaskable } from './fields.ts';
+import { hasMasks, maskedFieldOf, Unmaskable } from './fields.ts';
 import { Masks } from './masks.ts';
 import { rangesOf, type Read, type Start } from './ranges.ts';
-import { type CopyOptions, RecordCopier } from './records.ts';
+import { type CopiedFormat, type CopyOptions, RecordCopier } from './records.ts';
 import { MaskReport } from './report.ts';
 import { SchemaCopies, type TargetSchemas } from './schemas.ts';
+import { shapeOfFormat } from './shapes.ts';
 import { openTopic, planFor, requireTwo, type TopicPlan } from './topic.ts';
 import { repeated, single, toggle, type Values, wholeNumber } from '../flags.ts';
 
@@ -42,6 +45,7 @@ const FLAGS = {
   since: single('POSITION', `instead, copies from this position on: ${POSITIONS}`),
   mask: repeated('FIELD', 'replaces a field: `value.customer.email`, `key.id`, `header.authorization`, `value` or `key`'),
   'mask-all-except': repeated('FIELD', 'replaces everything in keys, values and headers, except this field'),
+  ...FORMAT_FLAGS,
   append: toggle('also copies to topics that have records, if they have enough partitions'),
   ...REGISTRY_FLAGS,
 };
@@ -62,11 +66,21 @@ export const COPY = clientCommand({
     const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
       values[flag].map((text) => maskedFieldOf(flag, text)),
     );
+    const named = { key: values['key-format'], value: values['value-format'] };
+    for (const part of PARTS) {
+      const format = named[part];
+      if (format !== undefined && !canEncode(format) && hasMasks(fields, part))
+        throw new Error(`--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`);
+    }
     const registries = { from: sourceRegistryOf(values), to: namedRegistry(values, process.env) };
     return async (session) => {
+      const formats = await formatsOf(named);
       const source = clientOf(config);
       const key = process.env[MASK_KEY] || source.random.bytes(MASK_KEY_BYTES);
-      const masks = new Masks(Buffer.from(key));
+      const masks = new Masks(
+        Buffer.from(key),
+        PARTS.some((part) => named[part]?.name === 'short'),
+      );
       const advice = 'name the schema registry with --from-schema-registry URL';
       const schemas = new RecordSchemas(source, registries.from, advice, clusterRegistry);
       let copies: Promise<SchemaCopies | undefined> | undefined;
@@ -74,7 +88,7 @@ export const COPY = clientCommand({
         const from = await schemas.registry();
         return from && new SchemaCopies(from, registries.to ?? (await clusterRegistry(session.client)));
       };
-      const copier = new RecordCopier({ fields, masks, schemas, targetSchemas: () => (copies ??= openCopies()) });
+      const copier = new RecordCopier({ fields, masks, formats, schemas, targetSchemas: () => (copies ??= openCopies()) });
       try {
         const clusters = { source, target: session.client };
         await requireTwo(clusters);
@@ -82,7 +96,7 @@ export const COPY = clientCommand({
         const ranges = await rangesOf(source, topics, start, read);
         const plans: TopicPlan[] = [];
         for (const range of ranges) plans.push(await planFor(range, session.client, values.append));
-        await requireFields(ranges.map(read), { fields, masks, schemas });
+        await requireFields(ranges.map(read), { fields, masks, formats, schemas });
         for (const plan of plans) {
           const finish = await openTopic(plan, clusters);
           await copyTopic(session, plan.topic.name, read(plan), copier, new MaskReport(plan.topic.name, fields));
@@ -99,6 +113,14 @@ export const COPY = clientCommand({
     };
   },
 });
+
+async function formatsOf(named: ByPart<DataFormat>): Promise<ByPart<CopiedFormat>> {
+  const { key, value } = await loadFormats(named);
+  return {
+    key: key && { ...key, shape: await shapeOfFormat(key.format) },
+    value: value && { ...value, shape: await shapeOfFormat(value.format) },
+  };
+}
 
 function partitionsOf(text: string): TopicPartitions {
   const found = topicPartitionsOf(text);

@@ -33,6 +33,13 @@ export function maskedFieldOf(flag: 'mask' | 'mask-all-except', text: string): M
   return { text, part, names, isKept: flag === 'mask-all-except' };
 }
 
+/** Whether anything within the part has to be masked. */
+export function hasMasks(fields: readonly MaskedField[], part: Part): boolean {
+  const own = fields.filter((field) => field.part === part);
+  if (own.some(({ isKept }) => !isKept)) return true;
+  return fields.some(({ isKept }) => isKept) && !own.some(({ names }) => names.length === 0);
+}
+
 /**
  * The name of a member. `field`: a part of the schema. `key`: data, as in a map. `unknown`: no schema tells. `branch`: the type
  * of a union's value, which is no part of a path.
@@ -43,12 +50,18 @@ type NameKind = 'field' | 'key' | 'unknown' | 'branch';
 export interface Shape {
   member?(name: string, object: JsonObject): readonly [NameKind, Shape];
   item?(): Shape;
+  /** For an array whose items have different meanings. */
+  readonly tuple?: readonly Shape[];
   /** The mask of a string, if that of any text would not match the type. */
   mask?(text: string, masks: Masks): Json;
   /** For bytes: how the string encodes them. */
   readonly encoding?: 'latin1' | 'base64';
-  /** The value says how to read other values, so it is never masked. */
+  /** The value says how to read other values, so only a mask with its own path changes it. */
   readonly isFixed?: boolean;
+  /** The text that the decoder prints for a field that is not set. It is no data, so it cannot leak. */
+  readonly unset?: string | undefined;
+  /** What the value is, if paths cannot find the fields within it. */
+  readonly opaque?: string;
 }
 
 export const ANY_SHAPE: Shape = {};
@@ -109,11 +122,8 @@ export class RecordMasker {
     this.#masks = masks;
   }
 
-  /** Whether anything within the part has to be masked. */
   has(part: Part): boolean {
-    const own = this.#fields.filter((field) => field.part === part);
-    if (own.some(({ isKept }) => !isKept)) return true;
-    return this.#fields.some(({ isKept }) => isKept) && !own.some(({ names }) => names.length === 0);
+    return hasMasks(this.#fields, part);
   }
 
   header(name: string, value: Buffer | null): Buffer | null {
@@ -127,12 +137,19 @@ export class RecordMasker {
   plain(part: RecordPart, bytes: Buffer): Buffer {
     if (this.#fields.length === 0) return bytes;
     const place = this.#root(part);
-    if (!isMasked(place) && this.has(part) && !hasFields(jsonOf(textOf(bytes))))
-      throw new Unmaskable(`the ${part} has no fields, because it is neither JSON nor data with a schema`);
+    if (this.lacksFields(part, () => textOf(bytes)))
+      throw new Unmaskable(
+        `the ${part} has no fields, because it is neither JSON nor data with a schema; name its format with --${part}-format`,
+      );
     return this.#inPart(part, () => this.#bytes(bytes, place));
   }
 
-  /** Masks the JSON of data with a schema. */
+  /** Whether a mask names a field of the part, which is not JSON with fields. */
+  lacksFields(part: RecordPart, text: () => string | undefined): boolean {
+    return !isMasked(this.#root(part)) && this.has(part) && !hasFields(jsonOf(text()));
+  }
+
+  /** Masks the JSON of data with a schema or a format. Throws Unmaskable. */
   json(part: RecordPart, json: string, shape: Shape): string {
     return printJson(this.#inPart(part, () => this.#json(parseJson(json), this.#root(part), shape)));
   }
@@ -195,13 +212,16 @@ export class RecordMasker {
   }
 
   #json(json: Json, place: Place, shape: Shape): Json {
-    if (json === null || shape.isFixed === true) return json;
+    if (json === null || (shape.isFixed === true && !isSame(place.mask?.text ?? '', place.path))) return json;
+    if (shape.opaque !== undefined && !isMasked(place) && place.searches.some(({ field }) => !field.isKept))
+      throw new Unmaskable(`${place.path} is ${shape.opaque}`);
     if (isArray(json)) {
       const items = shape.item?.() ?? ANY_SHAPE;
-      return json.map((item) => this.#json(item, place, items));
+      return json.map((item, index) => this.#json(item, place, shape.tuple?.[index] ?? items));
     }
     if (isObject(json)) return this.#object(json, place, shape);
-    if (json instanceof JsonNumber) return this.#noted(place, json.text) ? new JsonNumber(this.#masks.text(json.text)) : json;
+    const isNoted = (text: string): boolean => this.#noted(place, text === shape.unset ? '' : text);
+    if (json instanceof JsonNumber) return isNoted(json.text) ? new JsonNumber(this.#masks.text(json.text)) : json;
     // Either value would reveal the other one.
     if (typeof json === 'boolean') return this.#noted(place) ? false : json;
     const { encoding } = shape;
@@ -212,7 +232,7 @@ export class RecordMasker {
       return this.#masks.bytes(bytes).toString(encoding);
     }
     if (shape.mask === undefined || LIKE_JSON.test(json)) return this.#text(json, place);
-    return this.#noted(place, json) ? shape.mask(json, this.#masks) : json;
+    return isNoted(json) ? shape.mask(json, this.#masks) : json;
   }
 
   /** Text can contain JSON with further fields. */

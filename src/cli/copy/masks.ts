@@ -16,6 +16,7 @@ const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?([eE][+-]?\d+)?$/;
 const LIMITS = [86_399_999n, 2n ** 31n - 1n, 2n ** 32n - 1n, 86_399_999_999n, 2n ** 53n - 1n, 2n ** 63n - 1n, 2n ** 64n - 1n];
 /** Numbers with more digits do not fit into any of these types. */
 const MOST_DIGITS = 20;
+const SHORT_LIMIT = 2n ** 15n - 1n;
 
 const EMAIL = /^[^@\s]+@[^@\s]+\.[^@\s]+$/;
 const EMAIL_LETTERS = 12;
@@ -39,17 +40,24 @@ type AlphabetOf = (character: string, index: number) => string;
 
 export class Masks {
   readonly #key: Buffer;
+  readonly #limits: readonly bigint[];
 
-  constructor(key: Buffer) {
+  /** `hasShorts`: whether a number that fits into a Short needs a mask that does, too. */
+  constructor(key: Buffer, hasShorts = false) {
     this.#key = key;
+    this.#limits = hasShorts ? [SHORT_LIMIT, ...LIMITS] : LIMITS;
   }
 
   text(text: string): string {
     const [all, sign = '', whole = '', fraction, exponent = ''] = NUMBER.exec(text) ?? [];
     if (all !== undefined) {
       // The lowest integer of a type has no positive counterpart.
-      const isLowest = sign === '-' && whole.length <= MOST_DIGITS && LIMITS.includes(BigInt(whole) - 1n);
-      if (fraction === undefined) return `${sign}${this.#integer(isLowest ? String(BigInt(whole) - 1n) : whole)}${exponent}`;
+      const isLowest = sign === '-' && whole.length <= MOST_DIGITS && this.#limits.includes(BigInt(whole) - 1n);
+      if (fraction === undefined) {
+        const masked = this.#integer(isLowest ? String(BigInt(whole) - 1n) : whole);
+        // -0 would be the same integer as the mask of another number.
+        return `${sign}${sign === '-' && masked === '0' ? this.#integer(masked) : masked}${exponent}`;
+      }
       // Shares and probabilities remain below 1.
       return `${sign}${whole === '0' ? whole : this.#integer(whole)}.${this.#replaced(fraction, () => DIGITS)}${exponent}`;
     }
@@ -61,10 +69,12 @@ export class Masks {
     return this.#replaced(text, /[\p{L}\p{N}]/u.test(text) ? inText : () => LOWER);
   }
 
-  /** Keeps the sign and the size of a number in two's complement. */
+  /** An Integer or a Long gets the mask of its digits. Other numbers in two's complement keep their sign and their size. */
   bytes(bytes: Uint8Array): Buffer {
     const masked = Buffer.from(bytes);
-    if (masked.length === 0) return masked;
+    if (masked.length === 4) masked.writeInt32BE(Number(this.text(String(masked.readInt32BE()))));
+    if (masked.length === 8) masked.writeBigInt64BE(BigInt(this.text(String(masked.readBigInt64BE()))));
+    if ([0, 4, 8].includes(masked.length)) return masked;
     const sign = masked[0] === 0xff ? 0xff : 0;
     const found = masked.findIndex((byte) => byte !== sign);
     const start = found < 0 ? masked.length - 1 : found;
@@ -82,10 +92,10 @@ export class Masks {
   }
 
   #integer(digits: string): string {
-    const range = rangeOf(digits);
+    const range = rangeOf(digits, this.#limits);
     let masked = digits;
     do masked = this.#replaced(masked, () => DIGITS);
-    while (rangeOf(masked) !== range);
+    while (rangeOf(masked, this.#limits) !== range);
     return masked;
   }
 
@@ -147,9 +157,9 @@ export class Masks {
 }
 
 /** Returns undefined for numbers that begin with a superfluous zero. */
-function rangeOf(digits: string): number | undefined {
+function rangeOf(digits: string, limits: readonly bigint[]): number | undefined {
   if (digits.length > 1 && digits.startsWith('0')) return undefined;
-  return digits.length > MOST_DIGITS ? LIMITS.length : LIMITS.findIndex((limit) => BigInt(digits) <= limit);
+  return digits.length > MOST_DIGITS ? limits.length : limits.findIndex((limit) => BigInt(digits) <= limit);
 }
 
 function inUuid(character: string, index: number): string {

@@ -10,13 +10,16 @@ import { ANY_SHAPE, type Shape } from './fields.ts';
 const BYTES: Shape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
 const FLOAT: Shape = { mask: (text) => text };
+/** JSON has integers of 64 bits as strings. */
+const INTEGER: Shape = { mask: (text, masks) => masks.text(text), unset: '0' };
 const STRUCT: Shape = { member: () => ['key', STRUCT], item: () => STRUCT };
 
 /** Types whose JSON is not an object of their fields. */
 const SPECIAL = new Map<string, Shape>([
   ['bytes', BYTES],
-  ['float', FLOAT],
-  ['double', FLOAT],
+  ['float', { ...FLOAT, unset: '0' }],
+  ['double', { ...FLOAT, unset: '0' }],
+  ...['int', 'uint', 'sint', 'fixed', 'sfixed'].flatMap((name) => [32, 64].map((bits) => [`${name}${bits}`, INTEGER] as const)),
   ['google.protobuf.BytesValue', BYTES],
   ['google.protobuf.FloatValue', FLOAT],
   ['google.protobuf.DoubleValue', FLOAT],
@@ -49,7 +52,7 @@ export function protobufShapes({ schema, references }: WholeSchema): (message: s
     const { message, enum: constants } = type;
     if (message === undefined) {
       const symbols = constants?.constants.map((one) => one.name) ?? [];
-      return { mask: (text, masks) => masks.item(text, symbols) };
+      return { mask: (text, masks) => masks.item(text, symbols), unset: symbols[0] };
     }
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
     return {

@@ -2,19 +2,26 @@
 import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
+import type { ByPart, LoadedFormat } from '../client/data-formats.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import type { KnownSchema, RecordSchemas } from '../client/record-schemas.ts';
-import { type MaskedField, RecordMasker, type Traces, Unmaskable } from './fields.ts';
+import { type MaskedField, RecordMasker, type Shape, type Traces, Unmaskable } from './fields.ts';
 import type { Masks } from './masks.ts';
 import type { TargetSchemas } from './schemas.ts';
 import { shapeOf } from './shapes.ts';
 
 type Headers = [name: Buffer, value: Buffer | null][];
 
+export interface CopiedFormat extends LoadedFormat {
+  readonly shape: Shape;
+}
+
 export interface CopyOptions {
   readonly fields: readonly MaskedField[];
   readonly masks: Masks;
+  /** For keys and values that name no schema. */
+  readonly formats?: ByPart<CopiedFormat>;
   /** The schemas of the source. */
   readonly schemas: RecordSchemas;
   /** Undefined if the source has no schemas. */
@@ -43,9 +50,11 @@ export class RecordCopier {
   }
 
   async #part(part: RecordPart, { topic, record }: TopicRecord, headers: Headers, masks: RecordMasker): Promise<Buffer | null> {
-    const { fields, schemas, targetSchemas } = this.#options;
+    const { fields, formats, schemas, targetSchemas } = this.#options;
     const bytes = record[part];
     if (bytes === null) return null;
+    const format = formats?.[part];
+    if (format !== undefined) return fields.length > 0 ? maskedAs(format, part, bytes, masks) : bytes;
     const named = schemaIn(record, part);
     if (named === undefined) return masks.plain(part, bytes);
     const known = await schemas.find(named.id, `${topic}-${part}`);
@@ -63,7 +72,7 @@ export class RecordCopier {
   }
 
   #keep(part: RecordPart, bytes: Buffer, masks: RecordMasker, why: string): Buffer {
-    if (masks.has(part)) throw new Unmaskable(`the ${part} ${why}`);
+    if (masks.has(part)) throw new Unmaskable(`the ${part} ${why}; if it has no schema, use --${part}-format`);
     this.keptIds++;
     return masks.plain(part, bytes);
   }
@@ -83,6 +92,21 @@ export class RecordCopier {
     } catch (error) {
       throw new Unmaskable(`the mask of the ${part} does not match schema ${id}: ${messageOf(error)}`, { cause: error });
     }
+  }
+}
+
+function maskedAs({ codec, flag, shape }: CopiedFormat, part: RecordPart, bytes: Buffer, masks: RecordMasker): Buffer {
+  const json = decodedBy({ codec }, bytes);
+  if (json === undefined && masks.has(part)) throw new Unmaskable(`the ${part} does not fit ${flag}`);
+  if (json === undefined) return masks.plain(part, bytes);
+  if (masks.lacksFields(part, () => json)) throw new Unmaskable(`the ${part} has no fields with ${flag}`);
+  const masked = masks.json(part, json, shape);
+  // Other bytes for the same key would belong in another partition.
+  if (!masks.has(part) || masked === json) return bytes;
+  try {
+    return Buffer.from(codec.encode(masked));
+  } catch (error) {
+    throw new Unmaskable(`the mask of the ${part} does not fit ${flag}: ${messageOf(error)}`, { cause: error });
   }
 }
 

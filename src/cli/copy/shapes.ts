@@ -10,6 +10,7 @@ import {
   printJson,
 } from '../../registry/formats/json-text.ts';
 import type { WholeSchema } from '../../registry/records/codec.ts';
+import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import { ANY_SHAPE, type Shape } from './fields.ts';
 
 const shapes = new WeakMap<WholeSchema, (message: string) => Shape>();
@@ -19,6 +20,43 @@ export async function shapeOf(schema: WholeSchema, message = ''): Promise<Shape>
   const shape = shapes.get(schema) ?? (await parsedShapes(schema));
   shapes.set(schema, shape);
   return shape(message);
+}
+
+const FIXED: Shape = { isFixed: true };
+const BASE64: Shape = { encoding: 'base64' };
+/** The only strings are `NaN` and the infinities. */
+const FLOAT: Shape = { mask: (text) => text };
+
+const MSGPACK: Shape = {
+  item: () => MSGPACK,
+  member(name, object) {
+    const tagged = object.size === 1 ? MSGPACK_TAGS.get(name) : undefined;
+    return tagged === undefined ? ['unknown', MSGPACK] : ['branch', tagged];
+  },
+};
+const MSGPACK_TAGS = new Map<string, Shape>([
+  ['$binary', BASE64],
+  ['$timestamp', ANY_SHAPE],
+  ['$extension', { tuple: [FIXED, BASE64] }],
+  ['$float', FLOAT],
+  ['$map', { item: () => MSGPACK, opaque: 'a map whose keys are not distinct texts' }],
+]);
+
+/** The times of a window stay, like the timestamp of the record. */
+export async function shapeOfFormat(format: DataFormat): Promise<Shape> {
+  const [wrapper, ...wrappers] = format.wrappers;
+  if (wrapper !== undefined) {
+    const inner = await shapeOfFormat({ ...format, wrappers });
+    return wrapper === 'gzip' ? inner : { member: (name) => ['field', name === 'key' ? inner : FIXED] };
+  }
+  const { name, schema, references = [], message = '' } = format;
+  if (name === 'msgpack') return MSGPACK;
+  if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT : ANY_SHAPE;
+  if (name === 'avro') return shapeOf({ schemaType: 'AVRO', schema, references });
+  const { outlineOfProto } = await import('../../registry/records/plain/codecs.ts');
+  // The name may lack the package. Nested messages with the same name have longer ones.
+  const names = (await outlineOfProto(schema)).messages.filter((one) => message === '' || `.${one}`.endsWith(`.${message}`));
+  return shapeOf({ schemaType: 'PROTOBUF', schema, references }, names.toSorted((a, b) => a.length - b.length)[0]);
 }
 
 async function parsedShapes(whole: WholeSchema): Promise<(message: string) => Shape> {
@@ -50,7 +88,7 @@ function avroShape(type: AvroType | undefined): Shape {
       return { mask: (text, masks) => masks.item(text, type.symbols) };
     case 'float':
     case 'double':
-      return { mask: (text) => text };
+      return FLOAT;
     case 'bytes':
     case 'fixed':
       return decimalShape(type.props) ?? { encoding: 'latin1' };

@@ -1,9 +1,10 @@
 /** `kafka-console-producer`: Apache Kafka's ConsoleProducer with its line reader. */
 import { propertiesIn } from '../client/client-config.ts';
 import { producerConfigs } from '../client/producer-configs.ts';
-import { piecesOf } from '../client/record-lines.ts';
+import { javaLinesOf } from '../client/record-lines.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
+import { asJavaReads } from './java-text.ts';
 import { tell, type Tool, type ToolCall } from './tool.ts';
 import { UsageError } from './tool-options.ts';
 
@@ -46,7 +47,7 @@ export const KAFKA_CONSOLE_PRODUCER: Tool = {
       ...(options.has('sync') ? { isSync: true } : { onRefused: (record, why) => tellRefused(topic, record, why) }),
     });
     try {
-      await sender.sendAll(linesOf(call), (line) => read(line.toString().replace(/\r$/, '')));
+      await sender.sendAll(linesOf(call), (line) => read(line.toString()));
     } finally {
       // Otherwise, a pending read keeps the process running after an error.
       process.stdin.destroy();
@@ -60,7 +61,7 @@ export const KAFKA_CONSOLE_PRODUCER: Tool = {
 async function* linesOf({ options, out }: ToolCall): AsyncGenerator<readonly Buffer[]> {
   const hasPrompt = process.stdin.isTTY && out.isTerminal;
   if (hasPrompt) await out.write('>');
-  for await (const lines of piecesOf(process.stdin, Buffer.from('\n'))) {
+  for await (const lines of javaLinesOf(asJavaReads(process.stdin, 'Standard input', '\r\n'))) {
     if (options.has('sync')) for (const line of lines) yield [line];
     else yield lines;
     if (hasPrompt) await out.write('>');

@@ -6,6 +6,7 @@ import { type ProducerConfigs, producerConfigs } from '../client/producer-config
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSender } from '../client/record-sender.ts';
 import { endOfTurn } from '../../world/slices.ts';
+import { asJavaReads } from './java-text.ts';
 import { type Latencies, latencies } from './latencies.ts';
 import type { Tool, ToolCall } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
@@ -87,7 +88,8 @@ async function valuesOf({ client, options, out }: ToolCall): Promise<(index: num
   }
   await out.write(`Reading payloads from: ${resolve(file)}\n`);
   const delimiter = options.value('payload-delimiter') ?? '\\n';
-  const text = new NodeFiles().readFile(file).toString();
+  let text = '';
+  for await (const bytes of asJavaReads([new NodeFiles().readFile(file)], file, delimiter)) text += bytes.toString();
   const parts = text.split(delimiter === '\\n' ? '\n' : delimiter);
   if (parts.at(-1) === '') parts.pop();
   if (parts.length === 0) throw new Error('File does not exist or empty file provided.');

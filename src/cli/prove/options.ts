@@ -11,8 +11,9 @@ import { shellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
 import type { Arguments } from '../arguments.ts';
 import { portOf, repeated, single, toggle } from '../flags.ts';
-import { recordOfJson } from '../client/record-json.ts';
-import { JsonLines, lineText } from '../client/record-lines.ts';
+import { warn } from '../client/output.ts';
+import { lineWarnings, recordOfJson } from '../client/record-json.ts';
+import { lineText, TextLines } from '../client/record-lines.ts';
 import { sourceRegistryOf } from '../client/registry.ts';
 import { decodedIn, plainPartsIn, SchemaMapping, WITHOUT_DATA } from './schemas.ts';
 import { optionsFor, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
@@ -146,27 +147,28 @@ function inputOf(text: string, files: Files): InputRecord[] {
   const [, topic, path] = /^([^=]+)=(.+)$/.exec(text) ?? [];
   if (topic === undefined || path === undefined) throw new Error(`--input ${text} has another form than TOPIC=FILE`);
   if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
-  const lines = new JsonLines();
+  const lines = new TextLines();
+  const warnAt = lineWarnings(warn);
   const records = lines
     .ofFile(files.readFile(path))
-    .map((line) => recordIn(line, `${path}: line ${lines.numberOf(line)}`, topic));
+    .map((line) => recordIn(line, `${path}: line ${lines.numberOf(line)}`, topic, warnAt));
   if (records.length === 0)
     throw new Error(`--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`);
   return records;
 }
 
-function recordIn(bytes: Buffer, place: string, topic: string): InputRecord {
+function recordIn(bytes: Buffer, place: string, topic: string, warnAt: ReturnType<typeof lineWarnings>): InputRecord {
   try {
     const line = lineText(bytes);
-    const encoder = { ofJson: () => WITHOUT_DATA };
-    const { key, value, headers } = recordOfJson(line, { key: encoder, value: encoder });
+    const encoder = { ofJson: () => WITHOUT_DATA, ofText: (json: string) => Buffer.from(json) };
+    const { key, value, headers, encoded } = recordOfJson(line, { key: encoder, value: encoder }, warnAt(place));
     const { partition } = JSON.parse(line) as { readonly partition?: unknown };
     return {
       topic,
       key,
       value,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
-      decoded: decodedIn(line),
+      decoded: { ...decodedIn(line), ...encoded },
       plainParts: plainPartsIn(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };

@@ -8,6 +8,7 @@ import { type Json, parseJson, printJson } from '../../registry/formats/json-tex
 import type { RecordCodec } from '../../registry/records/codec.ts';
 import { codecOf } from '../../registry/records/codecs.ts';
 import { type RecordPart, schemaHeaderName, schemaIn, type SchemaOfBytes } from '../../registry/records/schema-id.ts';
+import { PARTS } from '../client/data-formats.ts';
 import { missingAsUndefined } from '../client/registry.ts';
 import { decodedBy, withSchema } from '../copy/records.ts';
 import { SchemaCopies } from '../copy/schemas.ts';
@@ -26,7 +27,7 @@ export function decodedIn(line: string): InputRecord['decoded'] {
 /** The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their bytes here. */
 export function plainPartsIn(line: string): readonly RecordPart[] {
   const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & { formats?: Partial<Record<RecordPart, unknown>> };
-  const parts = (['key', 'value'] as const).filter((part) => members.formats?.[part] !== undefined);
+  const parts = PARTS.filter((part) => members.formats?.[part] !== undefined);
   const missing = parts.find((part) => members[part] === undefined);
   if (missing !== undefined)
     throw new Error(`has a ${missing} with a format, but without its bytes; keep the member "${missing}"`);
@@ -69,14 +70,14 @@ export class SchemaMapping implements InputSchemas {
     const copies = new SchemaCopies(this.#source, registry);
     this.#copies.set(broker, copies);
     for (const record of records)
-      for (const part of ['key', 'value'] as const) {
+      for (const part of PARTS) {
         const named = namedIn(record, part);
         if (named !== undefined) await copies.idOf(named.id, `${record.topic}-${part}`);
       }
   }
 
   async mapped(records: readonly InputRecord[], broker: Broker): Promise<readonly InputRecord[]> {
-    if (!records.some((one) => namedIn(one, 'key') ?? namedIn(one, 'value'))) return records;
+    if (!records.some((one) => PARTS.some((part) => namedIn(one, part) ?? isWrittenAsJson(one, part)))) return records;
     const registry = await broker.ownRegistry();
     if (registry === undefined) return records;
     // The application may register schemas at any time, so that their versions are not kept.
@@ -87,9 +88,11 @@ export class SchemaMapping implements InputSchemas {
   }
 
   async #part(record: InputRecord, part: RecordPart, target: Target): Promise<InputRecord> {
+    const subject = `${record.topic}-${part}`;
+    if (isWrittenAsJson(record, part) && !this.#hasOtherRegistry && (await versionsOf(target, subject)).length > 0)
+      return this.#part({ ...record, [part]: WITHOUT_DATA }, part, target);
     const named = namedIn(record, part);
     if (named === undefined) return record;
-    const subject = `${record.topic}-${part}`;
     const isJsonOnly = record[part]?.equals(WITHOUT_DATA) === true;
     const json = record.decoded?.[part];
     const mapped = this.#hasOtherRegistry ? undefined : await this.#find(named, subject, { json, isJsonOnly }, target);
@@ -117,16 +120,16 @@ export class SchemaMapping implements InputSchemas {
     named: SchemaOfBytes,
     subject: string,
     { json, isJsonOnly }: { readonly json: string | undefined; readonly isJsonOnly: boolean },
-    { registry, copies, versions }: Target,
+    target: Target,
   ): Promise<Mapped | undefined> {
+    const { registry, copies } = target;
     const copy = isJsonOnly ? undefined : await copies?.idOf(named.id, subject);
     if (copy !== undefined) return { id: copy, data: named.data };
-    const versionsOf = (name: string) => getOrAdd(versions, name, () => versionsIn(registry, name));
     const idOf = async (one: Version) => (typeof named.id === 'number' ? one.id : registry.guidOf(one, signal));
-    const own = await versionsOf(subject);
+    const own = await versionsOf(target, subject);
     // Subjects may be named after their records. Only the JSON shows whether a schema of such a subject fits.
     const subjects = own.length > 0 || json === undefined ? [] : await registry.subjects(false, signal);
-    const others = await Promise.all(subjects.map((one) => versionsOf(one.subject)));
+    const others = await Promise.all(subjects.map((one) => versionsOf(target, one.subject)));
     const fitting = [...own, ...others.flat()].filter((one) => {
       const decoded = isJsonOnly ? undefined : decodedBy(one, named.data);
       return decoded !== undefined && (json === undefined || printJson(parseJson(decoded)) === json);
@@ -148,6 +151,15 @@ export class SchemaMapping implements InputSchemas {
 
 const namedIn = (record: InputRecord, part: RecordPart): SchemaOfBytes | undefined =>
   record.plainParts?.includes(part) ? undefined : schemaIn({ ...record, headers: record.headers ?? [] }, part);
+
+/** The line has JSON in place of the bytes, such as `"value":{"order":1}`. */
+function isWrittenAsJson(record: InputRecord, part: RecordPart): boolean {
+  const json = record.decoded?.[part];
+  return json !== undefined && record.plainParts?.includes(part) !== true && record[part]?.toString() === json;
+}
+
+const versionsOf = ({ registry, versions }: Target, subject: string): Promise<readonly Version[]> =>
+  getOrAdd(versions, subject, () => versionsIn(registry, subject));
 
 async function versionsIn(registry: SchemaRegistry, subject: string): Promise<readonly Version[]> {
   const all = (await missingAsUndefined(() => registry.versions(subject, signal))) ?? [];

@@ -31,7 +31,9 @@ export async function readFiles(files: readonly File[]): Promise<readonly Schema
 /** Some tools of Windows write UTF-16. */
 async function textIn(file: File): Promise<string> {
   const content = new Uint8Array(await file.arrayBuffer());
-  return new TextDecoder(content[0] === 0xff && content[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(content);
+  const [first, second] = content;
+  if (first === 0xfe || first === 0) return new TextDecoder('utf-16be').decode(content);
+  return new TextDecoder(first === 0xff || second === 0 ? 'utf-16le' : 'utf-8').decode(content);
 }
 
 /** The main file is the one with the name `wanted`, or else one that no other file imports. */
