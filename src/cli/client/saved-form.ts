@@ -15,7 +15,7 @@ const UTF16_MARK = /^(?:\xff\xfe|\xfe\xff)/;
 const UTF16_TEXT = /(?:[\t\n\r -~]\0){4}/;
 const UTF8_MARK = /(?:^|\n)\xef\xbb\xbf/;
 /** The escapes of colours in logs are text, too. */
-const BINARY = /[^\t\n\f\r\x1b -\xff]/;
+const BINARY = /[^\t\n\f\r -\xff](?!\[[\d;]*[mK])/;
 
 /** Yields the chunks unchanged, and calls `onFound` at most once. Stops looking when it finds binary data. */
 export async function* watched(
