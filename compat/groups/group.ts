@@ -150,7 +150,11 @@ export class Group {
       ({ length }) => length === 0,
       PATIENCE_MS,
     );
-    await Promise.all(this.members.filter(({ isRunning }) => isRunning).map((member) => member.leave()));
+    // When the last member with the new protocol leaves, the group can get a new generation, and reject the others' commits.
+    for (const protocol of ['classic', 'consumer']) {
+      const leaving = this.members.filter((member) => member.isRunning && member.protocol === protocol);
+      await Promise.all(leaving.map((member) => member.leave()));
+    }
     const lines = this.members.flatMap((member) =>
       member.library === GOES_BACK ? member.lines.filter(({ op }) => op !== 'commit') : member.lines,
     );

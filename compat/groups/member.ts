@@ -50,6 +50,7 @@ export interface MemberSettings {
 export class Member {
   readonly library: string;
   readonly name: string;
+  readonly protocol: MemberSettings['PROTOCOL'];
   readonly lines: Line[] = [];
   readonly owned = new Set<string>();
   readonly #process: ChildProcessWithoutNullStreams;
@@ -61,6 +62,7 @@ export class Member {
   constructor(library: string, name: string, command: readonly string[], settings: MemberSettings, log: string) {
     this.library = library;
     this.name = name;
+    this.protocol = settings.PROTOCOL;
     const [program = '', ...args] = command;
     this.#process = endsWithThis(spawn(program, args, { env: { ...process.env, ...settings }, stdio: 'pipe' }));
     this.#process.stderr.pipe(createWriteStream(log));
