@@ -1,5 +1,5 @@
 // The Kafka module of Testcontainers for Node.js, with this image.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +8,9 @@ import { Kafka, logLevel } from 'kafkajs';
 
 const PORT = 9093;
 const SECURE_PORT = 9096;
+/** Podman lists each port that the image exposes as one to publish, and the module waits for all of them. */
+const EXPOSED_PORTS = [9092, 8081];
+const CONTAINER = `blumfeld-modules-${process.pid}`;
 const LOGIN = { name: 'app-user', password: 'userPassword' };
 const [, , image] = process.argv;
 /** The module compares the tag with versions of Confluent's image. From 8 on there is no ZooKeeper. */
@@ -55,6 +58,11 @@ const security = {
   sasl: { mechanism: 'scram-sha-512', username: LOGIN.name, password: LOGIN.password },
 };
 
+// The module leaves its container behind if the start fails.
+const remove = () => spawnSync('docker', ['rm', '--force', '--volumes', CONTAINER]);
+process.on('exit', remove);
+process.on('SIGTERM', () => process.exit(1));
+
 for (const [name, container, port, client] of [
   ['KafkaContainer', () => new KafkaContainer(current), PORT],
   ['KafkaContainer with broker id 5', () => new KafkaContainer(current).withEnvironment({ KAFKA_BROKER_ID: '5' }), PORT],
@@ -63,12 +71,12 @@ for (const [name, container, port, client] of [
   ['KafkaContainer of an older release with ZooKeeper', () => new KafkaContainer(older), PORT],
 ]) {
   try {
-    // Podman lists a port that the image exposes as one to publish, and the module waits for it.
-    const started = await container().withExposedPorts(9092).start();
+    const started = await container().withName(CONTAINER).withExposedPorts(...EXPOSED_PORTS).start();
     const read = await exchange(`${started.getHost()}:${started.getMappedPort(port)}`, client);
     await started.stop();
     console.log(read === 'hello' ? `ok ${name}` : `FAIL ${name}: read ${read}`);
   } catch (error) {
     console.log(`FAIL ${name}: ${error.message}`);
+    remove();
   }
 }
