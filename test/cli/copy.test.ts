@@ -323,13 +323,20 @@ describe('blumfeld copy', function () {
     await create(source, 'balances:1');
     // The bytes of this Long begin like the id of a schema.
     const formats = ['--key-format', 'time-window:long', '--value-format', 'gzip:msgpack'];
-    await produce('balances', ...formats, '--key', '{"key":471147114711,"start":5}', '{"id":471147114711,"total":1.5}');
+    await produce(
+      'balances',
+      ...formats,
+      '--key',
+      '{"key":471147114711,"start":5}',
+      '{"id":471147114711,"e":{"$extension":[55,""]}}',
+    );
     await produce('balances', '--key', 'other', 'data');
-    const { code, stderr } = await copy('--topic', 'balances', '--last', '2', ...formats, '--mask', 'key', '--mask', 'value.id');
+    const masks = ['key', 'value.id', 'value.e'].flatMap((field) => ['--mask', field]);
+    const { code, stderr } = await copy('--topic', 'balances', '--last', '2', ...formats, ...masks);
     expect(`${code} ${stderr}`).to.match(/^0 blumfeld: Left out 1 .* does not fit --key-format time-window:long\n$/);
     const { stdout } = await runClient(target.bootstrapServers, ['consume', 'balances', ...formats, '--format', '%k %s']);
     expect(stdout.toString())
-      .to.match(/^\{"key":(\d{12}),"start":5\} \{"id":\1,"total":1.5\}$/)
+      .to.match(/^\{"key":(\d{12}),"start":5\} \{"id":\1,"e":\{"\$extension":\[55,""\]\}\}$/)
       .and.not.include('471147114711');
   });
 

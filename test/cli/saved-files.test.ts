@@ -135,6 +135,8 @@ describe('a line of JSON', () => {
 
   for (const [line, error] of [
     ['{', 'write each record in one line'],
+    ['{"value":"a"},', 'remove the last comma'],
+    ['// orders', 'remove comments'],
     ['[{"value":"a"}]', 'without an array'],
     ['{"value":{"a":1,"a":2}}', 'has the member "a" twice'],
     ['{"value":{"base64":5}}', 'not valid base64'],

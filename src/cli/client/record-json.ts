@@ -183,6 +183,8 @@ function parsed(line: string): unknown {
 /** What to do about a line that is not valid JSON, if the form of its file is the cause. */
 export function adviceOnJson(line: string): string | undefined {
   if (line.trimEnd().includes('\r')) return 'save the file with LF or CRLF as line ends, not CR';
+  if (/^\s*(?:#|\/\/|```)/.test(line)) return 'remove comments and Markdown from the file';
+  if (/(?:,\s*[\]}]|[\]}]\s*,)$/.test(line.trimEnd())) return 'remove the last comma';
   const brackets = /^\s*[[{]/.test(line) ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '') : '';
   return 2 * brackets.replaceAll(/[^[{]/g, '').length > brackets.length ? IN_ONE_LINE : undefined;
 }

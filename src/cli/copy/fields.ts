@@ -217,7 +217,9 @@ export class RecordMasker {
       throw new Unmaskable(`${place.path} is ${shape.opaque}`);
     if (isArray(json)) {
       const items = shape.item?.() ?? ANY_SHAPE;
-      return json.map((item, index) => this.#json(item, place, shape.tuple?.[index] ?? items));
+      const { tuple } = shape;
+      const within = tuple === undefined ? place : { ...place, path: `${place.path}.*` };
+      return json.map((item, index) => this.#json(item, within, tuple?.[index] ?? items));
     }
     if (isObject(json)) return this.#object(json, place, shape);
     const isNoted = (text: string): boolean => this.#noted(place, text === shape.unset ? '' : text);
