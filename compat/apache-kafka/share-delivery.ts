@@ -22,7 +22,19 @@ const UNKNOWN_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';
 /** The number of records in each batch, by partition. Only the random steps use the last partition. */
 const BATCHES = [[3, 2, 1, 10], [], Array.from({ length: 120 }, (_, index) => 1 + ((index * 7) % 12))];
 const MEMBER_IDS: Readonly<Record<MemberName, string>> = { anna: 'AAAAAAAAAAAAAAAAAAAAAA', ben: 'BBBBBBBBBBBBBBBBBBBBBA' };
-const SETTINGS = ['share.coordinator.state.topic.num.partitions=3', 'offsets.topic.num.partitions=3'];
+const PATIENCE_MS = 5000;
+/**
+ * In Apache Kafka 4.4, a share partition can stall just after an acknowledgement: a fetch returns at once without the available
+ * records, and no later fetch gets any. On a busy machine, this happens at some step in two of three runs.
+ */
+const MOST_ATTEMPTS = 20;
+const SETTINGS = [
+  'share.coordinator.state.topic.num.partitions=3',
+  'offsets.topic.num.partitions=3',
+  // No lock may expire during the steps, even on a busy machine.
+  'group.share.max.record.lock.duration.ms=600000',
+  'group.share.record.lock.duration.ms=600000',
+];
 
 /** Creates the topic with its records, and the group. Returns the topic id. */
 async function prepare(client: PlainClient): Promise<string> {
@@ -52,8 +64,17 @@ async function prepare(client: PlainClient): Promise<string> {
   return topicId;
 }
 
-/** Runs all steps on one broker. Returns each response as text, without generated ids, and sorted by topic and partition. */
-async function play(broker: string): Promise<Map<string, string>> {
+interface Played {
+  /** Each response as text, without generated ids, and sorted by topic and partition. */
+  readonly answers: ReadonlyMap<string, string>;
+  /** The steps that have acquired records. */
+  readonly delivering: ReadonlySet<string>;
+  /** The step at which the run has ended, because the expected records did not arrive. */
+  readonly stalledAt: string | undefined;
+}
+
+/** Runs the steps on one broker. The steps in `expected` wait longer for their records, which a busy machine delays. */
+async function play(broker: string, expected: ReadonlySet<string>): Promise<Played> {
   const client = new PlainClient(address(broker));
   const topicId = await prepare(client);
   client.close();
@@ -61,12 +82,15 @@ async function play(broker: string): Promise<Map<string, string>> {
   const epochs = { anna: 0, ben: 0 };
   const held: Record<MemberName, readonly number[]> = { anna: [], ben: [] };
   const answers = new Map<string, string>();
+  const delivering = new Set<string>();
+  let stalledAt: string | undefined;
   for (const step of STEPS) {
     const epoch = step.epoch ?? epochs[step.by];
     // The random steps begin with a new share session.
     if (epoch === 0) held[step.by] = [];
     const acknowledged = step.acknowledged ?? someOf(held[step.by], step.some);
-    const asked = { ...step, acknowledged };
+    const fetch = { ...step.fetch, ...(expected.has(step.name) ? { maxWaitMs: PATIENCE_MS } : {}) };
+    const asked = { ...step, acknowledged, fetch };
     const answer = await ask(clients[step.by], asked, epoch, step.isUnknownTopic === true ? UNKNOWN_TOPIC_ID : topicId);
     const kept = held[step.by].filter(
       (offset) => !acknowledged.some((one) => offset >= one.firstOffset && offset <= one.lastOffset),
@@ -76,9 +100,14 @@ async function play(broker: string): Promise<Map<string, string>> {
     if (answer.errorCode === ErrorCode.NONE && isNext) epochs[step.by] = epoch + 1;
     const text = JSON.stringify(answer, shown).replaceAll(topicId, 'TOPIC').replaceAll(UNKNOWN_TOPIC_ID, 'UNKNOWN');
     answers.set(step.name, text);
+    if (acquiredIn(answer).length > 0) delivering.add(step.name);
+    else if (expected.has(step.name)) {
+      stalledAt = step.name;
+      break;
+    }
   }
   for (const one of Object.values(clients)) one.close();
-  return answers;
+  return { answers, delivering, stalledAt };
 }
 
 /** Selects some consecutive records among those that the member has acquired. */
@@ -111,7 +140,7 @@ async function ask(client: PlainClient, step: ShareStep, shareSessionEpoch: numb
     const answer = await client.call('shareAcknowledge', { ...ids, topics, ...step.acknowledge }, version, CLIENT);
     return { ...answer, responses: sorted(answer.responses) };
   }
-  const limits = { maxWaitMs: 5000, minBytes: 1, maxBytes: 1_000_000, maxRecords: 500, batchSize: 500 };
+  const limits = { maxWaitMs: PATIENCE_MS, minBytes: 1, maxBytes: 1_000_000, maxRecords: 500, batchSize: 500 };
   const request = { ...ids, ...limits, topics, forgottenTopicsData: [], ...step.fetch };
   const answer = await client.call('shareFetch', request, version, CLIENT);
   return { ...answer, responses: sorted(answer.responses) };
@@ -145,22 +174,23 @@ function shown(this: Readonly<Record<string, unknown>>, name: string, value: unk
 const jars = jarsOf('broker');
 const checks = new Checks();
 await checks.inFolder('share groups beside Apache Kafka', async (folder) => {
-  const answersOf = async (name: BrokerName): Promise<Map<string, string>> => {
-    const broker = await startBroker(
-      await newDirectory(join(folder, name.toLowerCase().replace(' ', '-')), SETTINGS),
-      name,
-      jars,
-    );
+  const playOn = async (name: BrokerName, subfolder: string, expected: ReadonlySet<string>): Promise<Played> => {
+    const broker = await startBroker(await newDirectory(join(folder, subfolder), SETTINGS), name, jars);
     try {
-      return await play(broker.address);
+      return await play(broker.address, expected);
     } finally {
       await broker.stop();
     }
   };
-  const kafka = await answersOf('Apache Kafka');
-  const blumfeld = await answersOf('Blumfeld');
-  for (const [name, expected] of kafka) {
-    const answer = blumfeld.get(name);
+  const blumfeld = await playOn('Blumfeld', 'blumfeld', new Set());
+  let kafka = await playOn('Apache Kafka', 'apache-kafka-1', blumfeld.delivering);
+  // If Blumfeld delivers records by mistake, each attempt ends early, and the last one fails the comparison.
+  for (let attempt = 2; attempt <= MOST_ATTEMPTS && kafka.stalledAt !== undefined; attempt++) {
+    console.log(`Apache Kafka has delivered nothing at "${kafka.stalledAt}", and starts again`);
+    kafka = await playOn('Apache Kafka', `apache-kafka-${attempt}`, blumfeld.delivering);
+  }
+  for (const [name, expected] of kafka.answers) {
+    const answer = blumfeld.answers.get(name);
     checks.check(name, answer === expected ? undefined : `Apache Kafka: ${expected}\nBlumfeld: ${answer}`);
     // Stops at the first difference in the random steps, because all later responses would differ too.
     if (answer !== expected && name.includes('random')) break;

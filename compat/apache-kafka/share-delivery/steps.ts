@@ -92,6 +92,13 @@ const WRITTEN: readonly ShareStep[] = [
   { name: 'the last fetch', by: 'anna', epoch: -1, acknowledged: range(5, 5, ACCEPT), fetch: AT_ONCE },
   { name: 'a new session', by: 'ben', epoch: 0, partition: 0, fetch: { maxRecords: 3, shareAcquireMode: 1 } },
   { name: 'again from it', by: 'ben', fetch: { maxRecords: 3, shareAcquireMode: 1 } },
+  {
+    name: 'a release, with a fetch',
+    by: 'ben',
+    some: { at: 0, size: 2, types: [RELEASE] },
+    fetch: { ...AT_ONCE, maxRecords: 0 },
+  },
+  { name: 'what a fetch has released', by: 'ben', fetch: { maxRecords: 3, shareAcquireMode: 1 } },
 ];
 
 const RANDOM_PARTITION = 2;
@@ -116,13 +123,15 @@ function randomSteps(count: number): readonly ShareStep[] {
     const some = { at: random(), size, types: random() < 0.5 ? [type()] : Array.from({ length: size }, type) };
     if (random() < 0.6) return { name, by, partition: RANDOM_PARTITION, isAcknowledge: true, some } as const;
     const limits = { maxRecords: 1 + below(20), batchSize: 1 + below(10), shareAcquireMode: below(2) };
+    // Apache Kafka fetches while it persists the acknowledgements of the same request. Whether the response contains the records
+    // that the request has released depends on which of the two is faster.
+    const types = some.types.map((one) => (one === RELEASE ? ACCEPT : one));
     return {
       name,
       by,
       partition: RANDOM_PARTITION,
-      // On a busy machine, a shorter wait ends before Apache Kafka has read the records.
-      fetch: { maxWaitMs: 250, ...limits },
-      ...(random() < 0.3 ? { some } : {}),
+      fetch: { ...AT_ONCE, ...limits },
+      ...(random() < 0.3 ? { some: { ...some, types } } : {}),
     } as const;
   });
 }
