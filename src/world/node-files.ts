@@ -270,7 +270,7 @@ export class NodeFile implements OpenFile, Suspendable {
 function makeWithParents(path: string): boolean {
   if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
   const parent = dirname(path);
-  if (parent !== path) makeWithParents(parent);
+  if (parent !== path && !fs.existsSync(parent)) makeWithParents(parent);
   try {
     fs.mkdirSync(path);
     return true;

@@ -69,7 +69,7 @@ type TlsError = Error & { readonly code?: string; readonly reason?: string };
 const LOST = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
 const UNTRUSTED = /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY|GET)_\w+)$/;
 const NO_TLS = /^ERR_SSL_WRONG_VERSION_NUMBER$|^ERR_SSL_PACKET_LENGTH_TOO_LONG$/;
-const NOT_ACCEPTED = /^ERR_SSL_\w*ALERT_\w*CERTIFICATE\w*$|^ERR_SSL_\w*ALERT_UNKNOWN_CA$/;
+const NOT_ACCEPTED = /_ALERT_(?:\w*CERTIFICATE\w*|UNKNOWN_CA)$/;
 /** With TLS 1.2, brokers refuse a client without a certificate in these ways, which have other causes too. */
 const UNEXPLAINED = /_HANDSHAKE_FAILURE$|_UNEXPECTED_MESSAGE$/;
 

@@ -1,8 +1,8 @@
 /** Whole brokers whose listeners have their own certificates, and clients that send certificates. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ConnectionOptions } from 'node:tls';
+import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
@@ -30,6 +30,16 @@ async function withAdmin<T>(address: string, ssl: ConnectionOptions, use: (admin
     return await use(admin);
   } finally {
     await admin.disconnect();
+  }
+}
+
+/** The OpenSSL of newer releases of Node.js serves such a certificate at its usual security level. */
+function refusesSha1(): boolean {
+  try {
+    createSecureContext({ pfx: readFileSync('test/fixtures/stores/sha1.p12'), passphrase: 'secret1' });
+    return false;
+  } catch {
+    return true;
   }
 }
 
@@ -76,10 +86,9 @@ describe('TLS listeners', () => {
         'listener.name.new.ssl.keystore.key': server.key,
       },
     });
-    expect(warnings.filter((line) => line.includes('signed with SHA-1')).map((line) => line.split(' ')[4])).to.deep.equal([
-      'OLD',
-      'NARROW',
-    ]);
+    expect(warnings.filter((line) => line.includes('signed with SHA-1')).map((line) => line.split(' ')[4])).to.deep.equal(
+      refusesSha1() ? ['OLD', 'NARROW'] : [],
+    );
     const [old = '', modern = '', narrow = ''] = broker.bootstrapServers.split(',');
     const weakSuite = { ciphers: 'AES128-SHA:@SECLEVEL=0', maxVersion: 'TLSv1.2', rejectUnauthorized: false } as const;
     const anyone = { rejectUnauthorized: false, ciphers: 'DEFAULT:@SECLEVEL=0' };
