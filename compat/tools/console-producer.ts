@@ -1,4 +1,5 @@
-/** Gives both console producers the same random lines, and compares the records that they have written. */
+/** Gives both console producers the same random lines, settings and topic limits, and compares the records that arrive. */
+import { lastAnswer } from '../until.ts';
 import { ask } from './clusters.ts';
 import {
   codecsOf,
@@ -22,11 +23,46 @@ const CODEC_BITS = 7;
 interface Call {
   readonly args: readonly string[];
   readonly input: string;
+  /** The lines that are not larger than max.request.size. */
   readonly count: number;
+  readonly topicConfigs: readonly string[];
+}
+
+/** Lies between the sizes of long lines, because the producers estimate the size of a record differently. */
+const REQUEST_BYTES = 21_000;
+const PATIENCE_MS = 30_000;
+
+/** Every line fits into the topic. So does every batch of Java's producer, which would lose it with acks=0. */
+function randomSettings(comparison: Comparison) {
+  const { below } = comparison;
+  const isSmall = below(3) === 0;
+  const isSync = below(5) === 0;
+  const acks = pick(comparison, ['0', '1', 'all']);
+  const requestBytes = !isSync && below(3) === 0 ? REQUEST_BYTES : Infinity;
+  const configs = [
+    ...(isSmall || below(3) === 0 ? [`batch.size=${pick(comparison, [0, 300, 1500])}`] : []),
+    ...(requestBytes === Infinity ? [] : [`max.request.size=${requestBytes}`]),
+    // Without idempotence, a retry could change the order of several requests.
+    `max.in.flight.requests.per.connection=${acks === 'all' ? 1 + below(5) : 1}`,
+    `linger.ms=${isSync ? 0 : pick(comparison, [0, 5, 1000])}`,
+    ...pick(comparison, [[], ['buffer.memory=200000'], ['connections.max.idle.ms=180000', 'metadata.max.age.ms=180000']]),
+  ];
+  return {
+    args: [
+      ...(isSync ? ['--sync'] : []),
+      '--request-required-acks',
+      acks,
+      ...configs.flatMap((one) => ['--command-property', one]),
+    ],
+    topicConfigs: [`max.message.bytes=${isSmall ? 2000 : pick(comparison, [50_000, 1_000_000])}`],
+    repeats: isSmall ? 50 : 2000,
+    requestBytes,
+  };
 }
 
 function randomCall(comparison: Comparison, codec: string, hasKeys: boolean): Call {
   const { below } = comparison;
+  const settings = randomSettings(comparison);
   const hasHeaders = below(2) === 0;
   const separator = pick(comparison, ['\t', '|', '=>']);
   const word = (): string => pick(comparison, WORDS);
@@ -34,8 +70,8 @@ function randomCall(comparison: Comparison, codec: string, hasKeys: boolean): Ca
   const headers = (): string =>
     below(5) === 0 ? NULL_MARKER : Array.from({ length: 1 + below(3) }, () => `${word()}:${text()}`).join();
   const line = (): string =>
-    `${hasHeaders ? `${headers()}\t` : ''}${hasKeys ? text() + separator : ''}${text().repeat(below(30) === 0 ? 2000 : 1)}`;
-  const count = 50 + below(150);
+    `${hasHeaders ? `${headers()}\t` : ''}${hasKeys ? text() + separator : ''}${text().repeat(below(30) === 0 ? settings.repeats : 1)}`;
+  const lines = Array.from({ length: 50 + below(150) }, () => line() + pick(comparison, ['\n', '\n', '\r\n']));
   const properties = [
     `parse.key=${hasKeys}`,
     `parse.headers=${hasHeaders}`,
@@ -45,11 +81,12 @@ function randomCall(comparison: Comparison, codec: string, hasKeys: boolean): Ca
   const args = [
     ...(codec === 'none' ? [] : ['--compression-codec', codec]),
     ...properties.flatMap((property) => ['--reader-property', property]),
-    ...pick(comparison, [[], [], ['--sync', '--timeout', '0'], ['--batch-size', '300'], ['--request-required-acks', 'all']]),
+    ...settings.args,
     // The tools' own timeout of 1.5 s is too short for a busy machine.
     ...['--request-timeout-ms', '30000'],
   ];
-  return { args, input: Array.from({ length: count }, () => line() + pick(comparison, ['\n', '\n', '\r\n'])).join(''), count };
+  const count = lines.filter((one) => Buffer.byteLength(one) < settings.requestBytes).length;
+  return { args, input: lines.join(''), count, topicConfigs: settings.topicConfigs };
 }
 
 /** Records with a key have a partition and an order. The producers choose any partition for the others. */
@@ -79,7 +116,7 @@ async function storedCodec({ cluster }: Comparison, topic: string, partition: nu
 
 async function compare(comparison: Comparison, name: string, partitionCount: number, call: Call): Promise<string | undefined> {
   const [theirTopic, ourTopic] = [`${name}-java`, `${name}-blumfeld`];
-  for (const topic of [theirTopic, ourTopic]) await createTopic(comparison, topic, partitionCount);
+  for (const topic of [theirTopic, ourTopic]) await createTopic(comparison, topic, partitionCount, call.topicConfigs);
   const startMs = Date.now();
   const [theirs, ours] = await Promise.all([
     runTheirs(comparison, 'console-producer', ['--topic', theirTopic, ...call.args], call.input),
@@ -87,9 +124,17 @@ async function compare(comparison: Comparison, name: string, partitionCount: num
   ]);
   const endMs = Date.now();
   if (theirs.code !== 0) return `Apache Kafka: exit code ${theirs.code}: ${theirs.stderr}`;
-  if (ours.code !== 0 || ours.stderr !== '') return `Blumfeld: exit code ${ours.code}: ${ours.stderr}`;
-  const expected = await readTopic(comparison, theirTopic, 'read_uncommitted');
-  const found = await readTopic(comparison, ourTopic, 'read_uncommitted');
+  const complaints = ours.stderr.replaceAll(/^ERROR .* the limit of max\.request\.size .*\n/gm, '');
+  if (ours.code !== 0 || complaints !== '') return `Blumfeld: exit code ${ours.code}: ${ours.stderr}`;
+  // Without acks=all, a producer ends before its records can be read.
+  const arrivedIn = (topic: string): Promise<Printed[]> =>
+    lastAnswer(
+      () => readTopic(comparison, topic, 'read_uncommitted'),
+      ({ length }) => length >= call.count,
+      PATIENCE_MS,
+    );
+  const expected = await arrivedIn(theirTopic);
+  const found = await arrivedIn(ourTopic);
   if (expected.length !== call.count) return `Apache Kafka wrote ${expected.length} of ${call.count} records`;
   const untimely = found.find(({ timestamp }) => {
     const timeMs = Number(timestamp.split(':')[1]);
@@ -112,8 +157,9 @@ export async function compareProducers(comparison: Comparison): Promise<void> {
   for (const codec of codecs) {
     const call = randomCall(comparison, codec, codec !== withoutKeys);
     const partitionCount = 1 + comparison.below(7);
-    await comparison.check(`${call.count} lines to ${partitionCount} partitions with ${call.args.join(' ')}`, () =>
-      compare(comparison, `lines-${codec}`, partitionCount, call),
+    await comparison.check(
+      `${call.count} lines to ${partitionCount} partitions with ${[...call.topicConfigs, ...call.args].join(' ')}`,
+      () => compare(comparison, `lines-${codec}`, partitionCount, call),
     );
   }
 }

@@ -7,6 +7,7 @@ import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { compareCalls } from './calls.ts';
+import { followChanges } from './changing-topic.ts';
 import { CLUSTERS, LIKES, withCluster } from './clusters.ts';
 import { compareConsumers } from './console-consumer.ts';
 import { compareProducers } from './console-producer.ts';
@@ -38,6 +39,7 @@ async function compareRecords(part: string, java: ToolServer): Promise<void> {
     };
     await compareConsumers(comparison);
     await compareProducers(comparison);
+    await followChanges(comparison);
     if (cluster.brokers.length > 1) await restartBrokers(comparison);
   });
 }

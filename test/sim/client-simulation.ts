@@ -4,6 +4,7 @@
  */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { createTopic, deleteRecords, moveLeaders } from './admin.ts';
+import { followChanges } from './client-changes.ts';
 import { SimulatedGroup } from './client-members.ts';
 import { readRanges, SimulatedReader } from './client-readers.ts';
 import { CLIENT_ID, ClientWorld, TOPIC } from './client-world.ts';
@@ -47,6 +48,7 @@ export const OWN_CLIENT: Workload = {
     'member crashed',
     'commit',
     'quota',
+    'new topic',
   ],
   run(plan, random) {
     const conditions: Conditions = {
@@ -74,6 +76,7 @@ export async function prepareTopic(world: ClientWorld, partitions: number, confi
 
 async function scenario(world: ClientWorld, random: SeededRandom, { faults, cleanup, isThrottled }: Conditions): Promise<void> {
   const topic = await prepareTopic(world, random.between(1, 4), cleanup === 'compact' ? COMPACTED : {});
+  if (random.oneIn(4)) await followChanges(world);
   if (isThrottled) await throttle(new Client(world, 'admin'));
   const endMs = world.scheduler.nowMs + random.between(3000, 12_000);
   const isOver = (): boolean => world.scheduler.nowMs > endMs;
