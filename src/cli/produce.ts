@@ -8,7 +8,7 @@ import { unescaped } from './client/escapes.ts';
 import { EXIT, Failure } from './client/failure.ts';
 import { JsonInput } from './client/json-input.ts';
 import { warn } from './client/output.ts';
-import { ACKS, deliveryMsOf } from './client/producer-configs.ts';
+import { ACKS } from './client/producer-configs.ts';
 import { type Encoder, type Encoders, IN_ONE_LINE, type ReadRecord } from './client/record-json.ts';
 import { lineText, piecesOf, plainLine, TextLines } from './client/record-lines.ts';
 import { type RecordSchemas, SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
@@ -112,7 +112,7 @@ type Read = (piece: Buffer, number: number) => ReadRecord;
 
 async function produce({ client }: Session, options: SenderOptions, read: Read, input: Pieces, lines?: TextLines): Promise<void> {
   const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
-  const sender = await RecordSender.open(client, { ...options, onMissing, deliveryMs: deliveryMsOf(client.config.others) });
+  const sender = await RecordSender.open(client, { ...options, onMissing });
   try {
     await sender.sendAll(input, read, (line) => lines?.numberOf(line));
   } catch (error) {

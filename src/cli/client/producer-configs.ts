@@ -7,8 +7,6 @@ import { type Configs, readerOf } from './java-configs.ts';
 /** Undefined values were not set. */
 export type ProducerConfigs = ReturnType<typeof producerConfigs>;
 
-export const deliveryMsOf = (configs: Configs): number | undefined => readerOf(configs).count('delivery.timeout.ms');
-
 export const ACKS: Readonly<Record<string, number>> = { all: -1, '-1': -1, 0: 0, 1: 1 };
 
 const ROUND_ROBIN = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
@@ -52,7 +50,7 @@ export function producerLimits(configs: Configs) {
     bufferBytes: count('buffer.memory'),
     retries: count('retries'),
     requestsAtOnce: count('max.in.flight.requests.per.connection', 1),
-    deliveryMs: deliveryMsOf(configs),
+    deliveryMs: count('delivery.timeout.ms'),
     metadataMaxAgeMs: agesMs.length === 0 ? undefined : Math.min(...agesMs),
   };
 }

@@ -11,7 +11,7 @@ import { clientCommand, type Session } from '../client/command.ts';
 import { type ByPart, FORMAT_FLAGS, loadFormats, PARTS } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
 import { warn } from '../client/output.ts';
-import { deliveryMsOf } from '../client/producer-configs.ts';
+import { readerLimits } from '../client/java-configs.ts';
 import type { ReadRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';
 import { RecordSender } from '../client/record-sender.ts';
@@ -137,20 +137,22 @@ function startOf(values: Values<typeof FLAGS>): Start {
 
 /** Limits the load on the source, even if several topics are read in turns. */
 function readerOf(source: KafkaClient): Read {
+  const limits = readerLimits(source.config.others);
   const options = {
+    ...limits,
     isolationLevel: READ_COMMITTED,
     autoOffsetReset: 'earliest',
     timeoutMs: source.config.timeoutMs,
     requiresTopics: true,
-    maxBytes: MOST_BYTES_PER_SECOND,
+    maxBytes: Math.min(limits.maxBytes ?? Infinity, MOST_BYTES_PER_SECOND),
     rate: new BoundedRate(MOST_BYTES_PER_SECOND, source.clock),
     warn,
   } as const;
-  return async function* ({ topic: { name: topic }, from, until, offsets }) {
+  return async function* ({ topic: { name: topic, topicId }, from, until, offsets }) {
     if (from.size === 0) return;
     const reader = new PartitionReader(source, options);
     for (const [partition, offset] of from)
-      reader.assign({ topic, partition, start: { offset }, endOffset: until.get(partition) ?? 0 });
+      reader.assign({ topic, topicId, partition, start: { offset }, endOffset: until.get(partition) ?? 0 });
     for await (const { partition, records } of reader)
       yield offsets === undefined ? records : records.filter(({ record }) => offsets.get(partition)?.has(record.offset));
   };
@@ -203,8 +205,7 @@ async function copyTopic(
   copier: RecordCopier,
   report: MaskReport,
 ): Promise<void> {
-  const deliveryMs = deliveryMsOf(target.config.others);
-  const sender = await RecordSender.open(target, { topic, partition: undefined, deliveryMs });
+  const sender = await RecordSender.open(target, { topic, partition: undefined });
   let [copied, leftOut] = [0, 0];
   let why = '';
   try {
