@@ -218,7 +218,7 @@ describe('the reader of partitions', () => {
     ['its absence', [ZERO_UUID, ZERO_UUID], 0, 1000],
   ] as const)
     it(`recognizes a new topic that is longer than the former one by ${sign}`, async () => {
-      const cluster = Object.assign(clusterWith([batch(0, 2)]), { topicId: topicIds[0] as string });
+      const cluster = Object.assign(clusterWith([batch(0, 2)]), { topicId: topicIds[0] });
       cluster.at(0).leaderEpoch = leaderEpoch;
       const seen = reading(cluster);
       await cluster.pass(0);

@@ -147,10 +147,9 @@ describe('the writer', function () {
         }
         return answer;
       };
-      Object.assign(own, {
-        any: (async (name, draft) => edited(await any(name, draft), name === 'metadata' && ++refreshes > 0)) as typeof any,
-        broker: (async (id, name, draft) => edited(await ask(id, name, draft), false)) as typeof ask,
-      });
+      const askAny: typeof any = async (name, draft) => edited(await any(name, draft), name === 'metadata' && ++refreshes > 0);
+      const askOne: typeof ask = async (id, name, draft) => edited(await ask(id, name, draft), false);
+      Object.assign(own, { any: askAny, broker: askOne });
       const writer = await RecordWriter.open(own, topic, { metadataMaxAgeMs: 0, retries: 0 });
       const statuses = new Set<string>();
       while (refreshes < 3 && !statuses.has('not stored')) {
