@@ -57,7 +57,7 @@ export interface Kafka {
    * results.
    */
   brokerIds(): Promise<readonly number[]>;
-  /** Sends the next requests of `any` to another broker, because a broker that is cut off from the controller stays out of date. */
+  /** Sends the next requests of `any` to another broker, because an isolated broker stays out of date. */
   doubtMetadata?(): void;
   /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
   readonly backoff?: { readonly firstMs: number | undefined; readonly mostMs: number | undefined } | undefined;

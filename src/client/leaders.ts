@@ -1,8 +1,8 @@
 /**
  * Tells stale metadata from a topic that was created again, for readers and writers. Source: Java's Metadata.
  *
- * A broker that is cut off from the controller keeps telling former leaders and former topics. So a client believes in a new topic
- * only if all brokers contradict what it knows.
+ * A broker that is cut off from the controller keeps telling former leaders and former topics. So a client believes in a new
+ * topic only if all brokers contradict what it knows.
  */
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Answer, Ask, Kafka } from './kafka.ts';

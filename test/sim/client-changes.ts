@@ -1,4 +1,4 @@
-/** A reader follows a topic that gets its first id, grows and is created again. Writers with every `acks` meet its small limit. */
+/** A reader follows a topic that gets its first id, grows and is created again. It has a small limit, for every `acks`. */
 import type { Answer, Ask } from '../../src/client/kafka.ts';
 import { PartitionReader } from '../../src/client/reader/partition-reader.ts';
 import { RecordWriter } from '../../src/client/writer/record-writer.ts';

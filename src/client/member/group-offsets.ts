@@ -40,8 +40,8 @@ export interface Position extends OffsetAndEpoch {
 }
 
 /**
- * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip records of its successor. This
- * function commits only the other offsets, and then throws as a coordinator does for a deleted topic.
+ * Coordinators take offsets by the name of their topic, so the offset of a deleted topic would skip records of its successor.
+ * This function commits only the other offsets, and then throws as a coordinator does for a deleted topic.
  */
 export async function commitOffsets(
   group: Group,
