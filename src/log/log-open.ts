@@ -112,6 +112,7 @@ function assembled(o: LogOptions, recovered: Recovered, found: Pick<LogParts, 't
     directory: o.directory,
     startOffset: logStartOffset,
     highWatermark: logStartOffset,
+    gapOffset: recovered.gapOffset,
     listeners: NO_LISTENERS,
     failure: undefined,
     closed: false,

@@ -27,6 +27,7 @@ export interface LogParts {
   directory: string;
   startOffset: number;
   highWatermark: number;
+  gapOffset: number | undefined;
   /** Called after each change of `writtenOffset`, and once with the failure. */
   listeners: readonly ((failure?: StorageFailure) => void)[];
   failure: StorageFailure | undefined;

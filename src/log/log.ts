@@ -101,6 +101,15 @@ export class Log {
     return lastStableOffset(this.parts);
   }
 
+  /** Where a power failure may have removed records before later ones. A follower has to fetch them again. */
+  get gapOffset(): number | undefined {
+    return this.parts.gapOffset;
+  }
+
+  forgetGap(): void {
+    this.parts.gapOffset = undefined;
+  }
+
   /** All records below this offset are synced. */
   get recoveryPoint(): number {
     return this.parts.writer.recoveryPoint;

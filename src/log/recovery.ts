@@ -66,6 +66,7 @@ export interface Recovered {
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly logEndOffset: number;
+  readonly gapOffset?: number | undefined;
 }
 
 const BASE_OFFSET_BYTES = 8;
@@ -128,7 +129,16 @@ export async function recoverLog(o: RecoveryOptions): Promise<Recovered> {
   // then.
   if (isLost) await snapshots.sync();
   const recoveryPoint = o.cleanShutdown && logEndOffset !== undefined ? endOffset : Math.min(o.recoveryPoint, endOffset);
-  return { segments, producerState, logStartOffset, recoveryPoint, logEndOffset: endOffset };
+  const gapOffset = isMissing ? firstGap(segments, Math.max(o.recoveryPoint, logStartOffset)) : undefined;
+  return { segments, producerState, logStartOffset, recoveryPoint, logEndOffset: endOffset, gapOffset };
+}
+
+/** The first missing offset between two segments, at or above `fromOffset`. */
+function firstGap(segments: Segments, fromOffset: number): number | undefined {
+  const later = segments.from(fromOffset);
+  const endOf = (segment: Segment): number => Math.max(fromOffset, segment.nextOffset());
+  const short = later.find((segment, index) => endOf(segment) < (later[index + 1]?.baseOffset ?? -1));
+  return short && endOf(short);
 }
 
 export function newSegment(place: SegmentPlace, offset: number): Segment {

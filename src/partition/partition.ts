@@ -403,6 +403,8 @@ export class Partition {
   }
 
   #beginEpoch(leaderEpoch: number): void {
+    // The leader's log defines which records exist.
+    this.log.forgetGap();
     this.#epochStartOffset = this.log.logEndOffset;
     this.log.leaderEpochs.assign(leaderEpoch, this.#epochStartOffset);
   }

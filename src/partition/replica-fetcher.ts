@@ -4,6 +4,7 @@
  *
  * Invariants:
  * - the fetch offset is the offset after the last written record, because the leader treats all earlier records as replicated;
+ * - a replica with a gap fetches from the gap, and drops its later records only when a leader has responded;
  * - batches whose leader epoch is later than the fetch's are dropped, because the replica may have to be truncated before it
  *   appends them (KAFKA-18723);
  * - a partition with a new leader epoch leaves the fetcher before its next response is processed.
@@ -183,19 +184,18 @@ export class ReplicaFetcher {
         continue;
       }
       asked++;
-      const { writtenOffset, logStartOffset, leaderEpochs } = partition.log;
-      const lastFetchedEpoch = leaderEpochs.latestEpoch;
-      followed.fetchOffset = writtenOffset;
+      const { writtenOffset, gapOffset, logStartOffset, leaderEpochs } = partition.log;
+      const fetchOffset = gapOffset ?? writtenOffset;
+      const lastFetchedEpoch = gapOffset === undefined ? leaderEpochs.latestEpoch : leaderEpochs.epochOf(gapOffset - 1);
+      followed.fetchOffset = fetchOffset;
       const { sent } = followed;
       const isSent =
-        sent?.fetchOffset === writtenOffset &&
-        sent.logStartOffset === logStartOffset &&
-        sent.lastFetchedEpoch === lastFetchedEpoch;
+        sent?.fetchOffset === fetchOffset && sent.logStartOffset === logStartOffset && sent.lastFetchedEpoch === lastFetchedEpoch;
       if (!isNew && isSent) continue;
       followed.sent = {
         partition: partition.index,
         currentLeaderEpoch: leaderEpoch,
-        fetchOffset: writtenOffset,
+        fetchOffset,
         lastFetchedEpoch,
         logStartOffset,
         partitionMaxBytes,
@@ -265,7 +265,12 @@ export class ReplicaFetcher {
     const { partition } = followed;
     const { log } = partition;
     const { epoch, endOffset } = data.divergingEpoch;
-    if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) await this.#handleOutOfRange(followed);
+    const isOutOfRange = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (log.gapOffset !== undefined && (isOutOfRange || data.errorCode === ErrorCode.NONE)) {
+      await this.#endAtGap(followed, log.gapOffset);
+      return false;
+    }
+    if (isOutOfRange) await this.#handleOutOfRange(followed);
     else if (data.errorCode !== ErrorCode.NONE) this.#delay(followed);
     else if (epoch >= 0) await this.#truncate(partition, epoch, Number(endOffset));
     if (data.errorCode !== ErrorCode.NONE || epoch >= 0) return false;
@@ -277,6 +282,16 @@ export class ReplicaFetcher {
       this.#o.onBytes?.(partition, records.length);
     }
     return true;
+  }
+
+  /** Apache Kafka keeps the gap, and loses its records if this replica is elected later. */
+  async #endAtGap(followed: Followed, offset: number): Promise<void> {
+    const { partition } = followed;
+    const what = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
+    this.#o.log(`${what}, where a power failure may have left a gap: the records are fetched again`, 'warn');
+    followed.sent = undefined;
+    await partition.truncate(offset);
+    partition.log.forgetGap();
   }
 
   #delay(followed: Followed): void {
@@ -358,9 +373,8 @@ const patienceMs = ({ sinceMs }: Followed, nowMs: number): number => Math.max(SO
 
 /** Whether the response still applies. It does not if the leader epoch or the log end offset has changed since the request. */
 function isAnswered({ partition, leaderEpoch, fetchOffset }: Followed): boolean {
-  return (
-    partition.failure === ErrorCode.NONE && partition.leaderEpoch === leaderEpoch && partition.log.logEndOffset === fetchOffset
-  );
+  if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return false;
+  return (partition.log.gapOffset ?? partition.log.logEndOffset) === fetchOffset;
 }
 
 /** DeleteRecords may set a log start offset within a batch. An empty replica then restarts where that batch begins. */

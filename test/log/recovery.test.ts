@@ -298,6 +298,16 @@ describe('Recovery', () => {
     });
   }
 
+  it('reports the first gap between segments above the recovery point', async () => {
+    const gapAbove = async (recoveryPoint: number) => {
+      const files = await stopped();
+      change(files, `${SEGMENT_0}.log`, (bytes) => bytes.subarray(0, batchesOf(bytes)[3]?.position));
+      return (await reopened(files, false, recoveryPoint)).log.gapOffset;
+    };
+    expect([await gapAbove(0), await gapAbove(8)]).to.deep.equal([6, undefined]);
+    expect((await reopened(await stopped())).log.gapOffset).to.equal(undefined);
+  });
+
   it('restores the base offset of a batch if a power failure has erased it', async () => {
     const files = await stopped();
     const before = files.readFile(`${SEGMENT_0}.log`);

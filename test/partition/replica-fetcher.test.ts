@@ -117,6 +117,24 @@ describe('ReplicaFetcher', () => {
     expect(await after({ diverging: { epoch: 2, endOffset: 4 } })).to.deep.equal({ fetchOffset: 2, lastFetchedEpoch: 1 });
   });
 
+  const withGap = (): void => {
+    has(batch(0, 1), batch(3, 2));
+    Reflect.get(partition.log, 'parts').gapOffset = 1;
+  };
+
+  it('fetches from a gap, and keeps the later records until the leader responds', async () => {
+    withGap();
+    expect(await after()).to.deep.equal({ fetchOffset: 1, lastFetchedEpoch: 1 });
+    expect(partition.log.logEndOffset).to.equal(4);
+  });
+
+  it('replaces the records after a gap with those of the leader', async () => {
+    withGap();
+    const records = batch(1, 1, 2);
+    expect(await after({ records }, { records })).to.deep.equal({ fetchOffset: 3, lastFetchedEpoch: 1 });
+    expect(logged.join()).to.include('from offset 4 to 1, where a power failure may have left a gap');
+  });
+
   it('removes the epoch of a leader that has appended nothing', async () => {
     has(batch(0, 1));
     partition.log.leaderEpochs.assign(3, 1);

@@ -80,11 +80,11 @@ export class ReplicaChecker implements Checker {
   }
 
   /** Describes the first committed batch that the replica lacks. */
-  missingIn(partition: Partition): string | undefined {
+  missingIn(partition: Partition, belowOffset = Infinity): string | undefined {
     const { batches, startOffset } = this.knownOf(partition);
     const has = new Map([...batchesIn(partition.log, BEGINNING, startOffset)].map(({ baseOffset, is }) => [baseOffset, is]));
     const missing = [...batches].find(
-      ([baseOffset, { lastOffset, is }]) => lastOffset >= startOffset && has.get(baseOffset) !== is,
+      ([baseOffset, { lastOffset, is }]) => lastOffset >= startOffset && lastOffset < belowOffset && has.get(baseOffset) !== is,
     );
     return missing && `the committed batch at ${missing[0]} to ${missing[1].lastOffset} (${missing[1].is})`;
   }
@@ -135,6 +135,8 @@ export class ReplicaChecker implements Checker {
     const known = this.knownOf(partition);
     const { leaderEpoch, isLeader } = partition;
     const result = this.compare(replica, BEGINNING);
+    const skipped = this.missingIn(partition, Math.min(result.heldTo, partition.log.gapOffset ?? Infinity));
+    demand(skipped === undefined, () => `${placeOf(replica)} has later records, and lacks ${skipped}`);
     if (!isLeader) return result;
     const other = getOrAdd(known.leaders, leaderEpoch, () => node.id);
     demand(other === node.id, () => `${placeOf(replica)} leads at epoch ${leaderEpoch}, and so does node ${other}`);
@@ -154,7 +156,7 @@ export class ReplicaChecker implements Checker {
     for (const { baseOffset, lastOffset, is, next } of batchesIn(log, from, known.startOffset)) {
       const there = known.batches.get(baseOffset);
       // A replica may not know yet that a batch is committed.
-      if (lastOffset >= highWatermark && there?.is !== is) break;
+      if ((lastOffset >= highWatermark && there?.is !== is) || lastOffset >= (log.gapOffset ?? Infinity)) break;
       demand(
         there === undefined || there.is === is,
         () => `${placeOf(replica)}: committed at ${baseOffset} is ${is}, and was ${there?.is}`,
