@@ -119,8 +119,8 @@ export class MetadataSnapshots {
     const { files, clock, log, rules } = this.#o;
     const { directory } = log;
     const found = snapshotsIn(files, directory);
-    // The newest snapshot always stays.
-    if (found.length < 2) return;
+    // The newest snapshot always stays. Followers are offered a new one only after its sync, and need the log until then.
+    if (found.length < 2 || this.#isTaking) return;
     const sizes = new Map<SnapshotId, number>();
     for (const id of found) sizes.set(id, files.stat(`${directory}/${snapshotName(id)}`)?.size ?? 0);
     let snapshotBytes = 0;

@@ -1,6 +1,7 @@
 /**
  * Snapshots of the metadata log: when they are taken, what they contain, the deletion of old data, and startup from snapshots.
  */
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import { MetadataLog, type MetadataLogOptions } from '../../../src/host/metadata/metadata-log.ts';
 import { readSnapshot, snapshotName, snapshotsIn } from '../../../src/host/metadata/metadata-snapshot.ts';
@@ -105,6 +106,24 @@ describe('snapshots of the metadata log', () => {
     const again = await node.start({ snapshotRules: RULES });
     expect([...imageRecords(again.image)].filter(({ kind }) => kind === 'TopicRecord')).to.deep.equal(image);
     expect([again.kraftVersion, again.leaderEpoch]).to.deep.equal([1, 2]);
+    await node.stop();
+  });
+
+  it('replace no records while the newest one is still being synced', async () => {
+    const node = new Node();
+    const { log } = await node.start({ snapshotRules: { ...RULES, maxBytesBetween: 1, retentionBytes: 1 } });
+    await node.advance(0);
+    const offered = node.snapshots().at(-1);
+    let endSync = (): void => undefined;
+    const synced = new Promise<void>((resolve) => (endSync = resolve));
+    const held = mock.method(node.files, 'syncDirectory', () => synced);
+    await node.create('a');
+    await node.advance(0);
+    await node.advance(60_000);
+    expect(node.snapshots().at(-1)).to.equal(log.logEndOffset);
+    expect(log.logStartOffset).to.be.at.most(offered ?? 0);
+    held.mock.restore();
+    endSync();
     await node.stop();
   });
 
@@ -294,7 +313,7 @@ describe('snapshots of the metadata log', () => {
       const segments = node.names().filter((name) => name.endsWith('.log'));
       expect(segments).to.have.length(count);
       node.files.remove(`${DIRECTORY}/${segments[1]}`);
-      expect(await node.start(options).catch((error) => error.message)).to.match(/lacks the offsets .* restore its segments/);
+      expect(await node.start(options).catch(String)).to.match(/lacks the offsets .* restore its segments/);
       expect(node.names()).to.include(segments.at(-1));
     });
 
