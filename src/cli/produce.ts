@@ -96,11 +96,16 @@ function checking(values: Values<typeof FLAGS>, encoders: Encoders, read: Read):
   // Only this format stores the white space around JSON.
   let keepsCr = !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
   const keepsParts = !values.raw && encoders.value === undefined;
+  let warnsOfEmpty = keepsParts;
   return (piece, number) => {
     if (values.text) naming(`Line ${number}`, () => plainLine(piece));
     if (keepsCr && piece.at(-1) === 0x0d) {
       keepsCr = false;
       warnOfForm({ problem: CR_PROBLEM, isUnicode: true });
+    }
+    if (warnsOfEmpty && piece.length === 0) {
+      warnsOfEmpty = false;
+      warn(`Line ${number} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`);
     }
     if (number === 1 && keepsParts && /^\s*[[{]\s*$/.test(piece.toString()))
       warn(`Line 1 begins JSON with several lines, and each line becomes a record; ${IN_ONE_LINE}`);

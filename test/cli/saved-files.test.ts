@@ -174,7 +174,7 @@ describe('the commands that read records', function () {
     expect(await run('produce bytes', '\ufeffa\r\nb\r\n')).to.match(/^0 blumfeld: .*byte-order mark.* CR .*--text.*\n$/);
     expect(await run('produce bytes --raw', 'c\r\n')).to.equal('0 ');
     expect(await valuesIn('bytes')).to.deep.equal(['\ufeffa\r', 'b\r', 'c\r']);
-    expect(await run('produce text --text', utf16('\ufeffa\r\n\r\nü\r\n'))).to.equal('0 ');
+    expect(await run('produce text --text', utf16('\ufeffa\r\n\r\nü\r\n'))).to.match(/^0 blumfeld: Line 2 is empty.*\n$/);
     expect(await valuesIn('text')).to.deep.equal(['a', '', 'ü']);
     const tool = `kafka-console-producer --bootstrap-server ${broker.bootstrapServers} --topic tool`;
     expect(await run(tool, '\ufeffa\r\nb\rc')).to.match(/^0 Warning: .*byte-order mark.*\n$/);
