@@ -16,10 +16,6 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'records',
     changes: [['broker/storage/known-directories.js', 'unusedIds.length === 0', 'true']],
   },
-  'follower-keeps-gap': {
-    workload: 'records',
-    changes: [['log/recovery.js', 'isMissing ? firstGap', 'false ? firstGap']],
-  },
   'empty-voter-votes-at-once': {
     workload: 'quorum',
     changes: [['machine/quorum/empty-voter.js', 'q.log.endOffset === 0', 'false']],

@@ -70,7 +70,7 @@ describe('a snapshot of a cluster whose controller has been replaced', () => {
         settle: async (wanted: number) => void (offset = Math.max(offset, wanted)),
         finish: async () => void saved.push(offset),
       };
-      return new Proxy(steps, { get: (own, name) => Reflect.get(own, name) ?? (async () => undefined) }) as never;
+      return new Proxy(steps, { get: (own, name) => (Reflect.get(own, name) as unknown) ?? (async () => undefined) }) as never;
     };
     const saved: number[] = [];
     const nodes = { controller: nodeAt(10), brokers: [nodeAt(12), nodeAt(11)] };

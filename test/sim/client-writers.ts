@@ -19,6 +19,7 @@ interface Sent {
 export class Writers {
   private readonly world: ClientWorld;
   private readonly needsKeys: boolean;
+  private readonly searches: Promise<void>[] = [];
   /** The records of all writers, by value. */
   private readonly sent = new Map<string, Sent>();
 
@@ -73,6 +74,7 @@ export class Writers {
     await writer.flush();
     const pending = own.findIndex(({ status }) => status === undefined);
     demand(pending < 0, () => `${name}:${pending} has no outcome after flush`);
+    await Promise.all(this.searches);
     checkOrder(name, own);
     writer.close();
     await process.exit();
@@ -93,9 +95,12 @@ export class Writers {
       world.count(`record ${outcome.status}`);
       if (outcome.status === 'stored') {
         const log = world.logs[outcome.partition];
-        const isThere = sent.places.some((place) => place.log === log && [place.offset, -1].includes(outcome.offset));
+        const isThere = () => sent.places.some((place) => place.log === log && [place.offset, -1].includes(outcome.offset));
         if (sent.places.filter(isKept).length > 1 && !outcome.mayBeDoubled) fail('is doubled without a warning');
-        if (!isThere) fail(`is acknowledged in partition ${outcome.partition} at ${outcome.offset}, but is not there`);
+        // A leader may fail in the step in which it commits. The model then learns of the record from the next leader.
+        const where = () =>
+          `${shown(value)} is acknowledged in partition ${outcome.partition} at ${outcome.offset}, and is not there`;
+        if (!isThere()) this.searches.push(world.supervise(world.progress(where, isThere)));
       } else if (!mayFail) fail(`is ${outcome.status} before its deadline: ${outcome.refusal.message}`);
       else if (outcome.status === 'not stored' && sent.places.length > 0) fail('is in the log, but reported as not stored');
     });

@@ -11,7 +11,6 @@ export class Trace {
   /** The last events. They are formatted only if they are printed. */
   private readonly lines: { readonly nowMs: number; readonly what: string }[] = [];
   private readonly everything: boolean;
-  steps = 0;
 
   /** If `everything` is true, prints each line to standard error immediately. */
   constructor(everything = false) {
@@ -20,7 +19,6 @@ export class Trace {
 
   /** Adds an event to the hash. A label of the scheduler, such as `timer`, tells a reader nothing and is not shown. */
   record(nowMs: number, what: string): void {
-    this.steps++;
     this.sum = crc32(what, (this.sum ^ Math.imul(nowMs * 8, 0x9e37_79b1)) >>> 0);
     if (what.startsWith('--- ')) this.log(nowMs, what);
   }
