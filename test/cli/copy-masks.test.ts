@@ -34,6 +34,16 @@ describe('masks', () => {
     expect(new Set(codes).size).to.equal(ids.length);
   });
 
+  it('change every single character, and not by one amount', () => {
+    for (const alphabet of ['0123456789', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ']) {
+      const masked = alphabet.split('').map((character) => masks.text(character));
+      const shifts = masked.map((character, i) => (alphabet.indexOf(character) - i + alphabet.length) % alphabet.length);
+      expect(masked.toSorted().join('')).to.equal(alphabet);
+      expect(shifts).to.not.include(0);
+      expect(new Set(shifts).size).to.be.above(1);
+    }
+  });
+
   it("are equal for a number in text and in the bytes of Java's serializers", () => {
     for (const number of [4711, -4711, 0, 2 ** 31 - 1, -(2 ** 31)]) {
       const long = Buffer.alloc(8);

@@ -139,6 +139,7 @@ export class Masks {
    * stays below its size.
    */
   #shuffled(symbols: readonly number[], sizes: readonly number[]): number[] {
+    if (symbols.length === 1) return [this.#successor(symbols[0] ?? 0, sizes[0] ?? 1)];
     const shuffled = [...symbols];
     const middle = shuffled.length >> 1;
     for (let round = 0; round < ROUNDS; round++) {
@@ -148,6 +149,13 @@ export class Masks {
       for (let i = from; i < to; i++) shuffled[i] = ((shuffled[i] ?? 0) + (noise[i - from] ?? 0)) % (sizes[i] ?? 1);
     }
     return shuffled;
+  }
+
+  /** One symbol has no halves, so the network would shift all values alike. It gets the next one in a secret order instead. */
+  #successor(symbol: number, size: number): number {
+    const ranks = this.#noise(ROUNDS + 1, String(size), 4 * size);
+    const order = [...Array(size).keys()].sort((a, b) => ranks.readUInt32BE(4 * a) - ranks.readUInt32BE(4 * b));
+    return order[(order.indexOf(symbol) + 1) % size] ?? 0;
   }
 
   #noise(purpose: number, data: string | Uint8Array, outputLength: number): Buffer {
