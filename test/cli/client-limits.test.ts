@@ -24,7 +24,9 @@ describe("the commands with a client's file", function () {
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-limits-'));
-    broker = await Broker.start({ port: 0, settings: { 'message.max.bytes': '50000' }, topics: { a: 1, b: 1, c: 1, d: 1 } });
+    const small = { configs: { 'internal.segment.bytes': '2000' } };
+    const topics = { a: 1, b: 1, c: 1, d: 1, small, plain: { configs: { 'compression.type': 'uncompressed' } } };
+    broker = await Broker.start({ port: 0, settings: { 'message.max.bytes': '50000' }, topics });
   });
 
   after(async () => {
@@ -50,6 +52,13 @@ describe("the commands with a client's file", function () {
     ])
       expect(await run(args, INPUT)).to.deep.include({ code: 0, stderr: '' });
     await broker.waitFor({ topic: 'a', messages: 2 * LINES.length });
+  });
+
+  it('keep to small segments with acks=0, and to the size that the broker stores', async () => {
+    expect(await run(['produce', 'small', '--acks', '0', ...LINES.slice(0, 200)])).to.deep.include({ code: 0, stderr: '' });
+    await broker.waitFor({ topic: 'small', messages: 200 });
+    const large = await run(['produce', 'plain', '--acks', '0', '--compression', 'gzip'], 'x'.repeat(60_000));
+    expect(large.code).to.equal(1);
   });
 
   it('apply batch.size, max.request.size and the limits of a fetch', async () => {

@@ -156,6 +156,8 @@ export class AssignedPartition implements TopicPartition {
       if (this.#options.keepsTopicIds === true) throw unreadable(this, ErrorCode.UNKNOWN_TOPIC_ID, REPLACED);
       if (this.endOffset !== Infinity) throw this.#lost(REPLACED);
       this.#reset(REPLACED);
+      // All its records were written after the reader had started.
+      this.resetTimestamp = EARLIEST_TIMESTAMP;
       this.#options.warn?.(`${placeOf(this)} is read anew, because ${REPLACED}`);
       this.topicId = ZERO_UUID;
     } else if (this.#isBeforePosition(told)) {

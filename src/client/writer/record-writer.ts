@@ -17,7 +17,7 @@ import type { Outcome } from './outcome.ts';
 import { PartitionQueue, type QueuedRecord, type QueueOwner, REMEMBERED_BATCHES, stopsWriter } from './partition-queue.ts';
 import { type NewRecord, sendBatches } from './produce-request.ts';
 import { newProducerId, type ProducerId } from './producer-id.ts';
-import { BLOCK_MS, currentLeaders, firstLeaders, type Leaders, maxBatchBytesOf } from './topic-leaders.ts';
+import { BLOCK_MS, currentLeaders, firstLeaders, type Leaders, limitsOf } from './topic-leaders.ts';
 import type { WriterOptions } from './writer-options.ts';
 
 /** The defaults of `buffer.memory` and `max.request.size`. */
@@ -91,9 +91,11 @@ export class RecordWriter {
     await prepareToCompress(options.codec ?? 0);
     if (options.acks !== 0) return new RecordWriter(kafka, topic, options, { leaders, producer, maxBatchBytes: Infinity });
     // No response would tell that a batch is too large. The broker would drop it, and the next requests with the connection.
-    const maxBatchBytes = await maxBatchBytesOf(kafka, topic);
+    const { maxBatchBytes, isUncompressed } = await limitsOf(kafka, topic);
     const batchBytes = Math.min(options.batchBytes ?? JAVA_BATCH_BYTES, maxBatchBytes);
-    return new RecordWriter(kafka, topic, { ...options, batchBytes }, { leaders, producer, maxBatchBytes });
+    // The broker checks the size that it stores.
+    const codec = isUncompressed ? 0 : options.codec;
+    return new RecordWriter(kafka, topic, { ...options, batchBytes, codec }, { leaders, producer, maxBatchBytes });
   }
 
   get partitionCount(): number {

@@ -56,15 +56,19 @@ export async function currentLeaders(kafka: Kafka, topic: string, known: Leaders
   return (await allBrokersConfirm(kafka, async (ask) => isContrary(await askFor(ask, false)))) ? told : known;
 }
 
-/** Returns `max.message.bytes`, or Infinity if the cluster does not tell it to this user. */
-export async function maxBatchBytesOf(kafka: Kafka, topic: string): Promise<number> {
-  const value = await configOf(kafka.any, ConfigResourceType.TOPIC, topic, 'max.message.bytes').catch(() => undefined);
-  return Number(value ?? Infinity);
+const SIZE_LIMITS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
+
+/** The size is Infinity if the cluster does not tell the configs to this user. */
+export async function limitsOf(kafka: Kafka, topic: string): Promise<{ maxBatchBytes: number; isUncompressed: boolean }> {
+  const names = [...SIZE_LIMITS, 'compression.type'];
+  const configs = await configsOf(kafka.any, ConfigResourceType.TOPIC, topic, names).catch(() => undefined);
+  const maxBatchBytes = Math.min(...SIZE_LIMITS.map((name) => Number(configs?.get(name) ?? Infinity)));
+  return { maxBatchBytes, isUncompressed: configs?.get('compression.type') === 'uncompressed' };
 }
 
-async function configOf(ask: Ask, resourceType: number, resourceName: string, config: string): Promise<string | undefined> {
-  const { results } = await ask('describeConfigs', { resources: [{ resourceType, resourceName, configurationKeys: [config] }] });
-  return results[0]?.configs.find(({ name }) => name === config)?.value ?? undefined;
+async function configsOf(ask: Ask, resourceType: number, resourceName: string, configurationKeys: readonly string[]) {
+  const { results } = await ask('describeConfigs', { resources: [{ resourceType, resourceName, configurationKeys }] });
+  return new Map(results[0]?.configs.map(({ name, value }) => [name, value ?? undefined]));
 }
 
 /** Waits until the topic exists. Throws a Refusal as soon as it is clear that the topic will not be created. */
@@ -117,7 +121,7 @@ function unknownIfRefused(thrown: unknown): undefined {
 async function createsTopics(kafka: Kafka, nodeId: number | undefined): Promise<boolean | undefined> {
   if (nodeId === undefined || !(await kafka.takes('describeConfigs'))) return undefined;
   const ask: Ask = (name, request) => kafka.broker(nodeId, name, request);
-  const value = await configOf(ask, ConfigResourceType.BROKER, String(nodeId), AUTO_CREATE);
+  const value = (await configsOf(ask, ConfigResourceType.BROKER, String(nodeId), [AUTO_CREATE])).get(AUTO_CREATE);
   return value === undefined ? undefined : value === 'true';
 }
 

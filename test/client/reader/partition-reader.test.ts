@@ -263,6 +263,7 @@ describe('the reader of partitions', () => {
     const cluster = clusterWith([batch(0, 2)]);
     const seen = reading(cluster);
     const strict = reading(cluster, [{}], { requiresTopics: true });
+    const late = reading(cluster, [{ start: 'latest' }], { autoOffsetReset: 'latest' });
     await cluster.pass(0);
     cluster.partitions = [];
     await cluster.pass(4000);
@@ -270,6 +271,7 @@ describe('the reader of partitions', () => {
     cluster.partitions = [Object.assign(new ScriptedPartition(), { log: [batch(0, 3)] })];
     await cluster.pass(2000);
     expect(seen.offsets()).to.deep.equal([0, 1, 0, 1, 2]);
+    expect(late.offsets()).to.deep.equal([0, 1, 2]);
     expect(strict.end).to.match(/there is no such topic or partition/);
   });
 
