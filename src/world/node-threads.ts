@@ -31,12 +31,14 @@ export const nodeThreads = (urlOf: () => URL): Threads => ({
 export function parentOfThread(): Port {
   const parent = workerThreads().parentPort;
   if (parent === null) throw new Error('this is not a worker thread');
+  const rssAtStart = process.memoryUsage.rss();
   return {
     post: (message, moved = []) => parent.postMessage(message, moved),
     onMessage: (listener) => void parent.on('message', listener),
     heldBytes: () => {
       const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
-      return heap.total_physical_size + heap.external_memory;
+      // Node.js 26 does not count the memory of WebAssembly.
+      return Math.max(heap.total_physical_size + heap.external_memory, process.memoryUsage.rss() - rssAtStart);
     },
   };
 }

@@ -157,7 +157,8 @@ describe('a broker that receives invalid or incomplete frames', function () {
       });
     for (let id = 0; id < 1000; id++) socket.write(configs(id));
     await victim.serves();
-    expect((victim.rssBytes() - before) / MIB, 'resident MiB while the client does not read').to.be.below(64);
+    // All responses together have more bytes.
+    await victim.memoryIsBack(before + 40 * MIB);
     const chunks: Buffer[] = [];
     const all = new Promise<void>((resolve) => {
       let [bytes, expected] = [0, Number.POSITIVE_INFINITY];

@@ -222,8 +222,7 @@ export class Victim {
   }
 
   /** Checks that the resident memory returns to its initial size, plus a tolerance, after a garbage collection. */
-  async memoryIsBack(): Promise<void> {
-    const limit = this.#rssBefore + SLACK_BYTES;
+  async memoryIsBack(limit = this.#rssBefore + SLACK_BYTES): Promise<void> {
     const deadline = performance.now() + MEMORY_PATIENCE_MS;
     const client = this.client();
     while (this.rssBytes() > limit && performance.now() < deadline) {

@@ -282,6 +282,8 @@ function holdersIn({ snapshot: { meta }, nodes, edges, strings }: HeapSnapshot) 
   }
   const holders = new Map([[0, { holder: 0, reference: '' }]]);
   for (const holder of holders.keys()) {
+    // Node.js 26 shows the weak references of this table as strong ones.
+    if (strings[nodes[holder + 1] ?? 0] === '(Internalized strings)') continue;
     for (let left = nodes[holder + edgeCountAt] ?? 0, edge = firstEdges.get(holder) ?? 0; left > 0; left--, edge += 3) {
       const [type, target] = [edges[edge] ?? 0, edges[edge + 2] ?? 0];
       const reference = INDEXED_EDGES.has(type) ? '[]' : (strings[edges[edge + 1] ?? 0] ?? '');
