@@ -63,7 +63,8 @@ async function measure(browser: Browser, jars: string | undefined, folder: strin
   const directory = await newDirectory(folder, FEW_INTERNAL_PARTITIONS);
   const broker = await (jars === undefined ? startBlumfeld(directory) : startApacheKafka(directory, jars, { isServer: true }));
   const servers = broker.address;
-  const kafka = clientOf(clientConfig({ servers, file: undefined }, {}));
+  // Apache Kafka creates the topic of the groups only after the logs of all other topics.
+  const kafka = clientOf({ ...clientConfig({ servers, file: undefined }, {}), timeoutMs: 300_000 });
   await createTopics([{ name: 'topic-of-small-cluster', partitions: 1 }], kafka);
   const starts: number[] = [];
   for (let i = 0; i < STARTS; i++) starts.push(await readyMs(browser, servers));

@@ -119,7 +119,7 @@ describe('ReplicaFetcher', () => {
 
   const withGap = (): void => {
     has(batch(0, 1), batch(3, 2));
-    Reflect.get(partition.log, 'parts').gapOffset = 1;
+    Object.assign(Reflect.get(partition.log, 'parts') as object, { gapOffset: 1 });
   };
 
   it('fetches from a gap, and keeps the later records until the leader responds', async () => {
