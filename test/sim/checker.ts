@@ -32,3 +32,11 @@ export interface Observed extends Environment {
   readonly image: MetadataImage | undefined;
   replicas(): Replica[];
 }
+
+export class Observer {
+  protected readonly world: Observed;
+
+  constructor(world: Observed) {
+    this.world = world;
+  }
+}

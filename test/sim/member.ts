@@ -1,7 +1,6 @@
 /** Members of a classic group that share partitions and commit offsets, and another client that commits without joining. */
 import { getOrAdd } from '../../src/basics/map-entries.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import type { OffsetFetchRequestDraft } from '../../src/wire/generated/offset-fetch.ts';
 import { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
 import type { SeededRandom } from './seeded-random.ts';
@@ -13,7 +12,7 @@ const SESSION_TIMEOUT_MS = 6000;
 const REBALANCE_TIMEOUT_MS = 4000;
 
 /** After these errors, the client looks up the coordinator and retries. */
-const RETRIABLE: ReadonlySet<number> = new Set([
+export const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.NOT_COORDINATOR,
@@ -264,34 +263,38 @@ async function commit(client: Member, groupId: string, membership: Membership, t
   return errorCode;
 }
 
+/** Returns undefined if no coordinator responds, or if the offset is unstable. */
+export async function fetchOffset(client: Client, groupId: string, target: Target, apiVersion: number, requireStable = false) {
+  const { name, id: topicId } = target.topic;
+  const partitionIndexes = [target.index];
+  const topics = [apiVersion >= 10 ? { topicId, partitionIndexes } : { name, partitionIndexes }];
+  const request = apiVersion >= 8 ? { groups: [{ groupId, topics }], requireStable } : { groupId, topics, requireStable };
+  const answer = await client.ask({ group: groupId }, 'offsetFetch', apiVersion, request);
+  const group = apiVersion >= 8 ? answer?.groups[0] : answer;
+  const partition = group?.topics[0]?.partitions[0];
+  const errorCode = group?.errorCode || partition?.errorCode || ErrorCode.NONE;
+  const isUnstable = requireStable && errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT;
+  if (answer === undefined || RETRIABLE.has(errorCode) || isUnstable) {
+    client.refreshMetadata();
+    return undefined;
+  }
+  demand(errorCode === ErrorCode.NONE, () => `${client.name}: OffsetFetch returned error ${errorCode}`);
+  return { offset: Number(partition?.committedOffset ?? -1), metadata: partition?.metadata ?? '' };
+}
+
 /** Compares the committed offset with the model. Returns false if no coordinator responds. */
 async function checkCommitted(client: Client, groupId: string, target: Target): Promise<boolean> {
   const { world } = client;
-  const { name, id: topicId } = target.topic;
   const key = keyOf(groupId, target);
-  const apiVersion = client.version('offsetFetch', 1, 10);
-  const partitionIndexes = [target.index];
-  const topics = [apiVersion >= 10 ? { topicId, partitionIndexes } : { name, partitionIndexes }];
-  const request: OffsetFetchRequestDraft =
-    apiVersion >= 8 ? { groups: [{ groupId, topics }] } : { groupId, topics: [{ name, partitionIndexes }] };
-  const role = { group: groupId };
-  const roleGuard = client.roleGuard(role);
+  const roleGuard = client.roleGuard({ group: groupId });
   const floor = world.model.committedFloor(key);
-  const answer = await client.ask(role, 'offsetFetch', apiVersion, request);
-  if (answer === undefined) return false;
-  const group = apiVersion >= 8 ? answer.groups[0] : answer;
-  const partition = group?.topics[0]?.partitions[0];
-  const errorCode = group?.errorCode || partition?.errorCode || ErrorCode.NONE;
-  if (RETRIABLE.has(errorCode) || !roleGuard()) {
+  const found = await fetchOffset(client, groupId, target, client.version('offsetFetch', 1, 10));
+  if (found === undefined || !roleGuard()) {
     client.refreshMetadata();
     return false;
   }
-  demand(errorCode === ErrorCode.NONE, () => `${client.name}: OffsetFetch returned error ${errorCode}`);
-  const offset = Number(partition?.committedOffset ?? -1);
-  demand(
-    offset < 0 || partition?.metadata === `${offset}`,
-    () => `${key}: committed offset ${offset} has the metadata ${partition?.metadata}`,
-  );
+  const { offset, metadata } = found;
+  demand(offset < 0 || metadata === `${offset}`, () => `${key}: committed offset ${offset} has the metadata ${metadata}`);
   world.model.seeCommitted(key, offset, floor);
   return true;
 }

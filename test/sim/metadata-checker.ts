@@ -9,22 +9,16 @@ import { differenceRecords } from '../../src/machine/metadata/image-difference.t
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { batchesOf, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
-import type { Checker, Observed } from './checker.ts';
+import { type Checker, Observer } from './checker.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-export class MetadataChecker implements Checker {
+export class MetadataChecker extends Observer implements Checker {
   /** The committed batches by base offset. */
   readonly batches = new Map<number, RecordBatch>();
   /** The active controller of each epoch. */
   readonly leaders = new Map<number, number>();
   private readonly comparedTo = new WeakMap<Metadata, number>();
-
-  private readonly world: Observed;
-
-  constructor(world: Observed) {
-    this.world = world;
-  }
 
   afterStep(): void {
     for (const { broker, isFailing } of this.world.nodes)

@@ -10,15 +10,9 @@ import type { PartitionModel, SeenRecord } from './partition-model.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { batchesBetween } from './transaction-log.ts';
 import { demand } from './violation.ts';
-import type { Checker, Observed } from './checker.ts';
+import { type Checker, Observer } from './checker.ts';
 
-export class ModelChecker implements Checker {
-  private readonly world: Observed;
-
-  constructor(world: Observed) {
-    this.world = world;
-  }
-
+export class ModelChecker extends Observer implements Checker {
   onLoss(): void {
     this.world.model.mayHaveLost();
   }

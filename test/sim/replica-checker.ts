@@ -12,7 +12,7 @@ import type { Log } from '../../src/log/log.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
 import { demand } from './violation.ts';
-import type { Checker, Replica, Observed } from './checker.ts';
+import { type Checker, Observer, type Replica } from './checker.ts';
 
 interface Committed {
   /** The committed batches by base offset. `is` identifies the content of a batch. */
@@ -45,15 +45,10 @@ interface Place {
 
 const BEGINNING: Place = { offset: 0, path: '', position: 0 };
 
-export class ReplicaChecker implements Checker {
-  private readonly world: Observed;
+export class ReplicaChecker extends Observer implements Checker {
   /** By topic id and index. */
   private readonly committed = new Map<string, Committed>();
   private seen = new WeakMap<Partition, Seen>();
-
-  constructor(world: Observed) {
-    this.world = world;
-  }
 
   afterStep(): void {
     for (const replica of this.world.replicas()) {

@@ -35,7 +35,8 @@ export class Scheduler {
   mostTurnMs = 0;
   private readonly random: SeededRandom;
   private readonly trace: Trace;
-  private readonly heap: Event[] = [];
+  /** The next event is the last one. */
+  private readonly events: Event[] = [];
   private ending: { readonly clock: SimulatedClock; readonly run: () => void }[] = [];
   private order = 0;
 
@@ -47,11 +48,7 @@ export class Scheduler {
   at(delayMs: number, label: string, run: () => void): { cancel(): void } {
     const event: Event = { atMs: this.nowMs + delayMs, rank: this.random.below(1024), order: this.order++, label, run };
     this.push(event);
-    return {
-      cancel: () => {
-        event.run = undefined;
-      },
-    };
+    return { cancel: () => void (event.run = undefined) };
   }
 
   sleep(delayMs: number, label = 'sleep'): Promise<void> {
@@ -79,8 +76,8 @@ export class Scheduler {
 
   /** Runs the next event. Returns false if there is none. */
   async step(): Promise<boolean> {
-    this.skipCancelled();
-    const next = this.heap[0];
+    while (this.events.length > 0 && this.events.at(-1)?.run === undefined) this.events.pop();
+    const next = this.events.at(-1);
     const isDue = next !== undefined && next.atMs <= this.nowMs;
     if (this.ending.length > 0 && (!isDue || this.random.oneIn(3))) this.endTurn();
     else if (next === undefined) return false;
@@ -90,7 +87,7 @@ export class Scheduler {
   }
 
   private runEvent(event: Event): void {
-    this.pop();
+    this.events.pop();
     this.nowMs = Math.max(this.nowMs, event.atMs);
     this.trace.record(this.nowMs, event.label);
     const { run } = event;
@@ -106,37 +103,14 @@ export class Scheduler {
     for (const { clock, run } of runs) clock.run(run);
   }
 
-  private skipCancelled(): void {
-    while (this.heap[0] !== undefined && this.heap[0].run === undefined) this.pop();
-  }
-
   private push(event: Event): void {
-    const { heap } = this;
-    let index = heap.length;
-    while (index > 0) {
-      const parentIndex = (index - 1) >> 1;
-      const parent = heap[parentIndex] as Event;
-      if (!before(event, parent)) break;
-      heap[index] = parent;
-      index = parentIndex;
+    let [low, high] = [0, this.events.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (before(event, this.events[middle] as Event)) low = middle + 1;
+      else high = middle;
     }
-    heap[index] = event;
-  }
-
-  private pop(): void {
-    const { heap } = this;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let index = 0;
-    for (;;) {
-      let child = 2 * index + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1] as Event, heap[child] as Event)) child++;
-      if (!before(heap[child] as Event, last)) break;
-      heap[index] = heap[child] as Event;
-      index = child;
-    }
-    heap[index] = last;
+    this.events.splice(low, 0, event);
   }
 }
 

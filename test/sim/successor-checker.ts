@@ -5,7 +5,7 @@
 import type { Log } from '../../src/log/log.ts';
 import type { FetchSessions } from '../../src/partition/fetch-sessions.ts';
 import { recordsOf } from '../../src/wire/record.ts';
-import type { Checker, Observed } from './checker.ts';
+import { type Checker, Observer } from './checker.ts';
 import type { TopicModel } from './cluster-model.ts';
 import { batchesBetween } from './transaction-log.ts';
 import { demand } from './violation.ts';
@@ -27,17 +27,12 @@ export interface Life {
   readonly writes: Write[];
 }
 
-export class SuccessorChecker implements Checker {
+export class SuccessorChecker extends Observer implements Checker {
   /** The newest topic of each name. */
   readonly lives = new Map<string, Life>();
   /** The fetch sessions of clients that have gone. */
   readonly abandoned: { readonly sessions: FetchSessions; readonly id: number }[] = [];
   private readonly metadataEnds = new WeakMap<Log, number>();
-  private readonly world: Observed;
-
-  constructor(world: Observed) {
-    this.world = world;
-  }
 
   /** The cleaner resets an offset beyond the end of a log, so an inherited one is visible only for a moment. */
   afterStep(): void {

@@ -4,18 +4,13 @@
  */
 import { hasKeptDirectory } from '../../src/machine/metadata/lost-replicas.ts';
 import type { Harm, SimulatedNode } from './simulated-node.ts';
-import type { Observed } from './checker.ts';
+import { Observer } from './checker.ts';
 
-export class Tolerance {
+export class Tolerance extends Observer {
   /** Whether a single broker may lose its unsynced records. The models of records and offsets allow for that. */
   allowsLoss = true;
-  private readonly world: Observed;
   /** Brokers that have died, and are not in sync yet. */
   private readonly behind = new Map<SimulatedNode, Set<Harm>>();
-
-  constructor(world: Observed) {
-    this.world = world;
-  }
 
   allows(node: SimulatedNode, kind: Harm): boolean {
     const { world } = this;

@@ -6,17 +6,11 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { DescribeTransactionsResponseTransactionState } from '../../src/wire/generated/describe-transactions.ts';
 import type { Client } from './client.ts';
 import type { Target } from './cluster-model.ts';
+import { fetchOffset, RETRIABLE } from './member.ts';
 import type { TransactionalId, TransactionModel } from './transaction-model.ts';
 import { keyOf } from './transactional-producer.ts';
 import { demand } from './violation.ts';
 
-const RETRIABLE: ReadonlySet<number> = new Set([
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_COORDINATOR,
-  ErrorCode.REQUEST_TIMED_OUT,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-]);
 /** OffsetFetch returns this value for a partition without a committed offset. */
 const NO_OFFSET = -1;
 /** Coordinators abort timed-out transactions at this interval. */
@@ -113,29 +107,12 @@ export async function checkOffsets(
   id: TransactionalId,
   target: Target,
 ): Promise<number | undefined> {
-  const { random } = client;
   const key = keyOf(id, target);
-  const { name, id: topicId } = target.topic;
   const apiVersion = client.version('offsetFetch', 7, 10);
-  const requireStable = random.oneIn(2);
-  const role = { group: id.group };
-  const roleGuard = client.roleGuard(role);
+  const requireStable = client.random.oneIn(2);
+  const roleGuard = client.roleGuard({ group: id.group });
   const floor = requireStable ? transactions.committedFloor(key) : transactions.seenFloor(key);
-  const partitionIndexes = [target.index];
-  const topics = [apiVersion >= 10 ? { topicId, partitionIndexes } : { name, partitionIndexes }];
-  const groupId = id.group;
-  const request = apiVersion >= 8 ? { groups: [{ groupId, topics }], requireStable } : { groupId, topics, requireStable };
-  const answer = await client.ask(role, 'offsetFetch', apiVersion, request);
-  if (answer === undefined) return undefined;
-  const group = apiVersion >= 8 ? answer.groups[0] : answer;
-  const partition = group?.topics[0]?.partitions[0];
-  const errorCode = group?.errorCode || partition?.errorCode || ErrorCode.NONE;
-  if (RETRIABLE.has(errorCode) || (requireStable && errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT)) {
-    client.refreshMetadata();
-    return undefined;
-  }
-  demand(errorCode === ErrorCode.NONE, () => `${client.name}: OffsetFetch returned error ${errorCode}`);
-  const offset = Number(partition?.committedOffset ?? -1);
-  transactions.seeCommittedOffset(key, offset, roleGuard() ? floor : NO_OFFSET, partition?.metadata ?? '');
-  return offset;
+  const found = await fetchOffset(client, id.group, target, apiVersion, requireStable);
+  if (found !== undefined) transactions.seeCommittedOffset(key, found.offset, roleGuard() ? floor : NO_OFFSET, found.metadata);
+  return found?.offset;
 }
