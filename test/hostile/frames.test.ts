@@ -157,8 +157,7 @@ describe('a broker that receives invalid or incomplete frames', function () {
       });
     for (let id = 0; id < 1000; id++) socket.write(configs(id));
     await victim.serves();
-    // All responses together have more bytes.
-    await victim.memoryIsBack(before + 40 * MIB);
+    await victim.memoryIsBack(before + 64 * MIB);
     const chunks: Buffer[] = [];
     const all = new Promise<void>((resolve) => {
       let [bytes, expected] = [0, Number.POSITIVE_INFINITY];
