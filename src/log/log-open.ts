@@ -59,8 +59,8 @@ export async function open(o: LogOptions): Promise<LogParts> {
   if (o.names === undefined) leaderEpochs.save();
   leaderEpochs.reportTo(writer);
   if (log.failure !== undefined) throw log.failure;
-  const mayBeUnsynced = !cleanShutdown && (segments.sizeInBytes > 0 || segments.count > 1);
-  if (isNew || mayBeUnsynced) {
+  // After a crash, even an empty log may have an unsynced topic id.
+  if (isNew || !cleanShutdown) {
     writer.noteUnsynced(segments.from(writer.recoveryPoint).filter((segment) => segment !== segments.active));
   }
   // A killed process may have written records without syncing them. If flush.messages requires a sync, it comes before readers

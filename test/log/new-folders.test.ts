@@ -68,6 +68,18 @@ describe('The directory of a new partition', () => {
     expect(await foundAfterCuts(files, 'orders'), `SEED=${SEED}`).to.deep.equal(WHOLE);
   });
 
+  for (const clean of [false, true])
+    it(`is synced if it had no records when the process crashed${clean ? ', also after a clean restart' : ''}`, async () => {
+      const first = new FakeFiles();
+      await (await open(first)).create('orders', 0, TOPIC_ID, CONFIG);
+      const files = first.kill();
+      if (clean) await (await open(files)).stop({ clean, brokerEpoch: 1 });
+      const log = await (await open(files)).create('orders', 0, TOPIC_ID, CONFIG);
+      put(log, batch({ count: 2 }), EPOCH);
+      await log.flush();
+      expect(await foundAfterCuts(files, 'orders'), `SEED=${SEED}`).to.deep.equal(WHOLE);
+    });
+
   it('keeps the newest versions of small files that are replaced during the first sync', async () => {
     const files = new FakeFiles(() => 0, { pause: turn });
     const log = await (await open(files)).create('orders', 0, TOPIC_ID, CONFIG);
