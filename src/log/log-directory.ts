@@ -225,7 +225,11 @@ export class LogDirectory {
     this.checkpoints.noteGone(directoryName(log.topic, log.partition));
     const path = `${this.path}/${retiredName(log.topic, log.partition, state, this.o.random)}`;
     // Pending responses can be sent from the segments even while the log is being closed.
-    for (const segment of log.segmentList()) segment.retire(log.directory);
+    try {
+      for (const segment of log.segmentList()) segment.retire(log.directory);
+    } catch (error) {
+      this.failWith(error);
+    }
     await log.close({ clean: false });
     await this.inTurn(async () => {
       await this.checkpoints.setCleanedOffset(log, undefined);

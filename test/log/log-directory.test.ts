@@ -397,6 +397,13 @@ describe('LogDirectory', () => {
     expect(text(files, 'orders-0/partition.metadata')).to.contain(`topic_id: ${id}`);
   });
 
+  it('goes offline if the first disk operation of a deletion fails', async () => {
+    const { files, directory } = await filled();
+    files.failAfter(1, 'EIO', false);
+    expect(await failureOf(directory.delete('orders', 0))).to.contain('EIO');
+    expect(directory.failure).to.be.instanceOf(StorageFailure);
+  });
+
   it('refuses a subdirectory that does not belong to a partition', async () => {
     const { files, directory } = await open();
     files.makeDirectory(`${PATH}/whatever`);
