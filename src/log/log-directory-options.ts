@@ -44,7 +44,7 @@ export interface LogDirectoryOptions {
   /** Shared by all directories of a broker. */
   readonly batchThread?: BatchThread;
   /** Called before the folder of a partition is renamed to `-stray`. */
-  readonly onStray?: (folder: string) => void;
+  readonly onStray?: (folder: string, reason?: string) => void;
   /** Called once if the disk fails; all logs of the directory then refuse all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
 }

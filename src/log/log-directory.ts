@@ -140,8 +140,8 @@ export class LogDirectory {
   /**
    * Opens all current and future logs, and starts the background jobs. `configOf` returns the config of the topic with this id;
    * if there is none, the directory of the partition is deleted if `wasDeleted` says so, and otherwise renamed to `-stray`. A
-   * power failure may leave a directory without a topic id; it gets the id of the topic with the same name. A disk failure takes
-   * the directory offline.
+   * power failure may leave a directory without a topic id; if its log is empty, it gets the id of the topic with the same
+   * name. A disk failure takes the directory offline.
    */
   openLogs(
     configOf: ConfigOf,

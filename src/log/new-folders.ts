@@ -6,7 +6,7 @@
  * Invariants: the first sync in a new directory also syncs the name of this directory and its small files. Until then,
  * replacements of the small files are held back, since recovery can restore their content from the log. Syncs of the log
  * directory are shared. A power failure before the first sync can only lose a partition without synced records. The next startup
- * creates its directory again. If the directory exists without a topic id, it gets the id of the topic with the same name.
+ * creates its directory again. If the directory exists without a topic id, it becomes a stray unless its log is empty.
  * (Apache Kafka syncs the small files of each partition before it acknowledges the first write to it.)
  */
 import type { Files, FileStat, OpenFile, OpenMode } from '../world/files.ts';

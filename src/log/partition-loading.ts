@@ -7,6 +7,8 @@ import type { NewFolders } from './new-folders.ts';
 import { type PartitionFolder, partitionFolders, retiredName } from './partition-directory-name.ts';
 import { PARTITION_METADATA_FILE, readPartitionMetadata, settleTopicId } from './partition-metadata.ts';
 import { fileNamesIn } from './recovery.ts';
+import { LOG_SUFFIX, offsetOfName } from './segment-names.ts';
+import type { Files } from '../world/files.ts';
 import { Slices } from '../world/slices.ts';
 
 const OPENED_AT_ONCE = 8;
@@ -67,8 +69,10 @@ async function open(
     retireLater(retired);
     return undefined;
   }
-  if (config === undefined) {
-    o.onStray?.(directory);
+  // No record was synced if the id was not. The records may belong to a topic that has been replaced meanwhile.
+  const isUnknown = hasMetadata && topicId === null && !cleanShutdown && hasBeenWritten(files, directory, names);
+  if (config === undefined || isUnknown) {
+    o.onStray?.(directory, isUnknown ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure` : undefined);
     files.rename(directory, `${o.path}/${retiredName(topic, partition, 'stray', random)}`);
     return undefined;
   }
@@ -80,3 +84,6 @@ async function open(
   log.catch(() => undefined);
   return { log };
 }
+
+const hasBeenWritten = (files: Files, directory: string, names: readonly string[]): boolean =>
+  names.some((name) => name.endsWith(LOG_SUFFIX) && (offsetOfName(name) !== 0 || files.stat(`${directory}/${name}`)?.size !== 0));

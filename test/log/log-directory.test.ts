@@ -404,6 +404,23 @@ describe('LogDirectory', () => {
     expect(directory.failure).to.be.instanceOf(StorageFailure);
   });
 
+  for (const clean of [true, false])
+    it(`${clean ? 'keeps' : 'sets aside'} records without a topic id after ${clean ? 'a clean shutdown' : 'a crash'}`, async () => {
+      const { files, directory } = await open();
+      await directory.openLogs(() => CONFIG);
+      put(await directory.create('orders', 0, 'lAUzRX3ZRWiZ95BSMdX_Dw', CONFIG), batch());
+      await directory.get('orders', 0)?.flush();
+      await directory.stop({ clean, brokerEpoch: 1 });
+      files.writeFile(`${PATH}/orders-0/partition.metadata`, '');
+      const again = await open(files);
+      await again.directory.openLogs(
+        () => CONFIG,
+        () => 'BBBBBBBBBBBBBBBBBBBBBQ',
+      );
+      const isStray = files.list(PATH).some(({ name }) => name.endsWith('-stray'));
+      expect([again.directory.get('orders', 0) !== undefined, isStray]).to.deep.equal([clean, !clean]);
+    });
+
   it('refuses a subdirectory that does not belong to a partition', async () => {
     const { files, directory } = await open();
     files.makeDirectory(`${PATH}/whatever`);

@@ -49,7 +49,7 @@ export interface NewIdentity {
 export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
-  onStray(this: void, folder: string): void;
+  onStray(this: void, folder: string, reason?: string): void;
 }
 
 /** The state of a directory before it is opened. */

@@ -44,10 +44,8 @@ export async function openStorage(options: StorageOptions, listening: Listening,
   undo.push(() => batchThread.end());
   const directories = await openDirectories(world, settings, newIdentity(options, listening), batchThread, {
     onFailure: (path, failure) => onFailure(path, failure),
-    onStray: (folder) =>
-      directoriesLog(options).warn(
-        `${folder} is a stray and gets the suffix -stray: the metadata has no such partition in this directory`,
-      ),
+    onStray: (folder, reason = 'the metadata has no such partition in this directory') =>
+      directoriesLog(options).warn(`${folder} is a stray and gets the suffix -stray: ${reason}`),
   });
   batchThread.onFailure(({ message }) =>
     directoriesLog(options).warn(`the thread for large batches has failed, and starts again for the next one: ${message}`),
