@@ -13,7 +13,7 @@ export type { ClusterOptions } from '../src/broker/clusters/cluster-options.ts';
 export type { ClockOption } from '../src/broker/laboratory/clock-option.ts';
 export type { ControlConfig, RegistryConfig } from '../src/broker/laboratory/control-config.ts';
 export type { ClusterForkOptions, ForkOptions } from '../src/broker/laboratory/fork.ts';
-export type { Facts, Logger, LogLevel } from '../src/broker/logger.ts';
+export type { Facts, Logger, LogLevel } from '../src/server/logger.ts';
 export type { OwnRegistryConfig } from '../src/broker/registry/own-registry-config.ts';
 export type { TopicToCreate } from '../src/broker/settings/environment.ts';
 export type { Settings, SettingsSource } from '../src/broker/settings/settings.ts';

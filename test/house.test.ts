@@ -142,10 +142,11 @@ const roomOf = (path: string): string => path.split('/')[1] ?? '';
 
 /** The drawing in ARCHITECTURE.md. */
 const FOUNDATION = ['basics', 'world', 'wire', 'config'];
-const BROKER_WING = ['log', 'machine', 'security', 'partition', 'host', 'api', 'metrics'];
+const BROKER_WING = ['log', 'machine', 'security', 'partition', 'host', 'api', 'metrics', 'server'];
 const CLIENT_WING = ['client', 'admin', 'registry', 'inspect'];
+const TEST_FUNCTIONS = ['lab', 'throwaway', 'control'];
 
-const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, 'lab', 'throwaway', 'control'];
+const BELOW_BROKER = [...FOUNDATION, ...BROKER_WING, ...CLIENT_WING, ...TEST_FUNCTIONS];
 
 /** The rooms that each room may import, besides basics. `types` lists rooms from which only `import type` is allowed. */
 const ROOMS: Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }> = {
@@ -161,11 +162,12 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   host: { values: ['wire', 'config', 'log', 'partition', 'machine', 'client'], types: ['world'] },
   api: { values: ['wire', 'config'], types: ['world', 'machine'] },
   metrics: { values: ['wire', 'config', 'machine', 'host'], types: ['world', 'log', 'partition', 'api'] },
+  server: { values: ['wire', 'config', 'log', 'machine', 'host', 'api'], types: ['world', 'security'] },
   admin: { values: ['wire', 'config', 'client'], types: ['world'] },
   inspect: { values: ['wire', 'config', 'client', 'admin', 'registry'], types: ['world'] },
   lab: {
     values: ['wire', 'config', 'log', 'partition', 'machine', 'host', 'api', 'client', 'admin', 'metrics', 'registry', 'inspect'],
-    types: ['world'],
+    types: ['world', 'server'],
   },
   throwaway: { values: ['wire', 'config', ...CLIENT_WING, 'lab'], types: ['world'] },
   control: {
@@ -175,7 +177,7 @@ const ROOMS: Record<string, { readonly values: readonly string[]; readonly types
   registry: { values: ['wire', 'config', 'client', 'admin'], types: ['world'] },
   console: { values: ['registry'], types: ['control', 'inspect'] },
   broker: { values: BELOW_BROKER, types: [] },
-  prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'broker'] },
+  prove: { values: ['wire', 'client', 'admin'], types: ['world', 'lab', 'server', 'broker'] },
   cli: { values: [...BELOW_BROKER, 'broker', 'prove'], types: [] },
 };
 
@@ -275,6 +277,14 @@ describe('the code', () => {
       expect(importsLeaving(BROKER_WING, [...FOUNDATION, 'client/connections'])).to.deep.equal([]);
     });
 
+    it('lead from the test functions only to the two wings and the foundation', () => {
+      expect(importsLeaving(TEST_FUNCTIONS, BELOW_BROKER)).to.deep.equal([]);
+    });
+
+    it('lead from the composition root only to the rooms below it', () => {
+      expect(importsLeaving(['broker'], BELOW_BROKER)).to.deep.equal([]);
+    });
+
     it('bring no other Kafka client into src, so that these clients remain independent judges in tests', () => {
       const foreign = imports.filter(
         ({ from, to }) => from.startsWith('src/') && !to.startsWith('src/') && /kafka|avsc/i.test(to),
@@ -366,6 +376,25 @@ describe('the code', () => {
       ['@ts-' + 'ignore', '@ts-' + 'expect-error', '@ts-' + 'nocheck', 'oxlint-' + 'disable', 'eslint-' + 'disable'].join('|'),
     );
     expect(linesWith(codeFiles, silenced, (path) => readFileSync(path, 'utf8'))).to.deep.equal([]);
+  });
+
+  it("declares each of Kafka's special values once", () => {
+    const declared = sources.flatMap((path) =>
+      [...(code.get(path) ?? '').matchAll(/^(export )?const ([A-Z_]+ = -?\d\w*);/gm)].map(([, exported, text = '']) => ({
+        path,
+        text,
+        isKafkas: (exported !== undefined && roomOf(path) === 'wire') || text.startsWith('NO_'),
+      })),
+    );
+    const repeated = declared.filter((one) =>
+      declared.some((other) => other !== one && other.isKafkas && other.text === one.text),
+    );
+    expect(repeated.map(({ path, text }) => `${path}: ${text}`)).to.deep.equal([]);
+  });
+
+  it('names partitions with `partitionName`, except in the console', () => {
+    const paths = outside('console').filter((path) => path !== 'src/wire/topic-name.ts');
+    expect(linesWith(paths, /\$\{[^}]*\}-\$\{[\w.]*(?:partition|index|partitionId)\}/i)).to.deep.equal([]);
   });
 
   it('lists properties directly, not in groups that are spread', () => {

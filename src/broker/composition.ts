@@ -16,6 +16,7 @@ import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
 import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
+import { ClientErrors } from '../lab/client-errors.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { messageOf } from '../basics/thrown.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
@@ -24,24 +25,24 @@ import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
 import { checkCompaction, startCompaction } from './storage/compaction.ts';
-import { limitsConnections } from './connections/connection-limits.ts';
+import { limitsConnections } from '../server/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
-import { dispatchTo } from './dispatch.ts';
+import { dispatchTo } from '../server/dispatch.ts';
 import { forwardTo, whileWaiting } from './clusters/forwarding.ts';
-import { endpointLookup } from './connections/endpoints.ts';
+import { endpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
 import { interceptionOf } from './laboratory/interception.ts';
-import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from './connections/listener-config.ts';
-import { Listeners, type ListenersOptions } from './connections/listeners.ts';
+import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from '../server/listener-config.ts';
+import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { LongTurns } from './long-turns.ts';
 import { nodeServices } from './node-services.ts';
 import { producerIdsFrom } from './producer-ids.ts';
-import { mutationsOfBroker } from './quotas.ts';
+import { mutationsOfBroker } from '../server/quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
 import { checkRoles, foreignListeners, isBroker, isMember, namesSeveralControllers } from './roles.ts';
-import type { ListenerSecurity } from './security/security.ts';
-import { refusedProtocols } from './connections/refused-protocols.ts';
+import type { ListenerSecurity } from '../server/connection.ts';
+import { refusedProtocols } from './refused-protocols.ts';
 import { ShareParts } from './share-groups.ts';
 import { followSchemaValidation } from './registry/schema-validation.ts';
 import type { Settings } from './settings/settings.ts';
@@ -94,15 +95,18 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
   const undo: Undo[] = [];
   try {
+    const clientErrors = new ClientErrors(world.clock);
     const listeners = new Listeners({
       network: world.network,
       clock: world.clock,
       graceClock: options.graceClock,
       settings,
       log: loggers.of('kafka.network.SocketServer'),
+      errors: clientErrors,
       apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
     });
     undo.push(() => listeners.stop());
+    if (isMember(settings)) listeners.turnAway();
     await listeners.configure(settings);
     const securities = await openSecurity(configured, settings);
     const bound: Listener[] = [];
@@ -158,7 +162,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     return {
       listeners: isBroker(settings) ? bound : [quorum?.bound ?? NOWHERE],
       connections: () => listeners.connections,
-      clientErrors: listeners.errors,
+      clientErrors,
       intercept: interception.add,
       services,
       telemetry,

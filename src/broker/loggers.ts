@@ -17,8 +17,8 @@ import {
   ROOT_LOGGER,
 } from '../config/logger-names.ts';
 import type { Clock } from '../world/clock.ts';
-import type { Answer, Dispatch } from './dispatch.ts';
-import type { Facts, Logger, LogLevel } from './logger.ts';
+import type { Answer, Dispatch } from '../server/dispatch.ts';
+import type { Facts, Logger, LogLevel } from '../server/logger.ts';
 
 const rankOf = (level: LoggerLevel): number => LOGGER_LEVELS.indexOf(level);
 const ERROR = rankOf('ERROR');

@@ -7,7 +7,7 @@
 import type { Dispatch } from '../api/dispatching.ts';
 import type { RequestHead } from '../wire/header.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
-import type { Facts, Logger } from './logger.ts';
+import type { Facts, Logger } from '../server/logger.ts';
 
 const LONG_MS = 1000;
 const SAMPLE_MS = 100;

@@ -10,7 +10,7 @@ import type { World } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import { type ClockOption, isVirtual } from './laboratory/clock-option.ts';
-import { LOG_LEVELS, type Logger, type LogLevel } from './logger.ts';
+import { LOG_LEVELS, type Logger, type LogLevel } from '../server/logger.ts';
 import { nearestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
 import { isRegistryAddress, REGISTRY_ADDRESS } from './laboratory/registry-config.ts';

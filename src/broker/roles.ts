@@ -6,7 +6,7 @@ import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { ListedVoter } from '../host/quorum/quorum-service.ts';
-import type { ListenerConfigs } from './connections/listener-config.ts';
+import type { ListenerConfigs } from '../server/listener-config.ts';
 
 const has = (settings: BrokerConfigs, role: string): boolean => settings.list('process.roles').includes(role);
 

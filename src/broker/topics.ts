@@ -4,7 +4,7 @@ import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { PartitionChangeQuota } from '../machine/metadata/decision.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import type { TopicToCreate } from './settings/environment.ts';
-import type { Logger } from './logger.ts';
+import type { Logger } from '../server/logger.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
 const TIMEOUT_MS = 30_000;

@@ -5,6 +5,7 @@
  * An entry contains only numbers and short texts of its own, and no part of a request's memory.
  */
 import type { ConnectionInfo } from '../api/context.ts';
+import type { Closing, ErrorObserver, Peer } from '../server/error-observer.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestHead } from '../wire/header.ts';
@@ -31,16 +32,6 @@ const WITHOUT_SUBJECT: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHa
 const TOPIC_RESOURCE = 2;
 const GROUP_KEY = 0;
 const TRANSACTION_KEY = 1;
-
-/** Why the broker closed a connection. `request`: the request was unreadable or unsupported. */
-export type Closing = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
-
-/** What is known of a client. A connection that fails early has only an address. */
-interface Peer extends Partial<ConnectionInfo> {
-  readonly remoteHost: string;
-  readonly listenerName: string;
-  readonly requester?: Requester;
-}
 
 export interface Client {
   readonly clientId: string;
@@ -98,7 +89,7 @@ const numberOf = (value: unknown): number | undefined => (value === undefined ? 
 const structsIn = (value: unknown): readonly Struct[] =>
   Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
 
-export class ClientErrors {
+export class ClientErrors implements ErrorObserver {
   readonly #clock: Clock;
   /** By kind of subject, the latest last. */
   readonly #errors = new Map<string, Map<string, ClientError>>();

@@ -9,7 +9,7 @@ import { expect } from 'chai';
 import kafkajs, { type Producer } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
-import type { Facts } from '../../src/broker/logger.ts';
+import type { Facts } from '../../src/server/logger.ts';
 
 const ORDERS = { orders: { partitions: 2, replicas: 3 } };
 const PATIENT = { initialRetryTime: 20, factor: 0, multiplier: 1, retries: 500 };

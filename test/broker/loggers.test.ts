@@ -1,8 +1,8 @@
 /** Dynamic log levels: the lines that are logged, and the levels that clients see. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import type { Answer, MutableConnection } from '../../src/broker/dispatch.ts';
-import type { Logger } from '../../src/broker/logger.ts';
+import type { Answer, MutableConnection } from '../../src/server/dispatch.ts';
+import type { Logger } from '../../src/server/logger.ts';
 import { Loggers } from '../../src/broker/loggers.ts';
 import { APIS } from '../../src/wire/generated/apis.ts';
 import type { RequestHead } from '../../src/wire/header.ts';

@@ -1,6 +1,6 @@
 /** The listeners that the roles of a node allow. */
 import { expect } from 'chai';
-import { listenerConfigs } from '../../src/broker/connections/listener-config.ts';
+import { listenerConfigs } from '../../src/server/listener-config.ts';
 import { foreignListeners } from '../../src/broker/roles.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 

@@ -1,6 +1,6 @@
 /** A broker or a controller. It has its own disk, clock and network, and can die at any time. */
 import { Broker } from '../../src/broker/broker.ts';
-import type { Facts } from '../../src/broker/logger.ts';
+import type { Facts } from '../../src/server/logger.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';

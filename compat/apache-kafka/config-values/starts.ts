@@ -4,7 +4,7 @@
  */
 import { checkCompaction } from '../../../src/broker/storage/compaction.ts';
 import { checkCordons } from '../../../src/broker/storage/cordons.ts';
-import { listenerConfigs } from '../../../src/broker/connections/listener-config.ts';
+import { listenerConfigs } from '../../../src/server/listener-config.ts';
 import { checkRequirements } from '../../../src/broker/settings/requirements.ts';
 import { checkRoles } from '../../../src/broker/roles.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';

@@ -1,7 +1,7 @@
 /** The schema registry of a cluster in this process. It works as long as one broker runs. */
 import { Refusal } from '../../wire/refusal.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { createLogger } from '../logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { openOwnRegistry, type OwnRegistry } from '../registry/own-registry.ts';
 import type { RegistryHost } from '../registry/registry-access.ts';

@@ -12,7 +12,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { ownHosts } from '../../world/node-addresses.ts';
 import type { Random } from '../../world/random.ts';
 import type { ClusterSecurityOptions } from './cluster-settings.ts';
-import { isWildcard } from '../connections/listener-config.ts';
+import { isWildcard } from '../../server/listener-config.ts';
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;

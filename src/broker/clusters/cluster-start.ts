@@ -44,7 +44,7 @@ import { actorsHere, openControl } from '../laboratory/control.ts';
 import type { ControlConfig, OpenControl } from '../laboratory/control-config.ts';
 import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { clockOf } from '../laboratory/clock-option.ts';
-import { createLogger } from '../logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { workerThreads } from '../storage/worker-threads.ts';
 import type { SettingsSource } from '../settings/settings.ts';

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 import { createPossible } from '../topics.ts';
 
 /** The longest time that startup waits for other brokers, since brokers may be started one after another. */

@@ -9,7 +9,7 @@ import { hasKeptDirectory, isLostReplica } from '../../machine/metadata/lost-rep
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { NO_LEADER, type PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { lostReplicasOf } from '../../wire/lost-replicas.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 
 /** Whether this node logs what concerns the broker. */
 type IsReported = (brokerId: number) => boolean;

@@ -25,7 +25,7 @@ import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { StoreCheck } from '../security/tls-changes.ts';
-import type { Answer, Dispatch, Forward, MutableConnection } from '../dispatch.ts';
+import type { Answer, Dispatch, Forward, MutableConnection } from '../../server/dispatch.ts';
 
 const PRINCIPAL_VERSION = 0;
 

@@ -1,5 +1,5 @@
 /** The listeners of a node, which are bound before its storage is opened. */
-import type { Listener, ListenerConfigs } from '../connections/listener-config.ts';
+import type { Listener, ListenerConfigs } from '../../server/listener-config.ts';
 import type { Authorizers } from '../security/authorization.ts';
 import type { ControllerListener } from './controller-listener.ts';
 

@@ -4,7 +4,7 @@ import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { pause } from '../../world/pause.ts';
-import { listenerConfigs } from '../connections/listener-config.ts';
+import { listenerConfigs } from '../../server/listener-config.ts';
 import { controllerAddresses, listedVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { controllerConnectionOptions, unlessGone } from './peers.ts';

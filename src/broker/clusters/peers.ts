@@ -18,7 +18,7 @@ import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
-import { securityProtocolOf } from '../connections/listener-config.ts';
+import { securityProtocolOf } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { waitingForController, watchReplicas } from './replica-watch.ts';
 import { RACK_AWARE } from '../settings/requirements.ts';

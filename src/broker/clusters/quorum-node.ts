@@ -13,7 +13,7 @@ import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { usesSasl } from '../../wire/security-protocol.ts';
-import { isWildcard, type ListenerConfigs } from '../connections/listener-config.ts';
+import { isWildcard, type ListenerConfigs } from '../../server/listener-config.ts';
 import { nodeServices } from '../node-services.ts';
 import { isBroker, isMember, listedVoters } from '../roles.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';

@@ -11,7 +11,7 @@ import { NO_LEADER, type PartitionImage, type TopicImage } from '../../machine/m
 import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 
 const TROUBLES = {
   offline: {

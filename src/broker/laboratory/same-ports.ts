@@ -1,5 +1,5 @@
 /** Lets a broker listen on the same ports after a restart, even if the system chose them. */
-import type { ListenerAddress } from '../connections/listener-config.ts';
+import type { ListenerAddress } from '../../server/listener-config.ts';
 import type { Settings, SettingsSource } from '../settings/settings.ts';
 
 /** `bound`: the listeners before the restart. */

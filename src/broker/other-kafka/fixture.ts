@@ -15,7 +15,7 @@ import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { openControl } from '../laboratory/control.ts';
 import type { OpenControl } from '../laboratory/control-config.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { callerOf } from '../registry/own-caller.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';

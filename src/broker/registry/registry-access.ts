@@ -12,7 +12,7 @@ import type { Principal, Requester } from '../../wire/requester.ts';
 import { usesSasl } from '../../wire/security-protocol.ts';
 import type { HttpRequest } from '../../world/http.ts';
 import type { RunningBroker } from '../composition.ts';
-import type { Listener } from '../connections/listener-config.ts';
+import type { Listener } from '../../server/listener-config.ts';
 import { PasswordLogin } from './password-login.ts';
 
 /** The parts of a running broker that its registry uses. */

@@ -6,7 +6,7 @@ import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { type AuthorizerSettings, authorizerSettings, StandardAuthorizer } from '../../security/authorizer.ts';
 import type { Files } from '../../world/files.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 import type { Loggers } from '../loggers.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 

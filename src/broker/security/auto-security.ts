@@ -5,7 +5,7 @@ import { type StoredCertificates, storedCertificates } from '../../security/auto
 import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { ownHosts } from '../../world/node-addresses.ts';
-import { isWildcard } from '../connections/listener-config.ts';
+import { isWildcard } from '../../server/listener-config.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 

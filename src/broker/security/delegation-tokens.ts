@@ -2,7 +2,7 @@
 import type { Controller } from '../../host/metadata/controller.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 
 export interface TokenRemoval {
   readonly controller: Pick<Controller, 'submit'>;

@@ -5,19 +5,14 @@
  * metadata, which is loaded later.
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
-import { type ListenerSasl, saslOf } from '../../security/sasl.ts';
+import { saslOf } from '../../security/sasl.ts';
 import { ListenerTls } from '../../security/tls.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 import { NodeDocuments } from '../../world/node-documents.ts';
 import { NodeFiles } from '../../world/node-files.ts';
-import type { Listener } from '../connections/listener-config.ts';
-import { SaslSession, type SessionOptions } from '../connections/sasl-session.ts';
-
-export interface ListenerSecurity {
-  readonly tls: ListenerTls | undefined;
-  readonly sasl: ListenerSasl | undefined;
-  readonly authenticate: ((options: Omit<SessionOptions, 'sasl'>) => SaslSession) | undefined;
-}
+import type { Listener } from '../../server/listener-config.ts';
+import type { ListenerSecurity } from '../../server/connection.ts';
+import { SaslSession } from '../../server/sasl-session.ts';
 
 /** Returns the security of a listener. Throws SettingsError. */
 export function securityOf({ name, securityProtocol }: Listener, settings: BrokerConfigs): ListenerSecurity {

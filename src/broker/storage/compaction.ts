@@ -3,7 +3,7 @@ import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
 import { type CleanerSettings, LogCleaner } from '../../log/compaction/log-cleaner.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { World } from '../../world/world.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from '../../server/logger.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 const MEBIBYTE = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Finds free ports for the nodes of a cluster. */
 import { freePort } from '../../broker/clusters/cluster-ports.ts';
-import { isWildcard } from '../../broker/connections/listener-config.ts';
+import { isWildcard } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import { messageOf } from '../../basics/thrown.ts';

@@ -2,7 +2,7 @@
  * The control interface of `blumfeld cluster`. This process serves one interface for the whole cluster, and calls the interface
  * of each node.
  */
-import { createLogger } from '../../broker/logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import { openControl, registryAt } from '../../broker/laboratory/control.ts';
 import type { OpenControl } from '../../broker/laboratory/control-config.ts';
 import type { Registration } from '../../broker/registry/start-schemas.ts';

@@ -11,7 +11,7 @@ import {
   nodeSettings,
   nodesOf,
 } from '../../broker/clusters/cluster-settings.ts';
-import { createLogger } from '../../broker/logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import { sleep } from '../../basics/sleep.ts';

@@ -1,7 +1,7 @@
 /** `blumfeld console`: serves the console for any Kafka cluster. */
 import { setFlagsFromString } from 'node:v8';
 import type { ControlConfig } from '../../broker/laboratory/control-config.ts';
-import { createLogger } from '../../broker/logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';

@@ -1,5 +1,5 @@
 /** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
-import { isWildcard, listenerConfigs } from '../../broker/connections/listener-config.ts';
+import { isWildcard, listenerConfigs } from '../../server/listener-config.ts';
 import { addressOf, listedVoters, namesSeveralControllers } from '../../broker/roles.ts';
 import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
 import { listOfText } from '../../config/list.ts';

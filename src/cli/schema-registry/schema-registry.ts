@@ -2,9 +2,9 @@
  * `blumfeld schema-registry`: a schema registry for any Kafka cluster. It also takes the environment variables of Confluent's
  * image `cp-schema-registry`, so that a Compose file only has to name another image.
  */
-import { logFailedHandshakes } from '../../broker/connections/failed-handshakes.ts';
+import { logFailedHandshakes } from '../../server/failed-handshakes.ts';
 import { openRegistryServer } from '../../broker/registry/registry-server.ts';
-import { createLogger } from '../../broker/logger.ts';
+import { createLogger } from '../../server/logger.ts';
 import { workerThreads } from '../../broker/storage/worker-threads.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';

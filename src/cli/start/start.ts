@@ -3,8 +3,8 @@
  * SIGINT and SIGHUP.
  */
 import { Broker } from '../../broker/broker.ts';
-import { isWildcard, listenerConfigs } from '../../broker/connections/listener-config.ts';
-import { withKnownHosts } from '../../broker/connections/older-listeners.ts';
+import { isWildcard, listenerConfigs } from '../../server/listener-config.ts';
+import { withKnownHosts } from '../../broker/settings/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';

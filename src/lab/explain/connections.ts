@@ -4,7 +4,8 @@ import { hostAndPort } from '../../basics/host-and-port.ts';
 import { unmappedAddress } from '../../basics/java-address.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { type Client, type ClientError, clientOf, type Closing } from '../client-errors.ts';
+import { type Client, type ClientError, clientOf } from '../client-errors.ts';
+import type { Closing } from '../../server/error-observer.ts';
 
 type Advice = Pick<Cause, 'cause' | 'remedy'>;
 

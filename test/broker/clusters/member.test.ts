@@ -1,7 +1,7 @@
 /** A broker joins a controller. Both are on a simulated network. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
-import { createLogger } from '../../../src/broker/logger.ts';
+import { createLogger } from '../../../src/server/logger.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 import type { Network } from '../../../src/world/network.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';

@@ -1,7 +1,7 @@
 /** Warnings about partitions without enough replicas. */
 import { expect } from 'chai';
 import { Cluster } from '../../../src/broker/cluster.ts';
-import type { Logger } from '../../../src/broker/logger.ts';
+import type { Logger } from '../../../src/server/logger.ts';
 import { watchReplicas } from '../../../src/broker/clusters/replica-watch.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import type { MetadataListener } from '../../../src/host/metadata/controller.ts';

@@ -1,7 +1,7 @@
 /** Expired delegation tokens are removed. The log names their owner, but contains no secrets. */
 import { expect } from 'chai';
 import { removeExpiredTokens } from '../../../src/broker/security/delegation-tokens.ts';
-import { createLogger } from '../../../src/broker/logger.ts';
+import { createLogger } from '../../../src/server/logger.ts';
 import { TokenBroker } from '../../support/token-broker.ts';
 
 describe('Expired delegation tokens', () => {

@@ -1,7 +1,7 @@
 /** Delegation tokens in a cluster. The broker checks the client's listener, and the controller checks everything else. */
 import { expect } from 'chai';
 import type { Chunk } from '../../../src/world/files.ts';
-import type { MutableConnection } from '../../../src/broker/dispatch.ts';
+import type { MutableConnection } from '../../../src/server/dispatch.ts';
 import { forwardTo } from '../../../src/broker/clusters/forwarding.ts';
 import { APIS } from '../../../src/wire/generated/apis.ts';
 import type { CreateDelegationTokenResponse } from '../../../src/wire/generated/create-delegation-token.ts';

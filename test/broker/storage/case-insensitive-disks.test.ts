@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../../src/broker/broker.ts';
 import { isCaseInsensitive, removeTopicsWithoutDirectories } from '../../../src/broker/storage/case-insensitive-disks.ts';
-import { createLogger } from '../../../src/broker/logger.ts';
+import { createLogger } from '../../../src/server/logger.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { StorageFailure } from '../../../src/world/files.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { ConnectionRates } from '../../../src/broker/connections/connection-rates.ts';
-import { FakeNetwork } from '../../sim/fake-network.ts';
+import { ConnectionRates } from '../../src/server/connection-rates.ts';
+import { FakeNetwork } from '../sim/fake-network.ts';
 
 const WINDOWS = { count: 11, sizeMs: 1000 };
 

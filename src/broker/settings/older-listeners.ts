@@ -3,8 +3,8 @@
  * and releases before 3.0 had `host.name`, `port`, `advertised.host.name` and `advertised.port`.
  */
 import { controllerAddresses, listedVoters, namesSeveralControllers } from '../roles.ts';
-import { Settings, type SettingsSource } from '../settings/settings.ts';
-import { isLoopback } from './listener-config.ts';
+import { Settings, type SettingsSource } from './settings.ts';
+import { isLoopback } from '../../server/listener-config.ts';
 
 const DEFAULT_PORT = '9092';
 const OLDER = ['host.name', 'port', 'advertised.host.name', 'advertised.port'] as const;

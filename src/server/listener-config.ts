@@ -1,10 +1,10 @@
 /** Parses and validates the configs of listeners. Error messages are close to Kafka's. */
-import { addressKey } from '../../basics/java-address.ts';
-import { appendTo } from '../../basics/map-entries.ts';
-import type { BrokerConfigs } from '../../config/reader.ts';
-import { listOfText } from '../../config/list.ts';
-import { SecurityProtocol, type SecurityProtocolName } from '../../wire/security-protocol.ts';
-import { SettingsError } from '../../config/settings-error.ts';
+import { addressKey } from '../basics/java-address.ts';
+import { appendTo } from '../basics/map-entries.ts';
+import type { BrokerConfigs } from '../config/reader.ts';
+import { listOfText } from '../config/list.ts';
+import { SecurityProtocol, type SecurityProtocolName } from '../wire/security-protocol.ts';
+import { SettingsError } from '../config/settings-error.ts';
 
 /** As configured or bound. The metadata has ListenerEndpoints, and clients get Endpoints, which also have the node's id. */
 export interface ListenerAddress {

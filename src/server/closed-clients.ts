@@ -3,12 +3,12 @@
  * request, or the first bytes of another protocol. Clients and health checks reconnect constantly, so each client causes one
  * warning per API, not one per connection.
  */
-import { DecodeError } from '../../wire/decode-error.ts';
-import { type ImpossibleSize, ProtocolViolation } from '../../wire/protocol-violation.ts';
-import { isError, messageOf } from '../../basics/thrown.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { Facts, Logger } from '../logger.ts';
-import type { RequestHead } from '../../wire/header.ts';
+import { DecodeError } from '../wire/decode-error.ts';
+import { type ImpossibleSize, ProtocolViolation } from '../wire/protocol-violation.ts';
+import { isError, messageOf } from '../basics/thrown.ts';
+import type { Clock } from '../world/clock.ts';
+import type { Facts, Logger } from './logger.ts';
+import type { RequestHead } from '../wire/header.ts';
 
 /** After a warning, the same client, API and reason cause no further warning for this long. */
 const WARNED_EVERY_MS = 10 * 60 * 1000;

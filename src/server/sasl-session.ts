@@ -1,13 +1,13 @@
 /** Authenticates a connection through SASL, delays failures, and ends sessions that are not renewed in time (KIP-368). */
-import type { Authentication as AnswersTokens } from '../../api/context.ts';
-import type { ListenerSasl } from '../../security/sasl.ts';
-import type { Identity } from '../../security/sasl/authentication.ts';
-import { FrameReader } from '../../wire/frame.ts';
-import type { ServedApis } from '../../wire/header.ts';
-import type { Principal } from '../../wire/requester.ts';
-import type { Clock } from '../../world/clock.ts';
-import { Authenticator, type Outcome } from '../security/authenticator.ts';
-import type { Answer, Dispatch, MutableConnection } from '../dispatch.ts';
+import type { Authentication as AnswersTokens } from '../api/context.ts';
+import type { ListenerSasl } from '../security/sasl.ts';
+import type { Identity } from '../security/sasl/authentication.ts';
+import { FrameReader } from '../wire/frame.ts';
+import type { ServedApis } from '../wire/header.ts';
+import type { Principal } from '../wire/requester.ts';
+import type { Clock } from '../world/clock.ts';
+import { Authenticator, type Outcome } from './authenticator.ts';
+import type { Answer, Dispatch, MutableConnection } from './dispatch.ts';
 
 /** The part of a connection that its SASL session uses. */
 export interface SessionClient extends MutableConnection {

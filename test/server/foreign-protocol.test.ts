@@ -4,7 +4,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { expect } from 'chai';
-import { foreignPeerOf } from '../../../src/broker/connections/closed-clients.ts';
+import { foreignPeerOf } from '../../src/server/closed-clients.ts';
 
 const ignore = (): undefined => undefined;
 

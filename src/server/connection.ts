@@ -12,30 +12,35 @@
  * - On shutdown, requests that have already arrived are answered normally. Until the client is quiet, later requests are answered
  *   as if partitions had no leader, so every request gets a response.
  */
-import type { Authentication } from '../../api/context.ts';
-import type { ProduceQueue } from '../../api/shared/produce-queue.ts';
-import { LoopWork } from '../../log/loop-work.ts';
-import type { ClientErrors, Closing } from '../../lab/client-errors.ts';
-import type { Struct } from '../../lab/decoding.ts';
-import { FrameReader } from '../../wire/frame.ts';
-import type { ApiName } from '../../wire/generated/apis.ts';
-import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../../wire/header.ts';
-import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../../wire/protocol-violation.ts';
-import { LENT_FROM_BYTES, release } from '../../wire/recycled-memory.ts';
-import type { Principal, Requester } from '../../wire/requester.ts';
-import type { SecurityProtocol } from '../../wire/security-protocol.ts';
-import type { ListenerTls } from '../../security/tls.ts';
-import { messageOf } from '../../basics/thrown.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Chunk, StorageFailure } from '../../world/files.ts';
-import type { Connection } from '../../world/network.ts';
-import { ANSWERED_WHILE_STOPPING } from '../stopping.ts';
-import type { Answer, Dispatch } from '../dispatch.ts';
+import type { Authentication } from '../api/context.ts';
+import type { ProduceQueue } from '../api/shared/produce-queue.ts';
+import { LoopWork } from '../log/loop-work.ts';
+import { FrameReader } from '../wire/frame.ts';
+import type { ApiName } from '../wire/generated/apis.ts';
+import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
+import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
+import { LENT_FROM_BYTES, release } from '../wire/recycled-memory.ts';
+import type { Principal, Requester } from '../wire/requester.ts';
+import type { SecurityProtocol } from '../wire/security-protocol.ts';
+import type { ListenerSasl } from '../security/sasl.ts';
+import type { ListenerTls } from '../security/tls.ts';
+import { messageOf } from '../basics/thrown.ts';
+import type { Clock, Timer } from '../world/clock.ts';
+import type { Chunk, StorageFailure } from '../world/files.ts';
+import type { Connection } from '../world/network.ts';
+import { ANSWERED_WHILE_STOPPING } from './stopping.ts';
+import type { Answer, Dispatch } from './dispatch.ts';
 import { type ClosedClients, foreignPeerOf, isForeign } from './closed-clients.ts';
-import type { Logger } from '../logger.ts';
+import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
-import type { SaslSession, SessionClient } from './sasl-session.ts';
-import type { ListenerSecurity } from '../security/security.ts';
+import type { SaslSession, SessionClient, SessionOptions } from './sasl-session.ts';
+import type { Closing, ErrorObserver } from './error-observer.ts';
+
+export interface ListenerSecurity {
+  readonly tls: ListenerTls | undefined;
+  readonly sasl: ListenerSasl | undefined;
+  readonly authenticate: ((options: Omit<SessionOptions, 'sasl'>) => SaslSession) | undefined;
+}
 
 /** This is enough to notice a closed connection, and to have the next small requests ready. */
 const READ_AHEAD_BYTES = 64 * 1024;
@@ -96,7 +101,7 @@ export interface ClientConnectionOptions {
   readonly memory: RequestMemory;
   readonly log: Logger;
   readonly closed: ClosedClients;
-  readonly errors: ClientErrors;
+  readonly errors: ErrorObserver | undefined;
   readonly clock: Clock;
   /** Called when the client stops keeping up with its responses. */
   readonly onSlow: () => void;
@@ -554,12 +559,12 @@ export class ClientConnection implements SessionClient {
   }
 
   #remember(refusal: Closing, reason: string): void {
-    this.#o.errors.refused(this, this.clientId, refusal, reason);
+    this.#o.errors?.refused(this, this.clientId, refusal, reason);
   }
 
   /** The handler has moved the reader of `head`, so the header is read again. */
   #rememberErrors(head: RequestHead, response: object, isUnanswered: boolean): void {
-    this.#o.errors.answered(readHead(head.body.buffer, this.#o.apis), this, response as Struct, isUnanswered);
+    this.#o.errors?.answered(readHead(head.body.buffer, this.#o.apis), this, response as object, isUnanswered);
     this.deniedOperation = undefined;
   }
 }

@@ -1,8 +1,8 @@
 /** Logs how to enable a group protocol that a client has requested, once for each protocol. */
-import type { RefusedProtocol } from '../../host/groups/group-coordinator.ts';
-import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION, SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
-import type { MetadataImage } from '../../machine/metadata/image.ts';
-import type { Logger } from '../logger.ts';
+import type { RefusedProtocol } from '../host/groups/group-coordinator.ts';
+import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
+import type { MetadataImage } from '../machine/metadata/image.ts';
+import type { Logger } from '../server/logger.ts';
 
 const FEATURES: { readonly [protocol in RefusedProtocol]: string } = {
   consumer: GROUP_VERSION,

@@ -5,10 +5,10 @@
  * brokers, clients get the address that each broker has registered: clients close their connections to a broker whose address
  * differs from the previous response.
  */
-import type { ConnectionInfo, Endpoint } from '../../api/context.ts';
-import { unmappedAddress } from '../../basics/java-address.ts';
-import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
-import type { MetadataImage } from '../../machine/metadata/image.ts';
+import type { ConnectionInfo, Endpoint } from '../api/context.ts';
+import { unmappedAddress } from '../basics/java-address.ts';
+import type { ListenerEndpoint } from '../machine/metadata/broker-image.ts';
+import type { MetadataImage } from '../machine/metadata/image.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerAddress } from './listener-config.ts';
 
 /** The concrete addresses that this broker registers for other nodes and tools. `bound` contains the actual ports. */

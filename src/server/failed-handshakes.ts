@@ -1,6 +1,6 @@
 /** Logs why TLS handshakes fail, for the listeners of a broker and for its schema registry. */
-import type { TlsListener } from '../../world/network.ts';
-import type { Logger } from '../logger.ts';
+import type { TlsListener } from '../world/network.ts';
+import type { Logger } from './logger.ts';
 
 export const logFailedHandshakes =
   (log: Logger, listener: string): TlsListener['failed'] =>

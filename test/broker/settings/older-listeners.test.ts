@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { sourceOfEnvironment } from '../../../src/broker/settings/environment.ts';
-import { withKnownHosts, withListeners } from '../../../src/broker/connections/older-listeners.ts';
+import { withKnownHosts, withListeners } from '../../../src/broker/settings/older-listeners.ts';
 import type { SettingsSource } from '../../../src/broker/settings/settings.ts';
 
 const file = (values: Record<string, string>): SettingsSource => ({

@@ -5,14 +5,14 @@
  * Source: Apache Kafka 4.4's SaslServerAuthenticator. This class keeps the order of its checks, which determines which failures
  * get a response, and which responses are delayed to slow down password guessing.
  */
-import { refusalOf } from '../../api/refusals/table.ts';
-import type { ListenerSasl } from '../../security/sasl.ts';
-import type { Authentication, Identity } from '../../security/sasl/authentication.ts';
-import { ErrorCode } from '../../wire/generated/errors.ts';
-import { type RequestHead, readHead, responseFrame, type ServedApis, servedApi } from '../../wire/header.ts';
-import { ProtocolViolation } from '../../wire/protocol-violation.ts';
-import { Reader } from '../../wire/reader.ts';
-import type { Answer, Dispatch, MutableConnection } from '../dispatch.ts';
+import { refusalOf } from '../api/refusals/table.ts';
+import type { ListenerSasl } from '../security/sasl.ts';
+import type { Authentication, Identity } from '../security/sasl/authentication.ts';
+import { ErrorCode } from '../wire/generated/errors.ts';
+import { type RequestHead, readHead, responseFrame, type ServedApis, servedApi } from '../wire/header.ts';
+import { ProtocolViolation } from '../wire/protocol-violation.ts';
+import { Reader } from '../wire/reader.ts';
+import type { Answer, Dispatch, MutableConnection } from './dispatch.ts';
 
 export interface AuthenticatorOptions {
   readonly sasl: ListenerSasl;

@@ -4,27 +4,25 @@
  * Ports are bound before any file is touched, so a second broker with the same data directory fails before it can damage the
  * data. Connections that arrive before `serve` wait unread.
  */
-import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
-import { ClientErrors } from '../../lab/client-errors.ts';
-import type { ClientQuotaImage } from '../../machine/metadata/image.ts';
-import type { ServedApis } from '../../wire/header.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { ListenerTls } from '../../security/tls.ts';
-import type { Connection, ListeningSocket, Network, TlsListener } from '../../world/network.ts';
-import { ClientConnection } from './connection.ts';
+import type { BrokerConfigs, ConfigReader } from '../config/reader.ts';
+import type { ClientQuotaImage } from '../machine/metadata/image.ts';
+import type { ServedApis } from '../wire/header.ts';
+import type { Clock, Timer } from '../world/clock.ts';
+import type { ListenerTls } from '../security/tls.ts';
+import type { Connection, ListeningSocket, Network, TlsListener } from '../world/network.ts';
+import { ClientConnection, type ListenerSecurity } from './connection.ts';
 import { ConnectionLimits, limitsOf } from './connection-limits.ts';
 import { ConnectionRates } from './connection-rates.ts';
-import type { Dispatch } from '../dispatch.ts';
+import type { Dispatch } from './dispatch.ts';
 import { ClosedClients } from './closed-clients.ts';
 import { logFailedHandshakes } from './failed-handshakes.ts';
 import type { Listener } from './listener-config.ts';
-import type { Logger } from '../logger.ts';
-import { quotaWindows } from '../quotas.ts';
+import type { Logger } from './logger.ts';
+import { quotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
-import { isMember } from '../roles.ts';
-import { SettingsError } from '../../config/settings-error.ts';
-import { messageOf } from '../../basics/thrown.ts';
-import type { ListenerSecurity } from '../security/security.ts';
+import { SettingsError } from '../config/settings-error.ts';
+import { messageOf } from '../basics/thrown.ts';
+import type { ErrorObserver } from './error-observer.ts';
 
 /** The number of progress checks of slow readers within connections.max.idle.ms. */
 const SLOW_CHECKS = 8;
@@ -39,6 +37,7 @@ export interface ListenersOptions {
   readonly graceClock?: Clock | undefined;
   readonly settings: BrokerConfigs;
   readonly log: Logger;
+  readonly errors?: ErrorObserver;
   /** The APIs that the listener serves. Default: the APIs of a broker. */
   readonly apis?: ServedApis | undefined;
 }
@@ -62,7 +61,6 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 export class Listeners {
-  readonly errors: ClientErrors;
   readonly #o: ListenersOptions;
   readonly #limits = new ConnectionLimits();
   readonly #rates: ConnectionRates;
@@ -78,7 +76,7 @@ export class Listeners {
   readonly #maxIdleMs: number;
   #keptUntilMs = 0;
   readonly #backlog: number;
-  #turnsAway: boolean;
+  #turnsAway = false;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly areSet: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
@@ -98,13 +96,11 @@ export class Listeners {
     const { network, settings } = options;
     this.#o = options;
     this.#rates = new ConnectionRates(network, quotaWindows(settings));
-    this.errors = new ClientErrors(options.clock);
     this.#closed = new ClosedClients(options.log, options.clock);
     this.#memory = new RequestMemory(settings.long('queued.max.request.bytes'));
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
     this.#backlog = settings.int('socket.listen.backlog.size');
-    this.#turnsAway = isMember(settings);
   }
 
   get connections(): ReadonlySet<ClientConnection> {
@@ -159,7 +155,7 @@ export class Listeners {
       failed: (peer, reason) => {
         logFailure(peer, reason);
         const why = reason ?? 'the client ended the handshake; it may not trust the certificate';
-        this.errors.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
+        this.#o.errors?.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
       },
       weak: (reason) =>
         log.warn(
@@ -245,7 +241,7 @@ export class Listeners {
     if (!this.#limits.enter(address)) {
       const reason = `${address} has all ${this.#limits.allowedFrom(address)} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
-      this.errors.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
+      this.#o.errors?.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
       connection.destroy();
       return;
     }
@@ -261,7 +257,7 @@ export class Listeners {
       memory: this.#memory,
       log,
       closed: this.#closed,
-      errors: this.errors,
+      errors: this.#o.errors,
       clock,
       onSlow: this.#onSlow,
       quotas: this.#quotas,
@@ -287,7 +283,7 @@ export class Listeners {
     this.#connections.delete(client);
     if (client.hasLeft) this.#noteDisconnected(client.memberIds ?? []);
     if (client.hasArrived || (client.askedTopic ?? client.askedGroup) !== undefined)
-      this.errors.closed(client, client.clientId, client.hasArrived);
+      this.#o.errors?.closed(client, client.clientId, client.hasArrived);
     this.#limits.leave(client.remoteHost);
     this.#admitWaiting();
   }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { Settings } from '../../../src/broker/settings/settings.ts';
-import { ConnectionLimits, limitsOf } from '../../../src/broker/connections/connection-limits.ts';
-import { FakeNetwork } from '../../sim/fake-network.ts';
+import { Settings } from '../../src/broker/settings/settings.ts';
+import { ConnectionLimits, limitsOf } from '../../src/server/connection-limits.ts';
+import { FakeNetwork } from '../sim/fake-network.ts';
 
 const configs: Record<string, string> = {
   'max.connections': '100',

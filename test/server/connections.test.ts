@@ -1,8 +1,8 @@
 /** Listeners and connections on a simulated network. The test controls the clock and the responses. */
 import { expect } from 'chai';
-import type { Answer, MutableConnection } from '../../src/broker/dispatch.ts';
-import { Listeners } from '../../src/broker/connections/listeners.ts';
-import type { Facts, Logger } from '../../src/broker/logger.ts';
+import type { Answer, MutableConnection } from '../../src/server/dispatch.ts';
+import { Listeners } from '../../src/server/listeners.ts';
+import type { Facts, Logger } from '../../src/server/logger.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';

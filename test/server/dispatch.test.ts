@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { type HandlerTable, NO_REPLY, type Services } from '../../src/api/context.ts';
 import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
-import { dispatchTo, type MutableConnection } from '../../src/broker/dispatch.ts';
+import { dispatchTo, type MutableConnection } from '../../src/server/dispatch.ts';
 import { ClientQuotas } from '../../src/machine/quota/client-quotas.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';

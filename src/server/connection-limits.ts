@@ -5,11 +5,11 @@
  *
  * `max.connection.creation.rate` is read here too, and enforced in connection-rates.ts.
  */
-import { addressKey } from '../../basics/java-address.ts';
-import type { ConfigReader } from '../../config/reader.ts';
-import { connectionOverrides } from '../../config/connection-overrides.ts';
-import type { Network } from '../../world/network.ts';
-import { SettingsError } from '../../config/settings-error.ts';
+import { addressKey } from '../basics/java-address.ts';
+import type { ConfigReader } from '../config/reader.ts';
+import { connectionOverrides } from '../config/connection-overrides.ts';
+import type { Network } from '../world/network.ts';
+import { SettingsError } from '../config/settings-error.ts';
 
 export interface Limits {
   readonly max: number;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createLogger } from '../../src/broker/logger.ts';
+import { createLogger } from '../../src/server/logger.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 
 describe('A logger', () => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { ConnectionInfo } from '../../../src/api/context.ts';
-import { endpointLookup, registeredEndpoints } from '../../../src/broker/connections/endpoints.ts';
-import { isWildcard, listenerConfigs } from '../../../src/broker/connections/listener-config.ts';
-import { Settings } from '../../../src/broker/settings/settings.ts';
-import { SettingsError } from '../../../src/config/settings-error.ts';
-import type { BrokerImage } from '../../../src/machine/metadata/broker-image.ts';
-import { MetadataImage } from '../../../src/machine/metadata/image.ts';
+import type { ConnectionInfo } from '../../src/api/context.ts';
+import { endpointLookup, registeredEndpoints } from '../../src/server/endpoints.ts';
+import { isWildcard, listenerConfigs } from '../../src/server/listener-config.ts';
+import { Settings } from '../../src/broker/settings/settings.ts';
+import { SettingsError } from '../../src/config/settings-error.ts';
+import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
+import { MetadataImage } from '../../src/machine/metadata/image.ts';
 
 const configsOf = (values: Record<string, string>) =>
   listenerConfigs(new Settings([{ origin: 'test', values: new Map(Object.entries(values)) }]));

@@ -6,12 +6,12 @@
  * rate, the next connection and all connections behind it wait before they are accepted. Neither delay exceeds
  * `quota.window.size.seconds`.
  */
-import { addressKey } from '../../basics/java-address.ts';
-import type { ClientQuotaImage } from '../../machine/metadata/image.ts';
-import { QuotaLimits } from '../../machine/quota/quota-limits.ts';
-import { RateQuota } from '../../machine/quota/rate-quota.ts';
-import { type QuotaWindows, WindowedRate } from '../../machine/quota/windowed-rate.ts';
-import type { Network } from '../../world/network.ts';
+import { addressKey } from '../basics/java-address.ts';
+import type { ClientQuotaImage } from '../machine/metadata/image.ts';
+import { QuotaLimits } from '../machine/quota/quota-limits.ts';
+import { RateQuota } from '../machine/quota/rate-quota.ts';
+import { type QuotaWindows, WindowedRate } from '../machine/quota/windowed-rate.ts';
+import type { Network } from '../world/network.ts';
 
 const KIND = 'connection_creation_rate';
 
