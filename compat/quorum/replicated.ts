@@ -3,13 +3,13 @@
  * and restarted. Also, a partition is moved away from each broker and back.
  */
 import { SUPPORTED_FEATURES } from '../../src/machine/metadata/features.ts';
-import { METADATA_VERSION } from '../../src/machine/metadata/record-versions.ts';
 import type { BrokerName } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';
 import { type Act, underLoad } from './load.ts';
 import type { Nodes } from '../nodes.ts';
 import { nodesOf } from './shape.ts';
+import { METADATA_VERSION } from '../../src/wire/special-values.ts';
 
 export interface ReplicatedOptions {
   /** The number of controllers. Default: 1. */

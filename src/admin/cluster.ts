@@ -2,7 +2,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { coordinatorPartition } from '../wire/java-hash.ts';
-import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
+import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { topicOf } from '../client/metadata.ts';
 import { byTopic, type TopicPartition } from '../client/partition-offsets.ts';
@@ -90,7 +90,7 @@ export async function moveCoordinator({ group, transactionalId }: Coordinated, b
 
 /** Makes the broker the preferred leader of the partition, and elects it. */
 export async function moveLeader({ topic, partition }: TopicPartition, brokerId: number, kafka: Kafka): Promise<void> {
-  const place = `${topic}-${partition}`;
+  const place = partitionName(topic, partition);
   const { topics } = await kafka.any('metadata', { topics: [{ name: topic }], allowAutoTopicCreation: false });
   const found = topics[0]?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
   if (found === undefined) throw new Refusal('missing', `there is no partition ${place}`);

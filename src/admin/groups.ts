@@ -7,6 +7,7 @@ import { type Committed, committedOffsets, describedGroups, type Group } from '.
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { byPlace, type End, offsetsOfLeaders, placeOf, type TopicPartition } from '../client/partition-offsets.ts';
 import { askEachBroker, missing, refusalFor, refuse } from '../client/refused.ts';
+import { GROUP_KEY } from '../wire/special-values.ts';
 import { giveWay } from '../world/slices.ts';
 
 export interface ListedGroup {
@@ -19,7 +20,6 @@ export interface ListedGroup {
 
 /** Number of groups that are described in one turn of the event loop. */
 const GROUPS_AT_ONCE = 50;
-const GROUP_KEY = 0;
 
 export const missingGroup = (groupId: string) => missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
 

@@ -5,6 +5,7 @@ import type { Topic } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
 import { brokersNamed, type LostReplicas, lostReplicasOf, NAMED } from '../wire/lost-replicas.ts';
 import { replicaSizes } from './replica-sizes.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 /** The only replica of a partition is left out, because no election can replace it. */
 export async function findLostReplicas(
@@ -36,7 +37,7 @@ function precautionFor(
     const intact = replicaNodes.filter((id) => !offlineReplicas.includes(id));
     const bytes = intact.map((id) => sizes.get(id)?.get(placeOf({ topic, partition })) ?? Number.NaN);
     if (bytes.some(Number.isNaN)) return 'The sizes of the replicas cannot be read: stop the brokers that were out of sync first';
-    if (Math.max(...bytes) > (bytes[0] ?? 0)) shorter.set(`${topic}-${partition}`, intact[0] ?? -1);
+    if (Math.max(...bytes) > (bytes[0] ?? 0)) shorter.set(partitionName(topic, partition), intact[0] ?? -1);
   }
   if (shorter.size === 0) return '';
   const ids = [...new Set(shorter.values())].sort((a, b) => a - b);

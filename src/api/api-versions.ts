@@ -7,11 +7,9 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request } from './context.ts';
+import { NO_BROKER, NO_EPOCH } from '../wire/special-values.ts';
 
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
-
-const NO_NODE = -1;
-const NO_EPOCH = -1;
 
 export const apiVersions: Handler<'apiVersions'> = (request, context) => {
   const { apiVersion, connection } = context;
@@ -29,8 +27,8 @@ export const apiVersions: Handler<'apiVersions'> = (request, context) => {
 
 /** A client may name both the cluster and the node that it expects, or neither. */
 function misroutingError({ clusterId, nodeId }: Request<'apiVersions'>, context: Context): ErrorCode {
-  if (clusterId === null && nodeId === NO_NODE) return ErrorCode.NONE;
-  if (clusterId === null || nodeId === NO_NODE) return ErrorCode.INVALID_REQUEST;
+  if (clusterId === null && nodeId === NO_BROKER) return ErrorCode.NONE;
+  if (clusterId === null || nodeId === NO_BROKER) return ErrorCode.INVALID_REQUEST;
   return clusterId === context.clusterId && nodeId === context.nodeId ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
 }
 

@@ -8,10 +8,8 @@ import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 import { groupClientOf, noteMember } from './shared/group-client.ts';
+import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
-const JOINING = 0;
-const LEAVING = -1;
-const LEAVING_FOR_NOW = -2;
 const MEMBER_ID_FROM_VERSION = 1;
 
 export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (request, context) => {

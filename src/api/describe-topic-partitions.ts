@@ -11,7 +11,8 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import { TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
-import { BrokerView, NO_BROKER } from './shared/partition-view.ts';
+import { BrokerView } from './shared/partition-view.ts';
+import { NO_BROKER } from '../wire/special-values.ts';
 
 type TopicAnswer = Response<'describeTopicPartitions'>['topics'][number];
 type PartitionAnswer = TopicAnswer['partitions'][number];

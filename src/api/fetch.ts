@@ -32,9 +32,8 @@ import type {
 import { unreadableTopics } from './access/fetch.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { refusalOf } from './refusals/table.ts';
+import { NO_EPOCH, READ_COMMITTED } from '../wire/special-values.ts';
 
-const READ_COMMITTED = 1;
-const NO_EPOCH = -1;
 const ANY_REPLICA_FROM_VERSION = 11;
 const DIVERGENCE_FROM_VERSION = 12;
 const NO_RECORDS = Buffer.alloc(0);

@@ -8,10 +8,8 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler } from './context.ts';
 import { textOf } from './shared/error-text.ts';
+import { GROUP_KEY, SHARE_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
 
-const GROUP = 0;
-const TRANSACTION = 1;
-const SHARE = 2;
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
 
@@ -40,17 +38,17 @@ export const findCoordinator: Handler<'findCoordinator'> = async (request, conte
 };
 
 function isKnownType(keyType: number): boolean {
-  return keyType === GROUP || keyType === TRANSACTION || keyType === SHARE;
+  return keyType === GROUP_KEY || keyType === TRANSACTION_KEY || keyType === SHARE_KEY;
 }
 
 async function find(keyType: number, key: string, context: Context): Promise<Found> {
   switch (keyType) {
-    case GROUP:
+    case GROUP_KEY:
       context.connection.askedGroup = key;
       return coordinatorOf(context.groups.topic, key, context);
-    case TRANSACTION:
+    case TRANSACTION_KEY:
       return coordinatorOf(context.transactions.topic, key, context);
-    case SHARE: {
+    case SHARE_KEY: {
       const isValid = context.apiVersion >= SHARE_FROM_VERSION && isShareKey(key);
       if (!isValid) return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
       return coordinatorOf((await context.shareCoordinator()).topic, key, context);

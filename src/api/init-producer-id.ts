@@ -12,9 +12,9 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 import { fencingError } from './shared/producer-claim.ts';
+import { NO_PRODUCER_EPOCH } from '../wire/record-batch.ts';
 
 const NO_PRODUCER_ID = -1n;
-const NO_PRODUCER_EPOCH = -1;
 const FENCED_FROM_VERSION = 4;
 
 export const initProducerId: Handler<'initProducerId'> = (request, context) => {

@@ -27,13 +27,10 @@ import type { Context, LookedUp, ReadBound, Request, Response } from './context.
 import { hostedPartition } from './shared/hosted-partition.ts';
 import { mergedTopics } from './shared/merged-topics.ts';
 import { sliced } from './shared/sliced.ts';
+import { CONSUMER, DEBUGGING_CONSUMER, READ_COMMITTED } from '../wire/special-values.ts';
 
 type Wanted = Request<'listOffsets'>['topics'][number]['partitions'][number];
 type Answer = Response<'listOffsets'>['topics'][number]['partitions'][number];
-
-const CONSUMER = -1;
-const DEBUGGING_CONSUMER = -2;
-const READ_COMMITTED = 1;
 
 const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
   [LATEST_TIMESTAMP, 1],

@@ -19,8 +19,9 @@ import { ZERO_UUID } from '../wire/uuid.ts';
 import { CLUSTER_OPERATIONS, NOT_ASKED, TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import { createTopicsLater } from './shared/auto-topic-creation.ts';
 import type { Context, Request, Response } from './context.ts';
-import { BrokerView, NO_BROKER, aliveBrokers, controllerFor } from './shared/partition-view.ts';
+import { BrokerView, aliveBrokers, controllerFor } from './shared/partition-view.ts';
 import { sliced } from './shared/sliced.ts';
+import { NO_BROKER } from '../wire/special-values.ts';
 
 type TopicAnswer = Response<'metadata'>['topics'][number];
 type PartitionAnswer = TopicAnswer['partitions'][number];

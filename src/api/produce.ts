@@ -41,8 +41,9 @@ import {
   type VerifiedPartitions,
   verifyFirstBatches,
 } from './shared/transactional-produce.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
-const ALL_REPLICAS = -1;
 const ADMIN_CLIENT_ID = '__admin_client';
 
 type Topic = Request<'produce'>['topicData'][number];
@@ -228,7 +229,7 @@ export function withoutAnswer(topics: Response<'produce'>['responses']): typeof 
     for (const { index, errorCode } of topic.partitionResponses) {
       if (errorCode === ErrorCode.NONE) continue;
       throw new UnreportedError(
-        `produce with acks=0 to ${topic.name || topic.topicId}-${index} failed with error ${errorCode}: no response can report it`,
+        `produce with acks=0 to ${partitionName(topic.name || String(topic.topicId), index)} failed with error ${errorCode}: no response can report it`,
         { responses: topics },
       );
     }
@@ -336,7 +337,7 @@ const DAMAGED: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR,
 function logDamage(topic: Topic, index: number, reason: string | undefined, context: Context): void {
   context.loggers
     .of('org.apache.kafka.storage.internals.log.LogManager')
-    .warn(`refused records of client ${context.clientId} for ${nameOf(topic, context)}-${index}: ${reason}`);
+    .warn(`refused records of client ${context.clientId} for ${partitionName(nameOf(topic, context), index)}: ${reason}`);
 }
 
 function prevalidation({ log, leaderEpoch }: Partition, records: Buffer, recordCheck: RecordCheck | undefined): Prevalidate {

@@ -11,7 +11,8 @@ import type { Handler } from './context.ts';
 import { unreadableTopicsOf } from './access/fetch.ts';
 import { refusalOf } from './refusals/table.ts';
 import { acknowledgeAll } from './shared/share-acknowledgements.ts';
-import { byShareTopic, FINAL_EPOCH, shareMemberOf } from './shared/share-member.ts';
+import { byShareTopic, shareMemberOf } from './shared/share-member.ts';
+import { FINAL_EPOCH } from '../wire/special-values.ts';
 
 export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, context) => {
   const { shareSessionEpoch, topics } = request;

@@ -16,7 +16,8 @@ import type { Context, FetchedShare, Handler, Request, Response, SharePartitions
 import { unreadableTopicsOf } from './access/fetch.ts';
 import { refusalOf } from './refusals/table.ts';
 import { type AcknowledgeAnswer, acknowledgeAll } from './shared/share-acknowledgements.ts';
-import { byShareTopic, FINAL_EPOCH, type ShareMember, shareMemberOf } from './shared/share-member.ts';
+import { byShareTopic, type ShareMember, shareMemberOf } from './shared/share-member.ts';
+import { FINAL_EPOCH } from '../wire/special-values.ts';
 
 const STRICT = 1;
 

@@ -3,9 +3,8 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
 import { refusalOf } from './refusals/table.ts';
 import { groupClientOf, noteMember } from './shared/group-client.ts';
+import { JOINING, LEAVING } from '../wire/special-values.ts';
 
-const JOINING = 0;
-const LEAVING = -1;
 /** The length of a UUID in text form. */
 const LONGEST_MEMBER_ID = 36;
 

@@ -9,12 +9,10 @@ import type { Context, Handler, Request, Response } from './context.ts';
 import { refusalOf } from './refusals/table.ts';
 import { groupClientOf, noteMember } from './shared/group-client.ts';
 import { withInternalTopics } from './streams-internal-topics.ts';
+import { JOINING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
 type Heartbeat = Request<'streamsGroupHeartbeat'>;
 type Answer = Response<'streamsGroupHeartbeat'>;
-
-const JOINING = 0;
-const LEAVING_FOR_NOW = -2;
 
 export const streamsGroupHeartbeat: Handler<'streamsGroupHeartbeat'> = (request, context) => {
   const refuse = (errorCode: ErrorCode): Answer => refusalOf('streamsGroupHeartbeat', request, errorCode, context.apiVersion);

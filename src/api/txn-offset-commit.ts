@@ -8,13 +8,12 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Partition, Request, VerificationSupport } from './context.ts';
 import { claimOf } from './shared/producer-claim.ts';
 import { OffsetTopics, readableTopics } from './shared/offset-topics.ts';
+import { NO_SEQUENCE } from '../wire/record-batch.ts';
 
 const LOADING_FROM_VERSION = 2;
 const ABORTABLE_FROM_VERSION = 4;
 const ADDS_FROM_VERSION = 5;
 const TOPIC_IDS_FROM_VERSION = 6;
-/** Batches with committed offsets have no sequence numbers. */
-const NO_SEQUENCE = -1;
 
 export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, context) => {
   const { groups, image, apiVersion } = context;

@@ -7,7 +7,6 @@
  */
 import type { Coordinated } from '../admin/cluster.ts';
 import { checkArguments } from '../lab/arguments.ts';
-import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import type { ClusterBroker } from './clusters/cluster-broker.ts';
 import type { ClusterOptions } from './clusters/cluster-options.ts';
 import type { ClusterForkOptions } from './laboratory/fork.ts';
@@ -20,6 +19,8 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
 import { readsState, unknownProperties } from '../lab/waiting/unknown-properties.ts';
+import { NO_LEADER } from '../wire/special-values.ts';
+import { partitionName } from '../wire/topic-name.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 
 export type { ClusterBroker } from './clusters/cluster-broker.ts';
@@ -168,7 +169,7 @@ export class Cluster {
   partition(topic: string, partition: number): PartitionState {
     checkArguments('partition', topic, partition);
     const found = this.#running.services.image.partition(topic, partition);
-    if (found === undefined) throw new Error(`there is no partition ${topic}-${partition}`);
+    if (found === undefined) throw new Error(`there is no partition ${partitionName(topic, partition)}`);
     const { leader, replicas, isr } = found;
     return { leader: leader === NO_LEADER ? undefined : leader, replicas: [...replicas], isr: [...isr] };
   }

@@ -52,6 +52,7 @@ import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, internalTopics, topicsOfOneBroker } from './topics.ts';
 import type { StoreCheck } from './security/tls-changes.ts';
 import { undoAll, type Undo } from './undo.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
   readonly topics: readonly TopicToCreate[];
@@ -106,7 +107,6 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
     });
     undo.push(() => listeners.stop());
-    if (isMember(settings)) listeners.turnAway();
     await listeners.configure(settings);
     const securities = await openSecurity(configured, settings);
     const bound: Listener[] = [];
@@ -373,7 +373,7 @@ function coordinatorsOver(
       // A former coordinator writes markers until it learns of its successor, which completes the transaction.
       const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'error';
       markers[level](
-        `${topic}-${index} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
+        `${partitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
       );
     },
     onStep: onTransactionStep,

@@ -2,7 +2,6 @@
 import { GroupMember } from '../client/member/group-member.ts';
 import { type Topic, topicsOf } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
-import { READ_COMMITTED, READ_UNCOMMITTED } from '../client/reader/fetch.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { type Action, clientCommand, type Session } from './client/command.ts';
@@ -16,6 +15,7 @@ import { jsonLine } from './client/record-json.ts';
 import { SCHEMA_FLAGS, schemasOf } from './client/record-schemas.ts';
 import { offsetsOf, POSITIONS, positionOf, type StartPosition } from './client/start-position.ts';
 import { repeated, single, toggle, wholeNumber } from './flags.ts';
+import { READ_COMMITTED, READ_UNCOMMITTED } from '../wire/special-values.ts';
 
 const FORMAT =
   "kcat's format: `%s` or `%v` value, `%k` key, `%t` topic, `%p` partition, `%o` offset, `%T` timestamp, `%h` headers, " +

@@ -16,6 +16,7 @@ import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, vers
 import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { refuse } from './refused.ts';
 import { isRetriable, Retries } from './retries.ts';
+import { GROUP_KEY } from '../wire/special-values.ts';
 
 export interface ClientConfig
   extends Pick<ChannelOptions, 'clientId' | 'requestTimeoutMs' | 'connectTimeoutMs' | 'maxIdleMs' | 'login' | 'tls'> {
@@ -41,7 +42,6 @@ const CLIENT = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
 /** Does not begin its connections with ApiVersions. */
 const ASKER = { ...CLIENT, isClient: false };
 
-const GROUP_KEY = 0;
 /** The coordinator has moved, or is being elected. */
 const MOVED: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
 

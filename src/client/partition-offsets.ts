@@ -3,6 +3,8 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
 import { askEachBroker } from './refused.ts';
+import { CONSUMER, DEBUGGING_CONSUMER, NO_LEADER } from '../wire/special-values.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 export interface TopicPartition {
   readonly topic: string;
@@ -10,7 +12,7 @@ export interface TopicPartition {
 }
 
 /** The key of a partition in maps. */
-export const placeOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
+export const placeOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
 
 export function byPlace(a: TopicPartition, b: TopicPartition): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
@@ -24,11 +26,6 @@ export const byTopic = <P extends TopicPartition>(
 
 /** The kind of end offset: last stable offset, high watermark, or log end offset. */
 export type End = 'read_uncommitted' | 'read_committed' | 'log_end';
-
-const NO_LEADER = -1;
-const CONSUMER = -1;
-/** With this replica id, brokers return the log end offset. */
-const DEBUGGING_CONSUMER = -2;
 
 /**
  * Returns the offset of the first record in each partition with this timestamp or a later one, or -1 if there is no such record.

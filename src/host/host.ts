@@ -22,6 +22,7 @@ import { type KafkaRecord, recordsOf } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { Slices } from '../world/slices.ts';
 import { coordinatorErrorOf } from './coordinator-answer.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export interface HostOptions<Input, Record, Reply, After, Effect = never> {
   readonly clock: Clock;
@@ -61,7 +62,6 @@ interface Uncommitted<Reply, After, Effect> {
   readonly deadlineMs: number;
 }
 
-const ALL_REPLICAS = -1;
 const RECORDS_AT_ONCE = 200;
 /** Upper bound for the encoded lengths, deltas and attributes of a record. */
 const RECORD_OVERHEAD_BYTES = 32;

@@ -6,12 +6,9 @@ import type { LeaderEndPoint } from '../partition/replica-fetcher.ts';
 import type { ApiTypes } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse } from '../wire/generated/fetch.ts';
+import { EARLIEST_LOCAL_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Pause, pause } from '../world/pause.ts';
-
-const LATEST = -1;
-/** The log start offset of the leader's local log, which excludes remote storage. */
-const EARLIEST_LOCAL = -4;
 
 export interface RemoteLeaderOptions {
   readonly peer: Peer;
@@ -43,7 +40,10 @@ export class RemoteLeader implements LeaderEndPoint {
   }
 
   async offsets(partition: Partition): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
-    const [startOffset, endOffset] = [await this.#offset(partition, EARLIEST_LOCAL), await this.#offset(partition, LATEST)];
+    const [startOffset, endOffset] = [
+      await this.#offset(partition, EARLIEST_LOCAL_TIMESTAMP),
+      await this.#offset(partition, LATEST_TIMESTAMP),
+    ];
     return startOffset === undefined || endOffset === undefined ? undefined : { startOffset, endOffset };
   }
 

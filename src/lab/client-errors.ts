@@ -6,6 +6,7 @@
  */
 import type { ConnectionInfo } from '../api/context.ts';
 import type { Closing, ErrorObserver, Peer } from '../server/error-observer.ts';
+import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestHead } from '../wire/header.ts';
@@ -13,6 +14,7 @@ import type { Requester } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Struct } from './decoding.ts';
 import { isOfBroker } from './faults/fetches.ts';
+import { GROUP_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
 
 /** The limit for each of groups, transactional ids, topics and the rest, so that one kind cannot displace the others. */
 const MOST_ENTRIES = 200;
@@ -29,9 +31,6 @@ const ROUTINE: ReadonlySet<unknown> = new Set([
 ]);
 /** Errors of other APIs matter only if they belong to a group, a topic or a transactional id. */
 const WITHOUT_SUBJECT: ReadonlySet<ApiName> = new Set(['initProducerId', 'saslHandshake']);
-const TOPIC_RESOURCE = 2;
-const GROUP_KEY = 0;
-const TRANSACTION_KEY = 1;
 
 export interface Client {
   readonly clientId: string;
@@ -200,7 +199,7 @@ function collect(struct: Struct, outer: Place, request: Struct, found: Map<strin
 }
 
 function placeIn(struct: Struct, outer: Place, { keyType }: Struct): Place {
-  const resource = struct['resourceType'] === TOPIC_RESOURCE ? struct['resourceName'] : undefined;
+  const resource = struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
   return {
     groupId: textOf(keyType === GROUP_KEY ? struct['key'] : struct['groupId']) ?? outer.groupId,
     transactionalId: textOf(keyType === TRANSACTION_KEY ? struct['key'] : struct['transactionalId']) ?? outer.transactionalId,

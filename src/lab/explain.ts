@@ -2,7 +2,6 @@
 import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
-import { NO_LEADER } from '../machine/metadata/topic-image.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { type Cause, explained, type Explanation } from '../inspect/explain/cause.ts';
@@ -17,6 +16,7 @@ import { deletedTopic, formerMembers, withEffectsOfReset } from './explain/reset
 import { lastResetOf } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
+import { NO_LEADER } from '../wire/special-values.ts';
 
 export type { Explanation } from '../inspect/explain/cause.ts';
 export type { Question } from '../inspect/explain/question.ts';

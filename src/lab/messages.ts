@@ -8,6 +8,7 @@ import { ownFollowed } from './messages/own-followed.ts';
 import { readable } from './messages/own-partition.ts';
 import { type Found, type Isolation, newestIn, type ReadablePartition, recordsIn } from '../inspect/messages/records.ts';
 import { Refusal } from '../wire/refusal.ts';
+import { partitionName } from '../wire/topic-name.ts';
 import { Slices } from '../world/slices.ts';
 
 export type { Message } from './messages/message.ts';
@@ -116,7 +117,7 @@ export function partitionsOf(services: Services, topic: string, index: number | 
   const leader = services.image.partition(topic, index)?.leader;
   throw new Refusal(
     'conflict',
-    `broker ${services.nodeId} does not lead ${topic}-${index}; send the request to broker ${leader}`,
+    `broker ${services.nodeId} does not lead ${partitionName(topic, index)}; send the request to broker ${leader}`,
   );
 }
 

@@ -11,12 +11,13 @@ import { guarded, guardedLater, lastStableOffset, type LogParts } from './log-pa
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { TailRead } from './tail-memory.ts';
 import type { UnreadPart } from './unread-part.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 export function read(log: LogParts, offset: number, o: ReadOptions): LogRead | Promise<LogRead> {
   const endOffset = log.writer.queuedOffset;
   if (offset < log.startOffset || offset > endOffset) {
     throw new OffsetOutOfRange(
-      `offset ${offset} of ${log.o.topic}-${log.o.partition} is outside [${log.startOffset}, ${endOffset}]`,
+      `offset ${offset} of ${partitionName(log.o.topic, log.o.partition)} is outside [${log.startOffset}, ${endOffset}]`,
     );
   }
   const { upTo } = o;

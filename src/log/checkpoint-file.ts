@@ -1,4 +1,5 @@
 /** Kafka's checkpoint files: version, number of entries, one line per entry. Source: Apache Kafka's CheckpointFile. */
+import { partitionName } from '../wire/topic-name.ts';
 import type { Files } from '../world/files.ts';
 
 const VERSION = '0';
@@ -20,9 +21,9 @@ export function formatCheckpoint(lines: readonly string[]): string {
 /** Offsets by `topic-partition`. Invalid lines are skipped: checkpoints are only an optimisation. */
 export function readOffsetCheckpoint(files: Files, path: string): Map<string, number> {
   const offsets = new Map<string, number>();
-  for (const [topic, partition, offset] of readCheckpoint(files, path) ?? []) {
+  for (const [topic = '', partition, offset] of readCheckpoint(files, path) ?? []) {
     const value = Number(offset);
-    if (partition !== undefined && Number.isSafeInteger(value)) offsets.set(`${topic}-${partition}`, value);
+    if (partition !== undefined && Number.isSafeInteger(value)) offsets.set(partitionName(topic, partition), value);
   }
   return offsets;
 }

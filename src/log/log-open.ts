@@ -19,6 +19,7 @@ import { Segment } from './segment.ts';
 import { drawRollJitter } from './segment-keeper.ts';
 import { Segments } from './segments.ts';
 import { LogTail, TailMemory } from './tail-memory.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 // Shared by thousands of logs.
 const NO_LISTENERS: LogParts['listeners'] = [];
@@ -43,7 +44,7 @@ export async function open(o: LogOptions): Promise<LogParts> {
     producers: {
       files,
       directory,
-      where: `${o.topic}-${o.partition}`,
+      where: partitionName(o.topic, o.partition),
       expirationMs: o.producerIdExpirationMs ?? DEFAULT_LIVE_SETTINGS.producerIdExpirationMs,
       verifiesTransactions: o.verifiesTransactions,
     },

@@ -10,6 +10,7 @@ import { recordsOf } from '../wire/record.ts';
 import { ProducerEntry } from './producer-entry.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import type { Verification } from './verification.ts';
+import { MAX_EPOCH } from '../wire/special-values.ts';
 
 export interface StartedTransaction {
   readonly producerId: number;
@@ -28,7 +29,6 @@ export interface ProducerRefusal {
 }
 
 const ABORT_MARKER = 0;
-const MAX_EPOCH = 0x7fff;
 const MAX_SEQUENCE = 0x7fff_ffff;
 
 const followsInSequence = (last: number, next: number): boolean => next === last + 1 || (next === 0 && last === MAX_SEQUENCE);

@@ -4,11 +4,12 @@ import type { LogParts } from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { Segment } from './segment.ts';
 import { discard, roll } from './segment-keeper.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 export function advanceLogStartOffset(log: LogParts, offset: number): void {
   if (offset > log.highWatermark) {
     throw new OffsetOutOfRange(
-      `Cannot increment the log start offset to ${offset} of partition ${log.o.topic}-${log.o.partition} ` +
+      `Cannot increment the log start offset to ${offset} of partition ${partitionName(log.o.topic, log.o.partition)} ` +
         `since it is larger than the high watermark ${log.highWatermark}`,
     );
   }

@@ -1,9 +1,10 @@
 /** Metrics of the cluster's metadata: its current state, and counters of changes. */
 import type { Services } from '../api/context.ts';
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
-import { NO_LEADER, type PartitionImage } from '../machine/metadata/topic-image.ts';
+import type { PartitionImage } from '../machine/metadata/topic-image.ts';
 import type { Exposition } from './exposition.ts';
 import { CONTROLLER_METRICS, REPLICA_METRICS } from './names.ts';
+import { NO_LEADER } from '../wire/special-values.ts';
 
 export class ClusterChanges {
   #isrShrinks = 0;

@@ -5,6 +5,7 @@ import type { Partition } from '../partition/partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 import { LOG_METRICS, PARTITION_METRICS, REPLICA_METRICS } from './names.ts';
+import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 
 /** Caches the labels of each partition, which every scrape writes ten times. */
 const labelsByPartition = new WeakMap<Partition, string>();
@@ -23,7 +24,7 @@ export function* writePartitions(
   to: Exposition,
 ): Generator<undefined> {
   const all = { partitions: 0, leaders: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0, reassigning: 0 };
-  writeLog(controller.log, labelsOf({ partition: 0, topic: '__cluster_metadata' }), to);
+  writeLog(controller.log, labelsOf({ partition: 0, topic: CLUSTER_METADATA_TOPIC }), to);
   for (const partition of partitions.all()) {
     yield;
     const { topic, index, failure, isLeader } = partition;

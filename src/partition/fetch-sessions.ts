@@ -13,13 +13,11 @@
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
+import { FINAL_EPOCH, INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
-const NO_SESSION = 0;
-const INITIAL_EPOCH = 0;
-const FINAL_EPOCH = -1;
 const MAX_INT32 = 0x7fffffff;
 const EVICTION_MS = 120_000;
 const ABANDONED_MS = 30_000;

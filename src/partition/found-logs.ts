@@ -13,6 +13,7 @@ import type { Log } from '../log/log.ts';
 import type { WasDeleted } from '../log/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
+import { partitionName } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
 
 export interface FoundLogsOptions {
@@ -114,7 +115,7 @@ function isRecorded({ topic, partition: index }: Log, directory: LogDirectory, {
 
 function duplicate({ topic, partition, directory }: Log, other: Log): Error {
   return new Error(
-    `Duplicate log directories for ${topic}-${partition} are found in both ${directory} and ${other.directory}: a data directory may have failed ` +
+    `Duplicate log directories for ${partitionName(topic, partition)} are found in both ${directory} and ${other.directory}: a data directory may have failed ` +
       'while the partition was being moved; remove the one in the directory that has failed last',
   );
 }

@@ -16,13 +16,14 @@ import type { LoopWork } from '../log/loop-work.ts';
 import type { AppendOrigin, Prevalidated } from '../log/validator-contract.ts';
 import type { FirstBatch, VerificationGuard } from '../log/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
-import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
+import { INTERNAL_TOPICS, partitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Follower, type FollowerFetch, InSyncSet, type IsrProposal, type Leadership } from './in-sync-set.ts';
 import { type LookedUp, lookUpOffset } from './offset-lookup.ts';
 import { OffsetWaiters, type WhenReached } from './offset-waiters.ts';
 import type { TrafficWatch } from './traffic.ts';
+import { ALL_REPLICAS, NO_EPOCH } from '../wire/special-values.ts';
 
 export interface ReplicaControl {
   readonly clock: Clock;
@@ -64,8 +65,6 @@ export interface PartitionOptions {
   readonly traffic?: TrafficWatch | undefined;
 }
 
-const ALL_REPLICAS = -1;
-const NO_EPOCH = -1;
 /** In DeleteRecords, this offset stands for the high watermark. */
 const HIGH_WATERMARK = -1;
 
@@ -134,7 +133,7 @@ export class Partition {
   }
 
   get name(): string {
-    return `${this.topic}-${this.index}`;
+    return partitionName(this.topic, this.index);
   }
 
   get leaderId(): number {

@@ -23,6 +23,7 @@ import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Partition } from './partition.ts';
 import { appendUnchanged } from './replica-source.ts';
+import { INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 
 /** Requests to the leader. If the leader does not respond, they resolve with undefined after a delay. */
 export interface LeaderEndPoint {
@@ -65,8 +66,6 @@ interface Followed {
   sent: PartitionRequest | undefined;
 }
 
-const NO_SESSION = 0;
-const NEW_SESSION = 0;
 const NOW = Promise.resolve();
 /** A fetch that does not wait for new records takes less time than this. */
 const SOON_MS = 5;
@@ -77,7 +76,7 @@ export class ReplicaFetcher {
   /** Partitions to remove from the fetch session. */
   readonly #forgotten = new Map<string, Partition>();
   #sessionId = NO_SESSION;
-  #sessionEpoch = NEW_SESSION;
+  #sessionEpoch = INITIAL_EPOCH;
   #running: Promise<void> | undefined;
   #isRunning = false;
   #wake: (() => void) | undefined;
@@ -163,7 +162,7 @@ export class ReplicaFetcher {
   #request(): { readonly request: Request; readonly asked: number; readonly soonestMs: number } {
     const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, mayFetch } = this.#o;
     const nowMs = clock.monotonic();
-    const isNew = this.#sessionEpoch === NEW_SESSION;
+    const isNew = this.#sessionEpoch === INITIAL_EPOCH;
     const topics = new Map<string, PartitionRequest[]>();
     const forgotten = new Map<string, number[]>();
     let asked = 0;
@@ -217,7 +216,7 @@ export class ReplicaFetcher {
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
   #endSession(): void {
-    this.#sessionEpoch = NEW_SESSION;
+    this.#sessionEpoch = INITIAL_EPOCH;
     for (const followed of this.#followed.values()) followed.sent = undefined;
   }
 

@@ -7,6 +7,7 @@ import type { LogDirectory } from '../log/log-directory.ts';
 import { isAssigned } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Partition } from './partition.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 export class ReplicaHomes {
   readonly directories: readonly LogDirectory[];
@@ -40,12 +41,12 @@ export class ReplicaHomes {
   }
 
   prefer(topic: string, index: number, directory: LogDirectory): void {
-    this.#preferred.set(`${topic}-${index}`, directory);
+    this.#preferred.set(partitionName(topic, index), directory);
   }
 
   /** Must be called when the requested directory contains the log or a future log. */
   forget(topic: string, index: number): void {
-    this.#preferred.delete(`${topic}-${index}`);
+    this.#preferred.delete(partitionName(topic, index));
   }
 
   /**
@@ -59,7 +60,7 @@ export class ReplicaHomes {
     }
     const assigned = this.directories.find((one) => one.directoryId === directoryId && one.failure === undefined);
     if (isAssigned(directoryId) && assigned === undefined && this.hasOffline) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const preferred = this.#preferred.get(`${topic}-${index}`);
+    const preferred = this.#preferred.get(partitionName(topic, index));
     if (preferred !== undefined) return preferred.failure === undefined ? preferred : ErrorCode.KAFKA_STORAGE_ERROR;
     return assigned ?? this.#emptiest() ?? ErrorCode.KAFKA_STORAGE_ERROR;
   }

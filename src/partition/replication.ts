@@ -14,6 +14,7 @@ import type { IsrProposal } from './in-sync-set.ts';
 import { nearestReplica, type RackClient } from './nearest-replica.ts';
 import type { Partition, ReplicaControl } from './partition.ts';
 import { type LeaderEndPoint, ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts';
+import { partitionName } from '../wire/topic-name.ts';
 
 /** One of this broker's two replication throttles: as leader or as follower. */
 export interface Throttle {
@@ -207,7 +208,7 @@ export class Replication implements ReplicaControl {
     if (nowMs - this.#unansweredSinceMs < STUCK_AFTER_MS) return;
     const missing = batch.map(({ partition, proposal }) => {
       const ids = partition.isr.filter((id) => !proposal.isr.includes(id));
-      return [`${partition.topic}-${partition.index}`, ids] as const;
+      return [partitionName(partition.topic, partition.index), ids] as const;
     });
     const stuck = new Map(missing.filter(([, ids]) => ids.length > 0));
     if (stuck.size === 0) return;

@@ -3,6 +3,7 @@ import type { AppendResult } from '../log/log-contract.ts';
 import { writeControlRecord } from '../wire/control-record.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import type { Partition } from './partition.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export interface TransactionEnd {
   readonly producerId: number;
@@ -12,8 +13,6 @@ export interface TransactionEnd {
   /** The producer's transaction version. From version 2 on, the marker has a higher epoch than the transaction (KIP-1228). */
   readonly transactionVersion: number;
 }
-
-const ALL_REPLICAS = -1;
 
 /** Appends the marker as partition leader. Use `onCommitted` to wait until it is committed. */
 export function appendEndMarker(partition: Partition, end: TransactionEnd, timestamp: number): AppendResult {

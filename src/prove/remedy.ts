@@ -5,11 +5,12 @@ import type { OutputRecord } from './comparison.ts';
 import type { Event } from './events.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import { hitIn } from './evidence.ts';
-import { ALL_REPLICAS, COMMITS, OF_MEMBERS, writeIn } from './requests.ts';
+import { COMMITS, OF_MEMBERS, writeIn } from './requests.ts';
 import { ROWS } from './rows.ts';
 import type { Run } from './run.ts';
 import { isNamed } from './topic-names.ts';
 import type { Judged } from './verdict.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export function remedyOf(event: Event, judged: Judged, run: Run, aim: Aim = {}): string {
   const { halt, lost, doubled, wrong } = judged;

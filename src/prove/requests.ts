@@ -2,7 +2,6 @@
 import { placeOf } from '../client/partition-offsets.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 
-export const ALL_REPLICAS = -1;
 export const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit'];
 /** The requests with which group members stay in their groups. */
 export const OF_MEMBERS: readonly string[] = [

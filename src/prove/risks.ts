@@ -1,6 +1,7 @@
 /** Finds risks in the requests of a run without an event. They are no faults, because an application may allow for them. */
-import { ALL_REPLICAS, commitIn, type Seen, writeIn } from './requests.ts';
+import { commitIn, type Seen, writeIn } from './requests.ts';
 import type { NameOf } from './topic-names.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export function risksIn(
   { requests, isTest }: { readonly requests: readonly Seen[]; readonly isTest: boolean },

@@ -4,10 +4,11 @@ import type { Fault } from '../lab/faults.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Reader } from './lag.ts';
-import { advancing, ALL_REPLICAS, COMMITS, isOfStreams, OF_MEMBERS, writeIn } from './requests.ts';
+import { advancing, COMMITS, isOfStreams, OF_MEMBERS, writeIn } from './requests.ts';
 import type { Rows } from './setup.ts';
 import { stableNames } from './topic-names.ts';
 import type { Exit, Trial } from './trial.ts';
+import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export const NOT_CONNECTED =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';

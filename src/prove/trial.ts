@@ -18,7 +18,8 @@ import type { InputRecord, Launched, Rows, Setup } from './setup.ts';
 import { Traffic } from './traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
-import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { GROUP_KEY } from '../wire/special-values.ts';
+import { partitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
 const MOST_RESTARTS = 3;
 const RESTART_MS = 300;
@@ -32,7 +33,6 @@ const MOST_JOIN_MS = 120_000;
 const TICK_MS = 50;
 const MOST_TRIES = 400;
 const MOST_CHECKS = 20;
-const GROUP_KEY = 0;
 /** Longer than `transaction.max.timeout.ms`. New consumers cannot read the offsets of an open transaction. */
 const LONGEST_TRANSACTION = '16m';
 
@@ -265,7 +265,7 @@ export class Trial {
       for (const [partition, batch] of places) {
         const leader = topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
         const first = await produceBatch({ topic: name, partition, leader }, batch, this.kafka);
-        for (const index of batch.keys()) this.#fed.add(`${name}-${partition}@${first + index}`);
+        for (const index of batch.keys()) this.#fed.add(`${partitionName(name, partition)}@${first + index}`);
       }
     }
     this.traffic.worked();
@@ -297,7 +297,7 @@ export class Trial {
     const all: OutputRecord[] = [];
     for (const { name: topic } of names)
       for (const message of await this.broker.messages(topic, { decoded: true }))
-        if (!this.#fed.has(`${topic}-${message.partition}@${message.offset}`)) all.push(outputOf(topic, message));
+        if (!this.#fed.has(`${partitionName(topic, message.partition)}@${message.offset}`)) all.push(outputOf(topic, message));
     return all;
   }
 

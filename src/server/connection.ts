@@ -564,7 +564,7 @@ export class ClientConnection implements SessionClient {
 
   /** The handler has moved the reader of `head`, so the header is read again. */
   #rememberErrors(head: RequestHead, response: object, isUnanswered: boolean): void {
-    this.#o.errors?.answered(readHead(head.body.buffer, this.#o.apis), this, response as object, isUnanswered);
+    this.#o.errors?.answered(readHead(head.body.buffer, this.#o.apis), this, response, isUnanswered);
     this.deniedOperation = undefined;
   }
 }

@@ -76,7 +76,7 @@ export class Listeners {
   readonly #maxIdleMs: number;
   #keptUntilMs = 0;
   readonly #backlog: number;
-  #turnsAway = false;
+  #turnsAway: boolean;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly areSet: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
@@ -101,6 +101,7 @@ export class Listeners {
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
     this.#backlog = settings.int('socket.listen.backlog.size');
+    this.#turnsAway = !settings.list('process.roles').includes('controller');
   }
 
   get connections(): ReadonlySet<ClientConnection> {

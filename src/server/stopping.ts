@@ -9,8 +9,7 @@ import { type Handler, type HandlerTable, NO_REPLY } from '../api/context.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseDraft } from '../wire/generated/metadata.ts';
-
-const NO_BROKER = -1;
+import { NO_BROKER } from '../wire/special-values.ts';
 
 /** Any other request closes the connection, so that the client looks for another broker. */
 export const ANSWERED_WHILE_STOPPING: ReadonlySet<ApiName> = new Set(['apiVersions', 'initProducerId', 'metadata', 'produce']);

@@ -11,10 +11,10 @@ import { refuse } from '../client/refused.ts';
 import { isTransient, Retries } from '../client/retries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
+import { LEAVING } from '../wire/special-values.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 5;
-const LEAVING_EPOCH = -1;
 /** A member has joined again, or the group has expired. */
 const CHANGING: readonly number[] = [ErrorCode.NON_EMPTY_GROUP, ErrorCode.GROUP_ID_NOT_FOUND];
 /** The client has been told the result, but the markers are not written yet. */
@@ -118,7 +118,7 @@ function removeMember(
   { memberId, groupInstanceId, isClassic }: Member,
   kafka: Kafka,
 ): Promise<unknown> {
-  const leaving = { groupId, memberId, memberEpoch: LEAVING_EPOCH };
+  const leaving = { groupId, memberId, memberEpoch: LEAVING };
   if (type === 'classic' || isClassic === true)
     return kafka.coordinator(groupId, 'leaveGroup', { groupId, members: [{ memberId, groupInstanceId }] });
   if (type === 'share') return kafka.coordinator(groupId, 'shareGroupHeartbeat', leaving);

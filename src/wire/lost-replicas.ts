@@ -2,6 +2,7 @@
 import { hostAndPort } from '../basics/host-and-port.ts';
 import { plural } from '../basics/plural.ts';
 import { firstNames } from '../basics/shortened.ts';
+import { partitionName } from './topic-name.ts';
 
 /** A partition as in a Metadata response. */
 interface Described {
@@ -41,7 +42,7 @@ export function lostReplicasOf(
   const offline = [...new Set(waiting.flatMap(({ offlineReplicas }) => offlineReplicas))].sort((a, b) => a - b);
   const lost = offline.filter(runs);
   const down = offline.filter((id) => !runs(id));
-  const names = partitionIndexes.map((index) => `${topic}-${index}`);
+  const names = partitionIndexes.map((index) => partitionName(topic, index));
   const command =
     `blumfeld kafka-leader-election --bootstrap-server ${hostAndPort(broker)} --election-type unclean ` +
     `--topic ${topic} --partition ${partitionIndexes[0]}`;

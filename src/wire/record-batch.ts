@@ -12,6 +12,7 @@ import { nodeZlib } from './compression/node-zlib.ts';
 import { crc32c } from './crc32c.ts';
 import { DecodeError } from './decode-error.ts';
 import { readInt64, writeInt64 } from './int64.ts';
+import { NO_EPOCH } from './special-values.ts';
 
 export const BASE_OFFSET_AT = 0;
 export const LENGTH_AT = 8;
@@ -50,7 +51,6 @@ export const NO_TIMESTAMP = -1;
 export const NO_PRODUCER_ID = -1;
 export const NO_PRODUCER_EPOCH = -1;
 export const NO_SEQUENCE = -1;
-const NO_PARTITION_LEADER_EPOCH = -1;
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime';
 
@@ -92,7 +92,7 @@ export class RecordBatch {
   }
 
   get partitionLeaderEpoch(): number {
-    return this.magic < 2 ? NO_PARTITION_LEADER_EPOCH : this.buffer.readInt32BE(this.position + PARTITION_LEADER_EPOCH_AT);
+    return this.magic < 2 ? NO_EPOCH : this.buffer.readInt32BE(this.position + PARTITION_LEADER_EPOCH_AT);
   }
 
   /** The stored checksum. */

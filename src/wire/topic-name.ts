@@ -1,4 +1,4 @@
-/** Topic names: internal topics, and validation. */
+/** Topic names: internal topics, validation, and the names of partitions. */
 
 /** Topic of the group coordinators. */
 export const OFFSETS_TOPIC = '__consumer_offsets';
@@ -15,6 +15,8 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRAN
 
 /** The cluster's metadata log. Clients do not see it as a topic. */
 export const CLUSTER_METADATA_TOPIC = '__cluster_metadata';
+
+export const partitionName = (topic: string, partition: number | string): string => `${topic}-${partition}`;
 
 const MAX_NAME_LENGTH = 249;
 

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { NOT_ASKED } from '../shared/authorized-operations.ts';
 import { isWithoutProtocol } from '../sync-group.ts';
 import type { Access, Answer, Guard, Request, Response } from './access.ts';
+import { SHARE_KEY } from '../../wire/special-values.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
@@ -125,7 +126,7 @@ export const findCoordinator: Guard<'findCoordinator'> = (request, access) => {
   const { apiVersion } = access.context;
   const asked = RESOURCES.get(request.keyType);
   if (asked === undefined) {
-    const isShare = request.keyType === SHARE && apiVersion >= SHARE_FROM_VERSION;
+    const isShare = request.keyType === SHARE_KEY && apiVersion >= SHARE_FROM_VERSION;
     const mayAsk = !isShare || access.mayOnCluster(AclOperation.CLUSTER_ACTION);
     return mayAsk ? access.handle(request) : access.refuseWithout(AclOperation.CLUSTER_ACTION, request);
   }
@@ -146,7 +147,6 @@ export const findCoordinator: Guard<'findCoordinator'> = (request, access) => {
 
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
-const SHARE = 2;
 const RESOURCES = new Map([
   [0, { resourceType: GROUP, errorCode: GROUP_AUTHORIZATION_FAILED }],
   [1, { resourceType: ResourceType.TRANSACTIONAL_ID, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED }],

@@ -10,9 +10,7 @@ import type {
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Context, Handler, Partition, Reply, Request } from '../context.ts';
 import { hostedPartition } from '../shared/hosted-partition.ts';
-
-const CONSUMER = -1;
-const DEBUGGING_CONSUMER = -2;
+import { CONSUMER, DEBUGGING_CONSUMER } from '../../wire/special-values.ts';
 
 type Wanted = OlderListOffsetsRequest['topics'][number]['partitions'][number];
 

@@ -13,10 +13,10 @@ import { FEATURES } from '../../wire/generated/features.ts';
 import { ALL_VERSIONS } from './codecs.ts';
 import { brokerConfigsOf, brokerDefaults, type IsAtLeast, topicConfigsOf } from './configs.ts';
 import { olderHandlers } from './handlers.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** Clients of 0.10 have to ask for versions that 0.11 serves as well. */
 const RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2');
-const METADATA_VERSION = 'metadata.version';
 const NAMES = RELEASES.map(({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`);
 
 /** Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a cluster with ZooKeeper. */

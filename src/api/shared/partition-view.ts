@@ -2,8 +2,7 @@
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 import type { Context, Endpoint } from '../context.ts';
-
-export const NO_BROKER = -1;
+import { NO_BROKER } from '../../wire/special-values.ts';
 
 export function aliveBrokers(context: Context): readonly Endpoint[] {
   return [...context.image.brokers.keys()].flatMap((id) => aliveBroker(id, context) ?? []);

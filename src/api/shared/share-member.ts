@@ -10,9 +10,6 @@ export interface ShareMember {
   readonly memberId: string;
 }
 
-/** The epoch of the last request in a session. */
-export const FINAL_EPOCH = -1;
-
 export function shareMemberOf(
   { groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null },
   context: Context,

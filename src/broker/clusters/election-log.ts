@@ -7,9 +7,11 @@ import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { hasKeptDirectory, isLostReplica } from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
-import { NO_LEADER, type PartitionImage } from '../../machine/metadata/topic-image.ts';
+import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { lostReplicasOf } from '../../wire/lost-replicas.ts';
 import type { Logger } from '../../server/logger.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /** Whether this node logs what concerns the broker. */
 type IsReported = (brokerId: number) => boolean;
@@ -37,7 +39,9 @@ function uncleanElections(changes: readonly MetadataChange[], isReported: IsRepo
     const { leader, replicas, recovering, index } = partition;
     const wasEligible = leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !isReported(leader)) return [];
-    return [{ leader, topic: topic.name, name: `${topic.name}-${index}`, wasLast: previous.lastKnownElr.includes(leader) }];
+    return [
+      { leader, topic: topic.name, name: partitionName(topic.name, index), wasLast: previous.lastKnownElr.includes(leader) },
+    ];
   });
   return [...groupedBy(elected, ({ leader, topic, wasLast }) => `${leader} ${topic} ${wasLast}`).values()].map((some) => {
     const effect = some[0]?.wasLast

@@ -7,11 +7,12 @@ import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import { logConfigOf } from '../../host/metadata/topic-log-config.ts';
 import { isActive } from '../../machine/metadata/broker-image.ts';
-import { NO_LEADER, type PartitionImage, type TopicImage } from '../../machine/metadata/topic-image.ts';
-import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
+import type { PartitionImage, TopicImage } from '../../machine/metadata/topic-image.ts';
+import { INTERNAL_TOPICS, partitionName } from '../../wire/topic-name.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import type { Logger } from '../../server/logger.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
 
 const TROUBLES = {
   offline: {
@@ -54,7 +55,7 @@ export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOpt
   const look = ({ name }: TopicImage, partition: PartitionImage, isDeleted: boolean): void => {
     const found = isDeleted ? {} : troubleOf(name, partition);
     for (const [kind, partitions] of now) {
-      const key = `${name}-${partition.index}`;
+      const key = partitionName(name, partition.index);
       const missing = found[kind];
       if (missing === undefined) partitions.delete(key);
       else partitions.set(key, missing);

@@ -11,7 +11,7 @@ import { partitionFolders } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { DIRECTORY_LOST, directoryOf, isAssigned } from '../../wire/directory-id.ts';
-import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
+import { CLUSTER_METADATA_TOPIC, partitionName } from '../../wire/topic-name.ts';
 import type { Files } from '../../world/files.ts';
 
 const SHOWN_PARTITIONS = 3;
@@ -25,7 +25,7 @@ export function knownDirectories(image: MetadataImage, nodeId: number): KnownDir
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
       if (!partition.replicas.includes(nodeId) || !isAssigned(id)) continue;
-      appendTo(known, id, `${name}-${partition.index}`);
+      appendTo(known, id, partitionName(name, partition.index));
     }
   }
   return known;

@@ -12,6 +12,7 @@ import { warn } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import { adviceOnJson, type Encoder } from './record-json.ts';
 import { textIn } from './schema-file.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 function parse(text: string, flag: string): DataFormat {
   try {
@@ -151,7 +152,9 @@ export class FormatDecoder {
     } catch (error) {
       const why = messageOf(error);
       if (this.#misfits < MOST_WARNINGS)
-        warn(`The record at offset ${one.record.offset} of ${one.topic}-${one.partition} does not fit ${flag}: ${why}`);
+        warn(
+          `The record at offset ${one.record.offset} of ${partitionName(one.topic, one.partition)} does not fit ${flag}: ${why}`,
+        );
       const mark = `<not ${formatText(format)}: ${bytes.toString('hex')}>`;
       return { ...one, errors: { ...one.errors, [part]: why }, shown: { ...one.shown, [part]: mark } };
     }

@@ -3,13 +3,13 @@ import { LATEST_TIME_MS, type Position } from '../../admin/group-changes.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
-import { READ_UNCOMMITTED } from '../../client/reader/fetch.ts';
 import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksZone, timestampOfDate } from './date-time.ts';
 import { readerLimits } from './java-configs.ts';
 import { warn } from './output.ts';
+import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** Describes the forms of a position in the help. */
 export const POSITIONS = '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';

@@ -1,7 +1,6 @@
 /** `blumfeld copy`: copies records from any Kafka cluster to another one, to debug with them. The source is only read. */
 import { counted } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
-import { READ_COMMITTED } from '../../client/reader/fetch.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { BoundedRate } from '../../client/reader/read-rate.ts';
 import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
@@ -27,6 +26,8 @@ import { SchemaCopies, type TargetSchemas } from './schemas.ts';
 import { shapeOfFormat } from './shapes.ts';
 import { openTopic, planFor, requireTwo, type TopicPlan } from './topic.ts';
 import { repeated, single, toggle, type Values, wholeNumber } from '../flags.ts';
+import { READ_COMMITTED } from '../../wire/special-values.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /** With this variable, several runs create the same masks. */
 const MASK_KEY = 'BLUMFELD_MASK_KEY';
@@ -182,7 +183,7 @@ async function requireFields(topics: readonly ReturnType<Read>[], options: Omit<
           for (const field of (await copier.copied(one)).traces.found) unused.delete(field);
         } catch (error) {
           requireUnmaskable(error);
-          why ||= `at offset ${one.record.offset} of ${one.topic}-${one.partition}, ${error.message}`;
+          why ||= `at offset ${one.record.offset} of ${partitionName(one.topic, one.partition)}, ${error.message}`;
         }
       }
     }

@@ -1,12 +1,12 @@
 /** Finds the topics to copy, and the first and the last record to copy in each partition. */
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, topicOf, topicsOf } from '../../client/metadata.ts';
-import { READ_COMMITTED } from '../../client/reader/fetch.ts';
 import { matches } from '../../lab/faults/pattern.ts';
 import { EXIT, Failure } from '../client/failure.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import { offsetsOf, type StartPosition } from '../client/start-position.ts';
 import type { TopicPartitions } from '../client/topic-partitions.ts';
+import { READ_COMMITTED } from '../../wire/special-values.ts';
 
 /** `last`: the newest records of each topic. */
 export type Start = StartPosition | { readonly last: number };

@@ -5,8 +5,8 @@
  * Source: Apache Kafka's Formatter.calculateEffectiveFeatureLevels.
  */
 import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
-import { METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 interface FeatureFlags {
   readonly release: string | undefined;

@@ -5,13 +5,14 @@ import type { Formatting, InitialVoter } from '../../broker/storage/formatting.t
 import { listOfText } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { featureRecords } from '../../host/metadata/metadata-bootstrap.ts';
-import { FIRST_WITH_SCRAM, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import { FIRST_WITH_SCRAM } from '../../machine/metadata/record-versions.ts';
 import { randomUuid, stringOfUuid, ZERO_UUID } from '../../wire/uuid.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../kafka-tools/tool-options.ts';
 import { scramUser } from './add-scram.ts';
 import { formatFeatures } from './format-features.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 const SHORT: Readonly<Record<string, string>> = {
   '-t': '--cluster-id',

@@ -2,6 +2,7 @@
 import { changeQuota, type QuotaEntity, quotasLike } from '../../admin/quotas.ts';
 import { alterPasswords, MECHANISMS, usersOf } from '../../admin/users.ts';
 import type { ToolCall } from './tool.ts';
+import { MIN_ITERATIONS } from '../../wire/special-values.ts';
 
 type Mechanism = (typeof MECHANISMS)[number];
 
@@ -21,7 +22,6 @@ const TITLES = { user: 'user-principal', clientId: 'client-id', ip: 'ip' } as co
 
 const CLIENT_QUOTAS = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'];
 const IP_QUOTAS = ['connection_creation_rate'];
-const MIN_ITERATIONS = 4096;
 
 export const QUOTA_TYPES = Object.keys(PARTS);
 

@@ -1,10 +1,10 @@
 /** `kafka-features`: Apache Kafka's FeatureCommand. */
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
-import { METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { featureDependencies, levelOf, levelsOf, versionMapping, versionName } from '../kafka-storage/format-features.ts';
 import { javaMessage } from './java-errors.ts';
 import { column, type Tool, type ToolCall } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 const TIMEOUT_MS = 60_000;
 /** The values of UpgradeType in UpdateFeatures requests. */

@@ -16,6 +16,7 @@ import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { messageOf } from '../../basics/thrown.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /** The meaning of the offsets in each checkpoint file. Each offset must lie within its log. */
 const CHECKPOINTS: Readonly<Record<string, string>> = {
@@ -122,20 +123,20 @@ function verifyCheckpoint(
   if (stat.size === 0 && path.endsWith(`/${CLEANER_FILE}`)) return;
   const lines = readCheckpoint(files, path);
   if (lines === undefined) return findings.wrong(path, 'its version is not 0, or the number of lines does not match');
-  for (const [index, [topic, number, text]] of lines.entries()) {
+  for (const [index, [topic = '', number = '', text]] of lines.entries()) {
     const line = `line ${index + 3}`;
     const offset = Number(text);
     const log = partitions.get(`${topic} ${number}`);
     if (text === undefined || !Number.isSafeInteger(offset) || offset < 0)
       findings.wrong(path, `${line} is not a topic, partition and offset`);
     else if (log === undefined) {
-      const text = `${line} is for ${topic}-${number}, which does not exist`;
+      const text = `${line} is for ${partitionName(topic, number)}, which does not exist`;
       if (isClean) findings.wrong(path, text);
       else findings.note(path, text);
     } else if (offset > log.endOffset)
       findings.wrong(
         path,
-        `${line}: the ${what} of ${topic}-${number} is ${offset}, beyond the end of its log, ${log.endOffset}`,
+        `${line}: the ${what} of ${partitionName(topic, number)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
       );
   }
 }

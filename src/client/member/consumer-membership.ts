@@ -10,6 +10,8 @@ import { Alarm } from './alarm.ts';
 import { type Group, HEARTBEAT_LANE, type Membership } from './group.ts';
 import type { OwnedPartitions } from './owned-partitions.ts';
 import type { Subscription } from './subscription.ts';
+import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../wire/special-values.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 export interface ConsumerProtocolOptions {
   /** `group.remote.assignor`. */
@@ -21,11 +23,6 @@ interface Assigned {
   readonly partition: number;
 }
 
-const JOIN_EPOCH = 0;
-const LEAVE_EPOCH = -1;
-/** A static member keeps its partitions until its session ends. */
-const STATIC_LEAVE_EPOCH = -2;
-
 /** The coordinator has removed the member, or the whole group. */
 const FENCED: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -35,7 +32,7 @@ const FENCED: ReadonlySet<number> = new Set([
 
 export class ConsumerMembership implements Membership {
   memberId: string;
-  epoch = JOIN_EPOCH;
+  epoch = JOINING;
   readonly #group: Group;
   readonly #o: ConsumerProtocolOptions;
   readonly #subscription: Subscription;
@@ -76,7 +73,7 @@ export class ConsumerMembership implements Membership {
   async leave(signal: AbortSignal): Promise<void> {
     if (!this.#hasAsked) return;
     const { kafka, groupId, instanceId } = this.#group;
-    const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
+    const memberEpoch = instanceId === null ? LEAVING : LEAVING_FOR_NOW;
     const request = { groupId, memberId: this.memberId, memberEpoch, instanceId };
     await kafka.coordinator(groupId, 'consumerGroupHeartbeat', request, { lane: HEARTBEAT_LANE, signal });
   }
@@ -98,8 +95,8 @@ export class ConsumerMembership implements Membership {
     };
     this.#hasAsked = true;
     const answer = await kafka.coordinator(groupId, 'consumerGroupHeartbeat', request, { lane: HEARTBEAT_LANE, signal });
-    if (FENCED.has(answer.errorCode) && this.epoch !== JOIN_EPOCH) {
-      this.epoch = JOIN_EPOCH;
+    if (FENCED.has(answer.errorCode) && this.epoch !== JOINING) {
+      this.epoch = JOINING;
       this.#target = new Map();
       this.#current = new Map();
       this.#owned.lose();
@@ -110,7 +107,7 @@ export class ConsumerMembership implements Membership {
     this.epoch = answer.memberEpoch;
     if (answer.assignment !== null) {
       const target = answer.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
-        partitions.map((partition) => [`${topicId}-${partition}`, { topicId, partition }] as const),
+        partitions.map((partition) => [partitionName(topicId, partition), { topicId, partition }] as const),
       );
       this.#target = new Map(target);
       this.#reconciliation.ring();

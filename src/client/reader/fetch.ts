@@ -9,9 +9,7 @@ import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka, ReadRate } from '../kafka.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { refusalFor, refuse } from '../refused.ts';
-
-export const READ_UNCOMMITTED = 0;
-export const READ_COMMITTED = 1;
+import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The defaults of `fetch.max.bytes` and `max.partition.fetch.bytes`. */
 const MAX_BYTES = 50 * 1024 * 1024;

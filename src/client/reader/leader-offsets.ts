@@ -7,8 +7,7 @@ import { type Leader, leadersIn } from '../leaders.ts';
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { Retries } from '../retries.ts';
 import { unreadable } from './fetch.ts';
-
-const CONSUMER = -1;
+import { CONSUMER } from '../../wire/special-values.ts';
 
 /** Returns a function that gives the leader of each of these partitions, or the error code that explains why it has none. */
 export async function leadersOf(

@@ -13,9 +13,10 @@ import { allBrokersConfirm } from '../leaders.ts';
 import { LEAST_METADATA_AGE_MS, METADATA_MAX_AGE_MS, NEW_PARTITIONS_MS, topicOf } from '../metadata.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { AssignedPartition, type Assignment, type ReaderOptions } from './assigned-partition.ts';
-import { type Fetched, fetchFrom, READ_UNCOMMITTED, unreadable } from './fetch.ts';
+import { type Fetched, fetchFrom, unreadable } from './fetch.ts';
 import { type OffsetAndEpoch, type Part, partsOf, type Polled } from './fetched-records.ts';
 import { epochEnds, leadersOf, listOffsets } from './leader-offsets.ts';
+import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The default of `fetch.max.wait.ms`. */
 const MAX_WAIT_MS = 500;

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Refusal } from '../../wire/refusal.ts';
 import { NotSent } from '../kafka.ts';
-import { ALL_REPLICAS } from './produce-request.ts';
+import { ALL_REPLICAS } from '../../wire/special-values.ts';
 
 export interface Stored {
   /** With acks=0, this only means that the record was sent. */

@@ -17,6 +17,7 @@ import { codeOf, type Failed, isAboutRecords, isTooLarge, mayHaveStored, type Ou
 import type { PartitionAnswer, ProducerState } from './produce-request.ts';
 import { NO_IDEMPOTENCE, type ProducerId } from './producer-id.ts';
 import type { WriterOptions } from './writer-options.ts';
+import { MAX_EPOCH } from '../../wire/special-values.ts';
 
 export interface QueuedRecord extends RecordDraft {
   readonly done: (outcome: Outcome) => void;
@@ -52,7 +53,6 @@ const BATCH_BYTES = 900_000;
 const DELIVERY_MS = 120_000;
 /** Brokers remember this many batches of each producer and partition. */
 export const REMEMBERED_BATCHES = 5;
-const MAX_EPOCH = 0x7fff;
 const SEQUENCES = 2 ** 31;
 
 const newBatch = (records: QueuedRecord[], createdMs: number): Batch => ({

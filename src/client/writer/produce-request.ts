@@ -5,6 +5,7 @@ import type { RecordHeader } from '../../wire/record.ts';
 import type { Kafka } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import { refuse } from '../refused.ts';
+import { ALL_REPLICAS } from '../../wire/special-values.ts';
 
 export interface NewRecord {
   readonly key: Buffer | null;
@@ -38,7 +39,6 @@ export interface PartitionAnswer {
   readonly logStartOffset?: number | bigint;
 }
 
-export const ALL_REPLICAS = -1;
 /** The default of `request.timeout.ms`. */
 const REQUEST_TIMEOUT_MS = 30_000;
 

@@ -2,8 +2,9 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Kafka } from '../kafka.ts';
 import { refuse } from '../refused.ts';
-import { ALL_REPLICAS, type ProducerState } from './produce-request.ts';
+import type { ProducerState } from './produce-request.ts';
 import type { WriterOptions } from './writer-options.ts';
+import { ALL_REPLICAS } from '../../wire/special-values.ts';
 
 export type ProducerId = Omit<ProducerState, 'baseSequence'>;
 

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ListOffsetsRequestDraft, ListOffsetsResponse } from '../../wire/generated/list-offsets.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import { CONSUMER, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 export interface OffsetSources {
   readonly image: MetadataImage;
@@ -26,9 +27,6 @@ interface Wanted {
   readonly topic: string;
   readonly index: number;
 }
-
-const CONSUMER = -1;
-const READ_UNCOMMITTED = 0;
 
 /** The latest offsets by `topic/index`. */
 export async function latestOffsets(

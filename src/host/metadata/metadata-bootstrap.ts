@@ -1,12 +1,13 @@
 /** The first records of a metadata log, from the directory's bootstrap checkpoint or by default. */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
-import { ELR_VERSION, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import { ELR_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { batchesOf } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import { metadataEntries } from './metadata-batch.ts';
 import { readSnapshot, snapshotsIn } from './metadata-snapshot.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** kafka-storage before 4.4 writes the bootstrap records to this file. */
 export const OLDER_BOOTSTRAP_FILE = 'bootstrap.checkpoint';

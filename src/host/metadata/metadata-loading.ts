@@ -5,7 +5,6 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { Log } from '../../log/log.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
-import { METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';
 import type { Endpoint, Voter } from '../../machine/quorum/messages.ts';
 import { matches } from '../../machine/quorum/quorum.ts';
@@ -26,6 +25,7 @@ import {
 } from './metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from './metadata-state.ts';
 import { type ControllerEndpoint, voterOf } from './quorum-records.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** No deletion by time or size, and no compaction: only records before a snapshot may be deleted. */
 const METADATA_LOG_CONFIG: LogConfig = {

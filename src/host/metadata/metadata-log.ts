@@ -17,7 +17,7 @@ import type { Decision } from '../../machine/metadata/decision.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
-import { hasDirectories, METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
+import { hasDirectories } from '../../machine/metadata/record-versions.ts';
 import type { AroundTopics, DiskNames } from '../../machine/metadata/topic-operations.ts';
 import { currentLeader, leaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -43,6 +43,7 @@ import { MetadataPublisher } from './metadata-publisher.ts';
 import { DEFAULT_SNAPSHOT_RULES, type SnapshotRules } from './metadata-snapshots.ts';
 import type { MetadataState } from './metadata-state.ts';
 import { recordOfVoter } from './quorum-records.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export interface MetadataLogOptions extends LoadingOptions {
   readonly clock: Clock;

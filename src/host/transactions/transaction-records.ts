@@ -7,13 +7,13 @@
 import type { TransactionRecord } from '../../machine/transaction/input.ts';
 import {
   NO_PARTITIONS,
-  NO_PRODUCER_EPOCH,
   type TopicPartitions,
   type Transaction,
   type TransactionState,
 } from '../../machine/transaction/transaction.ts';
 import { readTransactionRecord, writeTransactionRecord } from '../../wire/coordinator-record.ts';
 import type { TransactionLogValue, TransactionLogValueDraft } from '../../wire/generated/records/transaction-log.ts';
+import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
 const STATES: readonly TransactionState[] = [
   'Empty',

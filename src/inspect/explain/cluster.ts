@@ -8,7 +8,7 @@ import { refuse } from '../../client/refused.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { coordinatorPartition } from '../../wire/java-hash.ts';
-import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
+import { OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, some } from './cause.ts';
 import type { Inquiry } from './inquiry.ts';
 
@@ -41,7 +41,8 @@ export async function unavailablePartitions(
   configs: Configs,
   { kafka }: Inquiry,
 ): Promise<readonly Cause[]> {
-  const placesOf = (all: Topic['partitions']): string => some(all.map(({ partitionIndex }) => `${name}-${partitionIndex}`));
+  const placesOf = (all: Topic['partitions']): string =>
+    some(all.map(({ partitionIndex }) => partitionName(name, partitionIndex)));
   const causes: Cause[] = [];
   const lost = await findLostReplicas({ name, partitions }, kafka);
   const waiting = new Set(lost?.partitionIndexes);

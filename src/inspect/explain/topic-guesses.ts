@@ -5,6 +5,7 @@ import type { Found, ReadablePartition } from '../messages/records.ts';
 import { type Cause, some } from './cause.ts';
 import { type Configs, connectionPossibilities, setting } from './cluster.ts';
 import type { Inquiry } from './inquiry.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 interface Contents {
   readonly name: string;
@@ -21,7 +22,9 @@ const DEFAULT_MESSAGE_BYTES = 1_048_588;
 
 export function abortedRecords(topic: string, latest: readonly Found[]): readonly Cause[] {
   const lasts = [...groupedBy(latest, ({ partition }) => partition).values()].flatMap((all) => all.slice(-1));
-  const places = lasts.filter(({ transaction }) => transaction === 'aborted').map(({ partition }) => `${topic}-${partition}`);
+  const places = lasts
+    .filter(({ transaction }) => transaction === 'aborted')
+    .map(({ partition }) => partitionName(topic, partition));
   if (places.length === 0) return [];
   const aborted = latest.filter(({ transaction }) => transaction === 'aborted');
   return [
@@ -96,7 +99,7 @@ function timestamps({ name, configs, latest, partitions }: Contents, nowMs: numb
     {
       basis: 'guess',
       cause: `Consumers may miss the oldest records of ${name}, because they are deleted`,
-      evidence: `${name}-${first.index} starts at offset ${first.log.logStartOffset}, with ${setting(configs, 'retention.ms')} and ${setting(configs, 'retention.bytes')}`,
+      evidence: `${partitionName(name, first.index)} starts at offset ${first.log.logStartOffset}, with ${setting(configs, 'retention.ms')} and ${setting(configs, 'retention.bytes')}`,
       remedy: 'Raise these limits if the records are needed for longer',
     },
   ];
@@ -156,7 +159,7 @@ function duplicates({ name, latest }: Contents): readonly Cause[] {
     {
       basis: 'guess',
       cause: `A producer without idempotence has probably written a batch to ${name} twice, after a timeout`,
-      evidence: `The batch at offset ${repeated.batch.baseOffset} of ${name}-${repeated.partition} equals an earlier one, including its timestamps`,
+      evidence: `The batch at offset ${repeated.batch.baseOffset} of ${partitionName(name, repeated.partition)} equals an earlier one, including its timestamps`,
       remedy: 'Set enable.idempotence=true in the producer',
     },
   ];

@@ -6,13 +6,14 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Kafka, ReadRate } from '../../client/kafka.ts';
 import { missingPartition, topicOf } from '../../client/metadata.ts';
 import { type End, offsetsOfLeaders, placeOf } from '../../client/partition-offsets.ts';
-import { type Fetched, fetchOnce, READ_COMMITTED, READ_UNCOMMITTED } from '../../client/reader/fetch.ts';
+import { type Fetched, fetchOnce } from '../../client/reader/fetch.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { ChangeSignal } from '../change-signal.ts';
 import type { Followed } from './following.ts';
 import type { Found, ReadablePartition } from './records.ts';
+import { READ_COMMITTED, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 const MAX_BYTES = 256 * 1024;
 /** How often a live view requests the end offsets. */

@@ -15,6 +15,7 @@ import type { RunningBroker } from '../broker-access.ts';
 import { requestOf, withRequest } from '../decoding.ts';
 import { isOfBroker } from '../faults/fetches.ts';
 import { noteErrorSource } from '../requests/error-sources.ts';
+import { NO_EPOCH } from '../../wire/special-values.ts';
 
 /** By `placeOf`. */
 type Ends = ReadonlyMap<string, { readonly topicId: string; readonly offset: number }>;
@@ -27,7 +28,6 @@ interface OutOfRange {
   askedAtMs?: number;
 }
 
-const NO_EPOCH = -1;
 /** kafkajs asks again for each broker that has refused a fetch. A client that has not fetched after this time has stopped. */
 const ASKING_MS = 5000;
 

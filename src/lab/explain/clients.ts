@@ -4,7 +4,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { findGroup, offsetsOf } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { Question } from '../../inspect/explain/question.ts';
-import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
+import { OFFSETS_TOPIC, partitionName } from '../../wire/topic-name.ts';
 import { nearestName } from '../../basics/nearest-name.ts';
 import { type Action, type Cause, some } from '../../inspect/explain/cause.ts';
 import { adviceOn } from '../../inspect/explain/errors.ts';
@@ -283,7 +283,7 @@ function whatHappened(error: ClientError, name: string, nowMs: number): string {
   const isGeneral = error.reason === undefined || error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
   const reason = isGeneral ? '' : `: ${error.reason.replace(/(?:(?<=\d)\))?[.?]$/, '')}`;
   if (api === undefined) return `The listener ${error.listenerName} closed the connection of ${client} ${when}${reason}`;
-  const place = topic === undefined ? '' : ` for ${partition === undefined ? topic : `${topic}-${partition}`}`;
+  const place = topic === undefined ? '' : ` for ${partition === undefined ? topic : partitionName(topic, partition)}`;
   const unanswered = error.isUnanswered === true ? '. With acks=0, the producer gets no error' : '';
   return `${SERVER_APIS[api].name}${place} of ${client} failed with ${name} ${when}${reason}${unanswered}`;
 }

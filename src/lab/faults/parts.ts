@@ -6,6 +6,7 @@ import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Struct } from '../decoding.ts';
 import type { FaultScope } from './fault.ts';
 import { matches } from './pattern.ts';
+import { GROUP_KEY } from '../../wire/special-values.ts';
 
 export interface Part {
   readonly topic?: string | undefined;
@@ -34,8 +35,6 @@ export interface Messages {
   readonly version: number;
   readonly names: TopicNames;
 }
-
-const GROUP = 0;
 
 /** Keeps the parts for which `keeps` is true; undefined if none remain. A topic without partitions is a part, too. */
 export function sift(
@@ -72,7 +71,7 @@ export function sift(
 function partWith(part: Part, role: Place['role'], value: unknown, { keyType }: Struct): Part {
   if (role === undefined || role === 'error' || value === null || value === '' || value === ZERO_UUID) return part;
   if (Array.isArray(value)) return part;
-  return { ...part, [role === 'coordinator' ? (keyType === GROUP ? 'groupId' : 'transactionalId') : role]: value };
+  return { ...part, [role === 'coordinator' ? (keyType === GROUP_KEY ? 'groupId' : 'transactionalId') : role]: value };
 }
 
 function named(part: Part, { topicsById, topicsByName }: TopicNames): Part {

@@ -6,10 +6,9 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { batchesOf } from '../../wire/record-batch.ts';
 import type { Struct } from '../decoding.ts';
+import { ALL_REPLICAS } from '../../wire/special-values.ts';
 
 type Condition = (request: Struct, name: ApiName) => boolean;
-
-const ALL_REPLICAS = -1;
 
 /** True if a field with this name has such a value, or if the request has no field with this name. */
 function has<T>(field: string, test: (value: T) => boolean): Condition {

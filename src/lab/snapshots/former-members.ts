@@ -11,13 +11,13 @@ import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts'
 import { type RequestHead, responseFrame } from '../../wire/header.ts';
 import { requestOf, responseOf, withRequest } from '../decoding.ts';
 import { type Membership, survivorAt, type Survivors } from './survivors.ts';
+import { JOINING } from '../../wire/special-values.ts';
 
 /**
  * A member that has outlived one reset will outlive the next, and finds out with its next heartbeat. librdkafka also uses this
  * interval as the timeout of a heartbeat, so a shorter one keeps it from joining on a busy machine.
  */
 const HEARTBEAT_INTERVAL_MS = 500;
-const JOINING = 0;
 /** Clients that send older versions of JoinGroup give up all partitions before they join. */
 const COOPERATIVE_FROM_VERSION = 4;
 

@@ -26,10 +26,11 @@ import { currentGroup, offsetsOf } from './cluster-groups.ts';
 import { answerWith } from './former-members.ts';
 import { FRANZ_GO } from './former-topic-ids.ts';
 import { isMemberOf, type Membership, type Survivor, survivorAt, type Survivors } from './survivors.ts';
+import { NO_EPOCH } from '../../wire/special-values.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /** Clients that send topic ids also check their positions by leader epochs. */
 const TOPIC_IDS_FROM_VERSION = 13;
-const NO_EPOCH = -1;
 const JAVA = 'apache-kafka-java';
 /** How long an empty response is delayed, so that the consumer does not spin. */
 const PAUSE_MS = 25;
@@ -71,7 +72,7 @@ interface Call {
   readonly pass: () => ReturnType<Dispatch>;
 }
 
-const nameOf = ({ topic, partition }: Place): string => `${topic}-${partition}`;
+const nameOf = ({ topic, partition }: Place): string => partitionName(topic, partition);
 
 export function formerPositions(survivors: Survivors): Layer {
   const positions = new FormerPositions(survivors);

@@ -15,7 +15,7 @@ import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+import { partitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { inLanes, inSlices, Slices } from '../../world/slices.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEnd } from '../clearing/clearing.ts';
@@ -263,7 +263,10 @@ export class NodeSnapshots implements SnapshotNode {
     for (const { name: topic, partitions } of image.topicsById.values())
       for (const { index, leader } of partitions.values())
         if (!copying.has(leader))
-          throw new Refusal('conflict', `${topic}-${index} has no running leader; a snapshot needs a leader for each partition`);
+          throw new Refusal(
+            'conflict',
+            `${partitionName(topic, index)} has no running leader; a snapshot needs a leader for each partition`,
+          );
     const partitions = parts.flatMap((file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[]);
     for (const file of parts) files.remove(`${folder}/${file}`);
     const contents = { createdMs: clock.now(), records: recordsOf(image), partitions };
@@ -361,7 +364,8 @@ export class NodeSnapshots implements SnapshotNode {
     const raised = this.#controller.decide(({ image }) => {
       const found = image.topicsByName.get(topic);
       const partition = found?.partitions.get(index);
-      if (found === undefined || partition === undefined) throw new Refusal('missing', `there is no partition ${topic}-${index}`);
+      if (found === undefined || partition === undefined)
+        throw new Refusal('missing', `there is no partition ${partitionName(topic, index)}`);
       const value = { topicId: found.id, partitionId: index, leader: partition.leader };
       const version = recordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };

@@ -22,6 +22,7 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage> {
   const then = new MetadataImage();
@@ -87,7 +88,8 @@ function* topicsOf(
       const { index, partitionEpoch } = image;
       const replicas = replicasOf(image);
       const partition = newPartition(index, replicas, around);
-      if (partition === undefined) throw new Error(`all replicas of ${name}-${index} are fenced: ${replicas.join(', ')}`);
+      if (partition === undefined)
+        throw new Error(`all replicas of ${partitionName(name, index)} are fenced: ${replicas.join(', ')}`);
       const directories = replicas.map(
         (broker) => places[`${broker}/${directoryName(name, index)}`] ?? directoryFor(broker, around),
       );

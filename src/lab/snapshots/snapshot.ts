@@ -10,6 +10,7 @@ import type { Files } from '../../world/files.ts';
 import { inLanes, type SliceClock } from '../../world/slices.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /** A larger active segment is rolled first, because closed segments are shared and not copied. */
 const COPIED_BYTES = 1024 * 1024;
@@ -103,7 +104,8 @@ function eachFlushed({ logsNow, files, clock, folders }: Copying, run: (placed: 
 }
 
 async function copyOne({ topic, index, place, log }: PlacedLog, folder: string): Promise<Copy> {
-  if (log.isClosed) throw new Refusal('conflict', `${topic}-${index} was deleted or moved during the snapshot; try again`);
+  if (log.isClosed)
+    throw new Refusal('conflict', `${partitionName(topic, index)} was deleted or moved during the snapshot; try again`);
   const { shared, ...offsets } = log.copyTo(folder);
   const state = stateOf(log);
   await shared;

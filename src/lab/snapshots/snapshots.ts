@@ -20,6 +20,7 @@ import {
   type SnapshotContents,
   type SnapshotInfo,
 } from './snapshot-folder.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 export interface Nodes {
   /** The active controller. */
@@ -245,6 +246,9 @@ function* checkReplicas(contents: SnapshotContents, { controller, brokers }: Nod
     const partition = topicsByName.get(topic)?.partitions.get(index);
     const missing = partition && remainingReplicas(partition).find((id) => !running.has(id));
     if (missing !== undefined)
-      throw new Refusal('conflict', `broker ${missing} has a replica of ${topic}-${index} and is not running; start it first`);
+      throw new Refusal(
+        'conflict',
+        `broker ${missing} has a replica of ${partitionName(topic, index)} and is not running; start it first`,
+      );
   }
 }

@@ -8,6 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { timelineMapOrder } from '../../wire/java-hash.ts';
 import type { EpochType } from './record.ts';
+import { JOINING } from '../../wire/special-values.ts';
 
 export const MemberState = {
   STABLE: 0,
@@ -20,12 +21,6 @@ export const MemberState = {
 } as const;
 export type MemberState = (typeof MemberState)[keyof typeof MemberState];
 export const MEMBER_STATES = Object.values(MemberState);
-
-/** Member epochs with a special meaning in requests. */
-export const JOINING = 0;
-export const LEAVING = -1;
-/** A static member leaves and will return. */
-export const LEAVING_FOR_NOW = -2;
 
 /** A member is immutable: a change replaces the whole object. */
 export interface EpochMember {

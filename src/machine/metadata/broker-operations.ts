@@ -7,7 +7,8 @@ import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { NO_EVENT, partitionChanges } from './partition-change.ts';
 import { isElrEnabled, recordVersions } from './record-versions.ts';
-import { NO_LEADER, type PartitionImage } from './topic-image.ts';
+import type { PartitionImage } from './topic-image.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
 
 export interface BrokerRegistration {
   readonly brokerId: number;

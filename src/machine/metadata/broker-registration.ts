@@ -10,7 +10,8 @@ import { registerBroker } from './broker-operations.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { KRAFT_VERSION } from './features.ts';
-import { hasDirectories, METADATA_VERSION } from './record-versions.ts';
+import { hasDirectories } from './record-versions.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export interface RegistrationReply extends ApiError {
   /** -1 with an error. */

@@ -17,7 +17,8 @@ import type { FeatureRange } from './broker-image.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { KRAFT_VERSION, SUPPORTED_FEATURES } from './features.ts';
-import { ELR_VERSION, hasControllerRegistrations, METADATA_VERSION } from './record-versions.ts';
+import { ELR_VERSION, hasControllerRegistrations } from './record-versions.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export const UpgradeType = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 } as const;
 

@@ -2,6 +2,7 @@
  * The records that turn one metadata image into another. A follower of the metadata log applies them when it gets a snapshot
  * instead of the records in between.
  */
+import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { MetadataImage } from './image.ts';
@@ -39,7 +40,6 @@ export function differenceBetween(
 const recordsOf = (image: MetadataImage): Iterable<MetadataRecordDraft> => (image.features.size === 0 ? [] : imageRecords(image));
 
 /** Kafka's number of the resource type. */
-const TOPIC = 2;
 
 /** The fields that identify a record among all records of its kind. */
 const KEYS: { readonly [K in MetadataRecordDraft['kind']]?: readonly string[] } = {
@@ -65,7 +65,8 @@ function byKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataReco
   for (const record of records) {
     const { kind, value } = record;
     if (kind === 'TopicRecord') topicIds.set(value.name, value.topicId);
-    const topicId = kind === 'ConfigRecord' && value.resourceType === TOPIC ? topicIds.get(value.resourceName) : undefined;
+    const topicId =
+      kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC ? topicIds.get(value.resourceName) : undefined;
     const fields = value as unknown as Readonly<Record<string, unknown>>;
     found.set(JSON.stringify([kind, topicId, ...(KEYS[kind] ?? []).map((name) => fields[name])]), record);
   }
@@ -86,7 +87,7 @@ function removalOf({ kind, value }: MetadataRecordDraft, removedTopics: Readonly
     case 'TopicRecord':
       return { kind: 'RemoveTopicRecord', value };
     case 'ConfigRecord':
-      if (value.resourceType === TOPIC && removedTopics.has(value.resourceName)) return undefined;
+      if (value.resourceType === ConfigResourceType.TOPIC && removedTopics.has(value.resourceName)) return undefined;
       return { kind, value: { ...value, value: null } };
     case 'ClientQuotaRecord':
       return { kind, value: { ...value, remove: true } };

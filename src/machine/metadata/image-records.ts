@@ -8,7 +8,8 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { type BrokerImage, type ControllerImage, featureRanges } from './broker-image.ts';
 import type { MetadataImage } from './image.ts';
-import { isElrEnabled, METADATA_VERSION, partitionRecord, recordVersions } from './record-versions.ts';
+import { isElrEnabled, partitionRecord, recordVersions } from './record-versions.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** With the ELR feature disabled, a snapshot does not keep ELRs. */
 const NO_ELR = { elr: [], lastKnownElr: [] };

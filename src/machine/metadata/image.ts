@@ -18,6 +18,7 @@ import {
   mergedPartition,
   partitionOfRecord,
 } from './topic-image.ts';
+import { partitionName } from '../../wire/topic-name.ts';
 
 /**
  * One quota entity with its limits, such as user alice's producer_byte_rate. A null name means the default for that entity type.
@@ -250,7 +251,7 @@ export class MetadataImage {
     const topic = this.#topic(record.topicId);
     const previous = topic.partitions.get(record.partitionId);
     if (previous === undefined)
-      throw contradiction(`changes partition ${topic.name}-${record.partitionId}, which does not exist`);
+      throw contradiction(`changes partition ${partitionName(topic.name, record.partitionId)}, which does not exist`);
     const partition = mergedPartition(previous, record);
     topic.partitions.set(partition.index, partition);
     changes.partitionChanged(topic, partition, previous);

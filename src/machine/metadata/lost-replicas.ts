@@ -4,7 +4,8 @@
  */
 import { directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 import type { MetadataImage } from './image.ts';
-import { NO_LEADER, type PartitionImage } from './topic-image.ts';
+import type { PartitionImage } from './topic-image.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
 
 /** A broker that is down counts as having the directories of its last registration. */
 export function hasKeptDirectory({ brokers }: MetadataImage, partition: PartitionImage, brokerId: number): boolean {

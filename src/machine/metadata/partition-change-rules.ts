@@ -2,7 +2,8 @@
  * How a change of replicas, ISR or brokers affects one partition: its leader, its ISR, its eligible leader replicas (KIP-966),
  * and the end of a reassignment. The rules and their order are those of Kafka's PartitionChangeBuilder.
  */
-import { NO_LEADER, NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
+import { NO_LEADER_CHANGE, type PartitionImage } from './topic-image.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
 
 /**
  * `online`: keeps an eligible leader, or elects one from the ISR. `preferred`: elects the first replica if it is eligible.

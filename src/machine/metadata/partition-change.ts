@@ -20,7 +20,8 @@ import {
 import { hasDirectories, isElrEnabled, raisesEpochOnShrink, recordVersions } from './record-versions.ts';
 import { directoryFor } from './replica-placement.ts';
 import { topicConfigValue } from '../../config/topic-configs.ts';
-import { NO_LEADER, type PartitionImage, type TopicImage } from './topic-image.ts';
+import type { PartitionImage, TopicImage } from './topic-image.ts';
+import { NO_LEADER } from '../../wire/special-values.ts';
 
 /** The broker that caused a change. Its id is in the field that describes the event, and the other fields are NO_LEADER. */
 export interface BrokerEvent {

@@ -5,8 +5,8 @@ import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { MetadataImage } from './image.ts';
 import type { PartitionImage } from './topic-image.ts';
+import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-export const METADATA_VERSION = 'metadata.version';
 export const ELR_VERSION = 'eligible.leader.replicas.version';
 
 export interface RecordVersions {

@@ -9,6 +9,7 @@ import { scramKeys } from '../../wire/scram-keys.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Decision, Surroundings } from './decision.ts';
 import { hasScram } from './record-versions.ts';
+import { MIN_ITERATIONS } from '../../wire/special-values.ts';
 
 type Upsertion = Request<'alterUserScramCredentials'>['upsertions'][number];
 type Result = Response<'alterUserScramCredentials'>['results'][number];
@@ -19,7 +20,6 @@ const HASHES: ReadonlyMap<number, string> = new Map([
   [2, 'sha512'],
 ]);
 
-const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 16384;
 
 const DUPLICATE_USER: ApiError = {

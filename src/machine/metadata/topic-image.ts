@@ -5,9 +5,6 @@ import type { PartitionChangeRecordDraft } from '../../wire/generated/records/pa
 import type { PartitionRecord } from '../../wire/generated/records/partition-record.ts';
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
 
-/** Leader id of a partition without a leader. */
-export const NO_LEADER = -1;
-
 /** In a PartitionChangeRecord: leader and leader epoch stay. */
 export const NO_LEADER_CHANGE = -2;
 

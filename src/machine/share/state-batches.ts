@@ -1,4 +1,5 @@
 /** Ranges of records that have the same delivery state, and how later ranges are combined with earlier ones. */
+import { NO_START_OFFSET } from '../../wire/special-values.ts';
 
 export interface StateBatch {
   readonly firstOffset: number;
@@ -7,8 +8,6 @@ export interface StateBatch {
   readonly deliveryState: number;
   readonly deliveryCount: number;
 }
-
-const NO_START_OFFSET = -1;
 
 /**
  * The state of each record after `startOffset`, as sorted ranges that do not overlap. If several ranges contain a record, the

@@ -1,8 +1,9 @@
 /** Completes a prepared transaction: writes markers to all its partitions, then appends the Complete record. */
 import { afterCompletion } from './end-transaction.ts';
 import type { TransactionAfter, TransactionInput } from './input.ts';
-import { NO_PARTITIONS, NO_PRODUCER_ID, type Transaction, isPrepared, next, without } from './transaction.ts';
+import { NO_PARTITIONS, type Transaction, isPrepared, next, without } from './transaction.ts';
 import { type Turn, put, reply } from './turn.ts';
+import { NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 
 /** Delay before a completion is appended again after the append failed. */
 const RETRY_MS = 100;

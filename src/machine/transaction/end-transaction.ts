@@ -8,10 +8,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionInput } from './input.ts';
 import {
   EPOCH_BUMP_VERSION,
-  MAX_EPOCH,
   NO_PARTITIONS,
-  NO_PRODUCER_EPOCH,
-  NO_PRODUCER_ID,
   type Transaction,
   isAtRest,
   isEpochExhausted,
@@ -19,6 +16,8 @@ import {
   next,
 } from './transaction.ts';
 import { type Turn, canHold, put, refuse, reply } from './turn.ts';
+import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
+import { MAX_EPOCH } from '../../wire/special-values.ts';
 
 type EndInput = Extract<TransactionInput, { kind: 'end' }>;
 

@@ -5,16 +5,9 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fence } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
-import {
-  NO_PARTITIONS,
-  NO_PRODUCER_EPOCH,
-  type Transaction,
-  isEpochExhausted,
-  isPrepared,
-  newTransaction,
-  next,
-} from './transaction.ts';
+import { NO_PARTITIONS, type Transaction, isEpochExhausted, isPrepared, newTransaction, next } from './transaction.ts';
 import { type Turn, put, refuse, reply } from './turn.ts';
+import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
 type InitInput = Extract<TransactionInput, { kind: 'init' }>;
 

@@ -5,6 +5,8 @@
  *
  * Source: TransactionMetadata and TransactionState in Apache Kafka; KIP-98, KIP-360, KIP-890, KIP-939.
  */
+import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
+import { MAX_EPOCH } from '../../wire/special-values.ts';
 export type TransactionState = 'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort';
 
 /** Partition indexes by topic. */
@@ -42,10 +44,6 @@ export const PREVIOUS_STATES: Readonly<Record<TransactionState, ReadonlySet<Tran
   CompleteAbort: new Set(['PrepareAbort']),
 };
 
-export const NO_PRODUCER_ID = -1;
-export const NO_PRODUCER_EPOCH = -1;
-/** Reserved for fencing. Producers only get lower epochs. */
-export const MAX_EPOCH = 0x7fff;
 /** Timeout of producers in a two-phase commit, whose transactions never time out (KIP-939). */
 export const TWO_PHASE_TIMEOUT_MS = 0x7fff_ffff;
 /** The first transaction.version that bumps the epoch with every transaction (KIP-890). */

@@ -12,6 +12,7 @@ import { InFlight } from './in-flight.ts';
 import { restore, stateBatchesOf } from './state-batches.ts';
 import { refusalOf, type StateStore } from './state-store.ts';
 import { StateWriter } from './state-writer.ts';
+import { NO_START_OFFSET } from '../../wire/special-values.ts';
 
 /** The offset from which a new group reads (`share.auto.offset.reset`). */
 export type OffsetReset = 'earliest' | 'latest' | { readonly timestamp: number };
@@ -38,7 +39,6 @@ export interface SharePartitionOptions {
   readonly archiving?: Set<Promise<unknown>>;
 }
 
-const NO_START_OFFSET = -1;
 /** Members retry after this error. */
 const NOT_KNOWN_YET = {
   error: ErrorCode.OFFSET_NOT_AVAILABLE,

@@ -7,9 +7,8 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Closable } from '../parked-fetch.ts';
+import { FINAL_EPOCH, INITIAL_EPOCH } from '../../wire/special-values.ts';
 
-const INITIAL_EPOCH = 0;
-const FINAL_EPOCH = -1;
 const MAX_INT32 = 0x7fff_ffff;
 
 export interface SessionPartition extends Omit<TopicIdPartition, 'topic'> {

@@ -7,7 +7,7 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { produceBatch, type ProducerState } from '../../client/writer/produce-request.ts';
 import { createTopic } from '../../admin/topic-changes.ts';
-import { type Fetched, fetchOnce, READ_UNCOMMITTED, unreadable } from '../../client/reader/fetch.ts';
+import { type Fetched, fetchOnce, unreadable } from '../../client/reader/fetch.ts';
 import { offsetsForTime } from '../../client/reader/leader-offsets.ts';
 import { refuse } from '../../client/refused.ts';
 import { Retries } from '../../client/retries.ts';
@@ -21,6 +21,7 @@ import { RegistryError, storeFailed } from '../errors.ts';
 import type { StoredRecord } from '../state/registry-state.ts';
 import { Slices } from '../../world/slices.ts';
 import { TopicWriter } from './topic-writer.ts';
+import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 export interface TopicEnd {
   /** A different object means a different log, for example after a snapshot was restored. */

@@ -8,13 +8,13 @@
 import { parsedJson } from '../../basics/json.ts';
 import type { ProducerState } from '../../client/writer/produce-request.ts';
 import { integerOf, isObject, textOf } from '../json.ts';
+import { MAX_EPOCH } from '../../wire/special-values.ts';
 
 /** Registries ignore the value of a NOOP. The space makes this key differ from those of other NOOPs for compaction. */
 const KEY = '{"keytype":"NOOP","magic": 0}';
 
 /** Brokers assign producer ids from 0 upwards, and never reach this one. */
 const FIRST_PRODUCER_ID = 2 ** 52;
-const MAX_EPOCH = 0x7fff;
 
 interface Writer {
   readonly name: string;

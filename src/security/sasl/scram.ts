@@ -10,8 +10,7 @@ import { usersIn } from '../login-modules.ts';
 import type { Exchange, MechanismSetup, Step, AuthenticationServices } from './mechanism.ts';
 import { type ScramCredential, type ScramCredentials, scramCredentials, type ScramHash } from './scram-credentials.ts';
 import { type ClientFinal, type ClientFirst, clientFinal, clientFirst, xor } from './scram-messages.ts';
-
-const MIN_ITERATIONS = 4096;
+import { MIN_ITERATIONS } from '../../wire/special-values.ts';
 
 const REFUSED: Step = { kind: 'refused' };
 

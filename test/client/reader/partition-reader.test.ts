@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import type { Assignment, ReaderOptions } from '../../../src/client/reader/assigned-partition.ts';
-import { READ_COMMITTED } from '../../../src/client/reader/fetch.ts';
 import type { Polled } from '../../../src/client/reader/fetched-records.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { messageOf } from '../../../src/basics/thrown.ts';
+import { READ_COMMITTED } from '../../../src/wire/special-values.ts';
 import { legacyBatch } from '../../support/legacy-batch.ts';
 import { NOW_MS, ScriptedCluster, ScriptedPartition } from './scripted-cluster.ts';
 

@@ -1,8 +1,9 @@
 /** Checks M1 to M5 of SPEC.md between two operations. */
 import type { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import type { MetadataChange } from '../../../src/machine/metadata/metadata-change.ts';
-import { NO_LEADER, type PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
+import type { PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
+import { NO_LEADER } from '../../../src/wire/special-values.ts';
 
 /** One sentence per violated invariant. `changes` are those of the last operation. */
 export function violations(image: MetadataImage, changes: readonly MetadataChange[]): string[] {

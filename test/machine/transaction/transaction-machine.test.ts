@@ -1,7 +1,8 @@
 /** The transaction machine as clients see it, and its invariants under random input. */
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { MAX_EPOCH, TWO_PHASE_TIMEOUT_MS } from '../../../src/machine/transaction/transaction.ts';
+import { TWO_PHASE_TIMEOUT_MS } from '../../../src/machine/transaction/transaction.ts';
+import { MAX_EPOCH } from '../../../src/wire/special-values.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Producer, Transactions, asRead, partitions } from './transactions.ts';
 

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW, withChanges } from '../epoch-group.ts';
+import { withChanges } from '../epoch-group.ts';
 import {
   admittedMember,
   existingGroup,
@@ -30,6 +30,7 @@ import { changeSubscription, refresh } from './subscribe.ts';
 import { currentTarget, preferredAssignor, refusalOfTarget } from './target.ts';
 import { undo } from './undo.ts';
 import { toConsumerGroup } from './upgrade.ts';
+import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
 
 type HeartbeatInput = Extract<GroupInput, { kind: 'consumerHeartbeat' }>;
 type HeartbeatResponse = Response<'consumerGroupHeartbeat'>;

@@ -1,11 +1,12 @@
 /** Finds or creates the member that sent a request, and checks its member epoch. */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { ClassicGroup } from '../classic-group.ts';
-import { type EpochGroup, type EpochMember, JOINING, LEAVING_FOR_NOW, staticMember } from '../epoch-group.ts';
+import { type EpochGroup, type EpochMember, staticMember } from '../epoch-group.ts';
 import type { EpochType, GroupRecord } from '../record.ts';
 import { type Refusal, isRefusal } from '../refusal.ts';
 import type { Turn } from '../turn.ts';
 import { memberTombstones } from './records.ts';
+import { JOINING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
 
 /** The group as stored in the log, if it has this type. */
 export function groupOf<Group extends EpochGroup>({ durable }: Turn, type: Group['type'], groupId: string): Group | undefined {

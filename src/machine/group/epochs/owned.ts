@@ -1,5 +1,5 @@
 /** Partitions or active tasks that a member owns, each with the epoch at which the member got it. */
-import { JOINING } from '../epoch-group.ts';
+import { JOINING } from '../../../wire/special-values.ts';
 
 /** Epochs by topic id or subtopology id, then by partition index. */
 export type Owned = ReadonlyMap<string, ReadonlyMap<number, number>>;

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { sameAssignment } from '../assignor/assignor.ts';
-import { JOINING, LEAVING, MemberState, isReconciled, withChanges } from '../epoch-group.ts';
+import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
 import { existingGroup, existingMember, refusalOfEpoch, refusalWhenFull } from '../epochs/members.ts';
 import { groupEpochRecord, listed } from '../epochs/records.ts';
@@ -16,6 +16,7 @@ import { type Turn, renewSession, reply } from '../turn.ts';
 import { initializeMissing } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORDS } from './share-group.ts';
 import { type Target, currentTarget, isAssignmentPending } from './target.ts';
+import { JOINING, LEAVING } from '../../../wire/special-values.ts';
 
 type Heartbeat = Extract<ShareInput, { kind: 'heartbeat' }>;
 type HeartbeatResponse = Response<'shareGroupHeartbeat'>;

@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
-import { JOINING, LEAVING, LEAVING_FOR_NOW, staticMember, withChanges } from '../epoch-group.ts';
+import { staticMember, withChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
 import {
   admittedMember,
@@ -33,6 +33,7 @@ import type { StreamsGroup } from './streams-group.ts';
 import { currentTarget } from './target.ts';
 import { NOTHING_OWNED, type Tasks, areOnlyAssigned, areOwned, tasksIn, tasksOf } from './tasks.ts';
 import { currentTopology, refusalOfTasks } from './topics.ts';
+import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../../../wire/special-values.ts';
 
 type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;

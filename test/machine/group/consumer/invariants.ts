@@ -1,9 +1,10 @@
 /** Checks the invariants of the consumer groups' SPEC.md. Tests and simulations call this after every step. */
 import { type ConsumerGroup, newConsumerGroup } from '../../../../src/machine/group/consumer/consumer-group.ts';
 import { CONSUMER_RECORDS, groupRecords } from '../../../../src/machine/group/consumer/records.ts';
-import { MemberState, LEAVING_FOR_NOW } from '../../../../src/machine/group/epoch-group.ts';
+import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
 import { deadlineKey } from '../../../../src/machine/group/turn.ts';
+import { LEAVING_FOR_NOW } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
 

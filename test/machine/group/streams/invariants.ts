@@ -1,10 +1,11 @@
 /** Checks the invariants of the streams groups' SPEC.md. Tests call this after every step. */
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
-import { LEAVING_FOR_NOW, MemberState } from '../../../../src/machine/group/epoch-group.ts';
+import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { StreamsMember } from '../../../../src/machine/group/streams/member.ts';
 import type { StreamsGroup } from '../../../../src/machine/group/streams/streams-group.ts';
 import { isNothing } from '../../../../src/machine/group/streams/tasks.ts';
 import { deadlineKey } from '../../../../src/machine/group/turn.ts';
+import { LEAVING_FOR_NOW } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;
 
