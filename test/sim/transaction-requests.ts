@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import type { Client, Role } from './client.ts';
-import type { Target, TopicModel } from './cluster-model.ts';
+import { modelOf, type Target, type TopicModel } from './cluster-model.ts';
 import type { SentRecord } from './partition-model.ts';
 import { atVersion } from './producer.ts';
 import type { Attempt, Identity, TransactionalId } from './transaction-model.ts';
@@ -152,10 +152,11 @@ async function writePart(
       .find((one) => (apiVersion >= 13 ? one.topicId === topic.id : one.name === topic.name))
       ?.partitionResponses.find((one) => one.index === index);
     if (answer !== undefined && found === undefined) throw new Violation(`${client.name}: no answer for ${topic.name}-${index}`);
-    const outcome = outcomeOf(
-      found?.errorCode,
-      `${client.name}: Produce of sequence ${batch.baseSequence} to ${topic.name}-${index}`,
-    );
+    // A replica that starts after deleted records may know only a producer's marker. As in Apache Kafka, it expects sequence 0.
+    const mayBeForgotten = !client.world.isSingle && modelOf(batch.target).deletedTo > 0;
+    const isForgotten = mayBeForgotten && found?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    const what = `${client.name}: Produce of sequence ${batch.baseSequence} to ${topic.name}-${index}`;
+    const outcome = isForgotten ? 'unknown' : outcomeOf(found?.errorCode, what);
     return { batch, outcome, baseOffset: Number(found?.baseOffset ?? -1) };
   });
 }
