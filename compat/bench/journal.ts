@@ -6,7 +6,7 @@ import { copyFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { type Benched, machineCpuSeconds, ownCpuSeconds } from './brokers.ts';
 import { IS_WHOLE, isSelected, LIMIT_MINUTES, ROUND_COUNT } from './options.ts';
-import { number } from './report.ts';
+import { number, reasonOf } from './report.ts';
 import { type Part, sectionOf, writeReports } from './results.ts';
 import { type Measured, minuteNow, rawPath, readRaw, type Run, type Sample, writeRaw } from './samples.ts';
 
@@ -113,8 +113,7 @@ async function outcomeOf(run: () => Promise<Measured>): Promise<Measured & { rea
         throw new Error(`the figure '${name}' is ${value}`);
     return measured;
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    return { figures: {}, failure: message.replaceAll(/\s+/g, ' ').trim().slice(0, 400) };
+    return { figures: {}, failure: reasonOf(error) };
   }
 }
 

@@ -1,10 +1,12 @@
 /** Compares the figures of the current build with those of the last release, and decides which have really grown. */
-import { spread } from './report.ts';
+import { number, spread } from './report.ts';
 import { median } from './samples.ts';
 
 const HEADING = '## Compared with the last release';
 /** The comparison fails if a figure has grown by more than this fraction. */
 const MOST_GROWTH = 0.05;
+/** The same for a count. The counts of one build differ by less than half as much. */
+const MOST_COUNT_GROWTH = 0.02;
 /** The probability that the same build seems to have grown, for each figure. */
 const FALSE_ALARMS = 0.005;
 
@@ -13,6 +15,18 @@ export interface Pairs {
   readonly name: string;
   readonly release: readonly number[];
   readonly current: readonly number[];
+}
+
+/** A count for one request, or the reason why there is none. */
+export type Count = number | string;
+/** The keys are `load | figure`. */
+export type Counts = Readonly<Record<string, Count>>;
+
+export interface ReleaseRun {
+  readonly commit: string;
+  readonly begun: string;
+  readonly pairs: readonly Pairs[];
+  readonly counts: { readonly release: Counts; readonly current: Counts };
 }
 
 export interface Change {
@@ -55,38 +69,73 @@ export function changeOf({ release, current }: Pairs): Change {
 
 export const percent = (ratio: number): string => `${ratio < 1 ? '−' : '+'}${Math.abs((ratio - 1) * 100).toFixed(1)} %`;
 
-/**
- * Returns the report, and whether a figure has grown too much. RESULTS.md contains the values of the current build already, so
- * its section has only the changes.
- */
+const COUNTS_HEAD = [
+  `The counts come from fixed scripts of requests. The comparison fails if a count grew by more than ${MOST_COUNT_GROWTH * 100} %.`,
+  '',
+  '| work | count | last release | current | change | result |',
+  '|---|---|--:|--:|--:|---|',
+];
+
+interface CountRow {
+  readonly name: string;
+  readonly line: string;
+  readonly ratio?: number;
+  /** Why there is no ratio. */
+  readonly reason?: string;
+  readonly isTooMuch: boolean;
+}
+
+function countRow(row: string, release: Count, current: Count): CountRow {
+  const name = row.replace(' | ', ': ');
+  const values = [release, current].map((count) => (typeof count === 'number' ? number(count) : '–')).join(' | ');
+  if (typeof release === 'string' || typeof current === 'string') {
+    const reason = String(typeof current === 'string' ? current : release);
+    // If the tools work for the last release, the current build is the cause.
+    return { name, reason, line: `| ${row} | ${values} | – | not counted |`, isTooMuch: typeof release === 'number' };
+  }
+  const ratio = current / release;
+  const isTooMuch = ratio > 1 + MOST_COUNT_GROWTH;
+  const otherwise = ratio < 1 - MOST_COUNT_GROWTH ? 'fell' : 'no change';
+  return { name, ratio, isTooMuch, line: `| ${row} | ${values} | **${percent(ratio)}** | ${isTooMuch ? 'grew' : otherwise} |` };
+}
+
+/** Returns the report, and whether a figure has grown too much. */
 export function releaseReport(
-  release: string,
-  all: readonly Pairs[],
-  hasValues = true,
+  commit: string,
+  pairs: readonly Pairs[],
+  counts: ReleaseRun['counts'] = { release: {}, current: {} },
 ): { readonly text: string; readonly isTooMuch: boolean } {
-  const rows = all.map((pairs) => ({ ...pairs, change: changeOf(pairs) }));
-  const grown = rows.filter(({ change }) => change.least > 1).map(({ name, change }) => `${name} (${percent(change.ratio)})`);
+  const rows = pairs.map((one) => ({ ...one, change: changeOf(one) }));
+  const counted = Object.entries(counts.current).map(([row, count]) => countRow(row, counts.release[row] ?? 'no result', count));
+  const grown = [
+    ...rows.filter(({ change }) => change.least > 1).map(({ name, change }) => `${name} (${percent(change.ratio)})`),
+    ...counted.flatMap(({ name, ratio, isTooMuch }) => (isTooMuch && ratio !== undefined ? `${name} (${percent(ratio)})` : [])),
+  ];
   const unclear = rows.filter(({ change }) => change.verdict === 'unclear, too much noise').map(({ name }) => name);
   const text = [
     HEADING,
     '',
     grown.length === 0
-      ? `Nothing grew by more than the noise since \`${release}\`.`
-      : `Grown since \`${release}\`: ${grown.join('; ')}.`,
+      ? `Nothing that was measured grew by more than the noise since \`${commit}\`.`
+      : `Grown since \`${commit}\`: ${grown.join('; ')}.`,
     ...(unclear.length === 0
       ? []
       : [`Too much noise to see an increase: ${unclear.join('; ')}. Repeat this on a quiet machine.`]),
+    ...counted.flatMap(({ name, reason }) =>
+      reason === undefined ? [] : `Not counted: ${name}: \`${reason.replaceAll('`', "'")}\``,
+    ),
     '',
-    `Both builds ran in alternation, without Apache Kafka. Each change is the median of their ratios, and the range after it takes the noise into account. The comparison fails if a figure grew by more than ${MOST_GROWTH * 100} %.`,
+    `Both builds ran in alternation. Each change is the median of their ratios, and the range after it takes the noise into account. The comparison fails if one of these figures grew by more than ${MOST_GROWTH * 100} %.`,
     '',
-    `| figure |${hasValues ? ' last release | current |' : ''} change | result |`,
-    `|---|${hasValues ? '--:|--:|' : ''}--:|---|`,
+    '| figure | last release | current | change | result |',
+    '|---|--:|--:|--:|---|',
     ...rows.map(({ name, release, current, change: { ratio, least, most, verdict } }) => {
       const change = `**${percent(ratio)}** (${percent(least)} to ${percent(most)})`;
-      const values = hasValues ? ` ${spread(release)} | ${spread(current)} |` : '';
-      return `| ${name} |${values} ${change} | ${verdict} |`;
+      return `| ${name} | ${spread(release)} | ${spread(current)} | ${change} | ${verdict} |`;
     }),
     '',
+    ...(counted.length === 0 ? [] : [...COUNTS_HEAD, ...counted.map(({ line }) => line), '']),
   ].join('\n');
-  return { text, isTooMuch: rows.some(({ change }) => change.verdict === 'grew too much') };
+  const isTooMuch = rows.some(({ change }) => change.verdict === 'grew too much') || counted.some((row) => row.isTooMuch);
+  return { text, isTooMuch };
 }

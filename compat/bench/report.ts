@@ -8,6 +8,10 @@ export function number(value: number): string {
   return value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
+/** Returns the message of an error as one short line. */
+export const reasonOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : String(error)).replaceAll(/\s+/g, ' ').trim().slice(0, 400);
+
 /** Returns the median and the range of the values, or the values themselves if they are too few. */
 export function spread(values: readonly number[]): string {
   const middle = median(values);

@@ -3,18 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CLUSTER_AIMS, PAUSE_AIMS, SINGLE_AIMS } from './aims.ts';
 import { IS_QUICK, SECONDS } from './options.ts';
-import { type Pairs, releaseReport } from './release-report.ts';
+import { type ReleaseRun, releaseReport } from './release-report.ts';
 import { aboutCells } from './report.ts';
 import { rawPath, readRaw, type Run } from './samples.ts';
 import { caveats, kfakeLeads, table } from './table.ts';
 
 export type Part = 'single' | 'pauses' | 'cluster';
-
-export interface ReleaseRun {
-  readonly commit: string;
-  readonly begun: string;
-  readonly pairs: readonly Pairs[];
-}
 
 const origin = (part: Part, { begun, machine, rounds, minutes }: Run): string =>
   `\`${IS_QUICK ? 'QUICK=1 ' : ''}compat/bench/run ${part}\` measured ${rounds === 1 ? 'one round' : `${rounds} rounds`} in ${minutes.toFixed(1)} minutes, from ${begun}. The brokers and the clients shared one machine with ${machine}.`;
@@ -63,8 +57,8 @@ function wholeSection(part: Part): string[] {
 function releaseSection(): string[] {
   const run = readRaw<ReleaseRun>('release');
   if (run === undefined) return [];
-  const { text } = releaseReport(run.commit, run.pairs, false);
-  return [`${text}\n\`compat/bench/run release\` measured this from ${run.begun}, and prints the values too.\n`];
+  const { text } = releaseReport(run.commit, run.pairs, run.counts);
+  return [`${text}\n\`compat/bench/run release\` measured this from ${run.begun}.\n`];
 }
 
 /** Writes the reports for which a whole run exists, and returns their paths. Those of quick runs stay in the build folder. */

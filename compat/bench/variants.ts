@@ -129,7 +129,7 @@ export interface RequestLoad {
   run(count: number): Promise<void>;
 }
 
-/** The loads of which the CPU time is measured. All connections stay open between them. */
+/** The loads of which `older-releases/cpu-time.ts` measures the CPU time. All connections stay open between them. */
 export function loadsOf(connect: () => PlainClient): readonly RequestLoad[] {
   const clients = Array.from({ length: CONNECTIONS }, connect);
   const [writer, reader] = [connect(), connect()];
@@ -152,16 +152,6 @@ export async function cpuUsEach(pid: number, { run }: RequestLoad, count: number
   await run(count);
   return ((cpuMsOf(pid) - before) * 1000) / count;
 }
-
-export const requests = (variant: Variant): Promise<Figures> =>
-  withBroker(variant, async ({ pid, connect }) => {
-    const figures: Record<string, number> = {};
-    for (const load of loadsOf(connect)) {
-      await load.run(load.warm);
-      figures[load.name] = await cpuUsEach(pid, load, load.measured);
-    }
-    return figures;
-  });
 
 /** Measures both variants in alternation. */
 export async function compared(

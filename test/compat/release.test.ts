@@ -1,6 +1,6 @@
 /** Tests how the benchmark distinguishes changes since the last release from noise. */
 import { expect } from 'chai';
-import { changeOf, rankOfLeast, releaseReport } from '../../compat/bench/release-report.ts';
+import { type Count, changeOf, rankOfLeast, releaseReport } from '../../compat/bench/release-report.ts';
 
 const NOISE = [1, 0.97, 1.02, 0.99, 1.03, 1.01, 0.98, 1];
 const figure = (factor: number, noise = NOISE) => ({
@@ -8,6 +8,10 @@ const figure = (factor: number, noise = NOISE) => ({
   release: noise.map(() => 50),
   current: noise.map((one) => 50 * factor * one),
 });
+
+const ROW = 'a Fetch | instructions';
+const countReport = (release: Count, current: Count) =>
+  releaseReport('abc', [], { release: { [ROW]: release }, current: { [ROW]: current } });
 
 describe('the comparison with the last release', () => {
   it('reports growth only if it exceeds the noise', () => {
@@ -30,7 +34,19 @@ describe('the comparison with the last release', () => {
     expect(little.text).to.contain('Grown since `abc`: idle memory, MB (+4.0 %)');
     expect(little.isTooMuch).to.equal(false);
     expect(releaseReport('abc', [figure(1), figure(1.1)]).isTooMuch).to.equal(true);
-    expect(releaseReport('abc', [figure(1)]).text).to.contain('Nothing grew');
+    expect(releaseReport('abc', [figure(1)]).text).to.contain('Nothing that was measured grew');
+  });
+
+  it('fails if a count grew by more than its noise', () => {
+    expect([900, 1015, 1030].map((count) => countReport(1000, count).isTooMuch)).to.deep.equal([false, false, true]);
+    expect(countReport(1000, 1030).text).to.contain('Grown since `abc`: a Fetch: instructions (+3.0 %)');
+  });
+
+  it('says what was not counted, and fails if only the current build has no count', () => {
+    const missing = countReport('spawn valgrind ENOENT', 'spawn valgrind ENOENT');
+    expect(missing.text).to.contain('Not counted: a Fetch: instructions: `spawn valgrind ENOENT`');
+    expect(missing.isTooMuch).to.equal(false);
+    expect(countReport(1000, 'fetch returned error 1').isTooMuch).to.equal(true);
   });
 
   it('uses the ranks of the sign test, and refuses too few rounds', () => {

@@ -1,0 +1,131 @@
+/** Counts the instructions, system calls and allocated bytes that a build of the broker needs for a request. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { endsWithThis } from '../../test/support/own-children.ts';
+import { PlainClient } from '../../test/support/plain-client.ts';
+import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
+import { type Counter, instructionCounter, STRACE } from './counters.ts';
+import { COUNTED_LOADS, type CountedLoad, type Stage } from './counts-loads.ts';
+import { isSelected } from './options.ts';
+import type { Count, Counts } from './release-report.ts';
+import { number, reasonOf } from './report.ts';
+
+const PATIENCE_MS = 300_000;
+const FIRST_WAIT_MS = 0.05;
+/** V8 compiles and collects garbage in the main thread, at points that depend only on the work so far. */
+const NODE_FLAGS = [
+  ...['--predictable', '--expose-gc', '--min-semi-space-size=16', '--max-semi-space-size=16', '--initial-old-space-size=512'],
+  ...['--import', new URL('counts-probe.js', import.meta.url).href],
+];
+
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
+
+/** Waits until the main thread is in one of these states. A timer would take longer than most requests. */
+function awaitState(pid: number, states: string): void {
+  for (let waitMs = FIRST_WAIT_MS; ; waitMs *= 1.5) {
+    const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1');
+    const state = stat.charAt(stat.lastIndexOf(')') + 2);
+    if (states.includes(state)) return;
+    if (state === 'Z' || waitMs > PATIENCE_MS) throw new Error(`the broker remains in the state ${state}`);
+    Atomics.wait(sleeper, 0, 0, waitMs);
+  }
+}
+
+function stageOf(pid: number, port: number, clients: PlainClient[]): Stage {
+  const idle = (): void => awaitState(pid, 'S');
+  return {
+    idle,
+    connect: () => {
+      const client = new PlainClient({ host: '127.0.0.1', port }, PATIENCE_MS);
+      clients.push(client);
+      return client;
+    },
+    together: (send) => {
+      idle();
+      process.kill(pid, 'SIGSTOP');
+      awaitState(pid, 'Tt');
+      send();
+      process.kill(pid, 'SIGCONT');
+    },
+  };
+}
+
+const portOf = (child: ChildProcess): Promise<number> =>
+  new Promise((resolve) => {
+    let said = '';
+    child.stdout?.on('data', (chunk) => {
+      said += String(chunk);
+      const port = /^blumfeld is ready.*?:(\d+)[ ,]/m.exec(said)?.[1];
+      if (port !== undefined) resolve(Number(port));
+    });
+  });
+
+/** Runs the load in a new broker. Returns the counter's count and the allocated bytes, both for one request. */
+async function countOf(main: string, load: CountedLoad, counter: Counter): Promise<{ count: Count; bytes: Count }> {
+  const folder = temporaryFolder('bench-counts');
+  const where = ['--host', '127.0.0.1', '--port', '0', '--control', '0', '--data-dir', join(folder, 'data')];
+  const [program = '', ...args] = [
+    ...(counter.wrapper?.(folder) ?? []),
+    process.execPath,
+    ...NODE_FLAGS,
+    main,
+    'start',
+    ...where,
+  ];
+  const child = endsWithThis(
+    spawn(program, args, { env: { PATH: process.env['PATH'] }, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }),
+  );
+  let errors = '';
+  child.stderr?.on('data', (chunk) => (errors += String(chunk)));
+  const ended = once(child, 'close').then(() => Promise.reject(new Error(`the broker has ended: ${errors.trim().slice(-300)}`)));
+  const clients: PlainClient[] = [];
+  const askProbe = async (message: 'begin' | 'end'): Promise<number> => {
+    child.send(message);
+    return Number((await once(child, 'message'))[0]);
+  };
+  const run = async (): Promise<{ count: Count; bytes: Count }> => {
+    const { pid = 0 } = child;
+    const stage = stageOf(pid, await portOf(child), clients);
+    const step = await load.prepare(stage);
+    for (let i = 0; i < load.warm; i++) await step();
+    await askProbe('begin');
+    stage.idle();
+    const end = await counter.begin(pid, folder).catch((error: Error) => () => Promise.reject(error));
+    for (let i = 0; i < load.counted; i++) await step();
+    stage.idle();
+    const each = (total: number): number => total / load.counted / (load.requestsOfStep ?? 1);
+    return { count: await end().then(each, reasonOf), bytes: each(await askProbe('end')) };
+  };
+  try {
+    return await Promise.race([run(), ended]);
+  } catch (error) {
+    return { count: reasonOf(error), bytes: reasonOf(error) };
+  } finally {
+    for (const client of clients) client.close();
+    child.kill('SIGKILL');
+    await ended.catch(() => undefined);
+    removeFolder(folder);
+  }
+}
+
+/** Counts what ONLY selects for the bundled command `main`, and prints each count after `label`. */
+export async function countsOf(main: string, label: string): Promise<Counts> {
+  const instructions = instructionCounter();
+  const counts: Record<string, Count> = {};
+  for (const load of COUNTED_LOADS) {
+    const isWanted = (figure: string): boolean => isSelected(`${load.name}: ${figure}`, 'Blumfeld');
+    const note = (figure: string, count: Count): void => {
+      counts[`${load.name} | ${figure}`] = count;
+      console.log(`${label}${load.name}: ${figure}: ${typeof count === 'number' ? number(count) : `not counted: ${count}`}`);
+    };
+    if (isWanted('system calls') || isWanted('allocated bytes')) {
+      const { count, bytes } = await countOf(main, load, STRACE);
+      note('system calls', count);
+      note('allocated bytes', bytes);
+    }
+    if (isWanted('instructions')) note('instructions', (await countOf(main, load, instructions)).count);
+  }
+  return counts;
+}
