@@ -33,18 +33,17 @@ import type { Random } from '../world/random.ts';
 import type { WorkThread } from '../world/work-thread.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Authorizer } from './authorizer.ts';
-import type { ProduceQueue } from './shared/produce-queue.ts';
 
 export type { ProducerIdentity, TransactionClaim } from '../host/transactions/transaction-coordinator.ts';
 export type { Verified, VerificationSupport } from '../host/transactions/transaction-verifier.ts';
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
-export type { ReadBound } from '../log/log-contract.ts';
+export type { AppendResult, ReadBound } from '../log/log-contract.ts';
 export type { Prevalidated } from '../log/validator-contract.ts';
 export type { FetchContext, FetchedData, FetchedPartition } from '../partition/fetch-sessions.ts';
 export type { RackClient } from '../partition/nearest-replica.ts';
 export type { LookedUp } from '../partition/offset-lookup.ts';
-export type { Partition } from '../partition/partition.ts';
+export type { Partition, PartitionAppend } from '../partition/partition.ts';
 export type { Found } from '../partition/partition-read.ts';
 export type {
   Acknowledgement as ShareAcknowledgement,
@@ -84,10 +83,8 @@ export interface ConnectionInfo {
   deniedOperation?: number | undefined;
   /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
   readonly loopWork?: LoopWork | undefined;
-  /** Set once a Produce request has waited with its batches. */
-  produceQueue?: ProduceQueue | undefined;
-  /** Reads nothing from the client, not even the end of the connection, until the returned function is called. */
-  pauseReading?(): () => void;
+  /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
+  startNextProduce?(): void;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
 }
@@ -126,15 +123,8 @@ export interface ClientMetrics {
 export interface SchemaValidation {
   /** Undefined if the topic does not validate schema ids. */
   checkOf(topic: string): RecordCheck | undefined;
-  /**
-   * Calls `append` once `checkOf` knows all schemas for these topics: in the same turn, unless a schema has changed. The requests
-   * of a connection keep their order. `append` gets an error message if the schemas cannot be read.
-   */
-  withSchemas<T>(
-    connection: ConnectionInfo,
-    topics: readonly string[],
-    append: (failure?: string) => T | Promise<T>,
-  ): T | Promise<T>;
+  /** Returns undefined if `checkOf` knows all schemas for these topics. Otherwise reads them, and resolves with a failure, if any. */
+  readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined;
 }
 
 /** An older release that this broker imitates: everything in which its responses differ from those of the newest release. */

@@ -39,8 +39,6 @@ interface Installation {
 export class Faults {
   readonly #all = new Set<ActiveFault>();
   readonly #installations = new Map<FaultyBroker, Installation>();
-  /** Number of delayed requests. The layer stays installed until they are done, so that no later request overtakes them. */
-  #held = 0;
   #nextId = 1;
 
   /** `api` is Kafka's name of the API, such as `Produce`. */
@@ -147,7 +145,7 @@ export class Faults {
 
   /** Installs the layers while a fault can still hit a request, and removes them afterwards. */
   #arrange(): void {
-    const isNeeded = this.#held > 0 || [...this.#all].some(({ isOver }) => !isOver);
+    const isNeeded = [...this.#all].some(({ isOver }) => !isOver);
     for (const [broker, installed] of this.#installations) {
       if (isNeeded && installed.remove === undefined)
         installed.remove = broker.intercept((onward) => this.#layer(broker, installed, onward));
@@ -159,27 +157,14 @@ export class Faults {
 
   #layer(broker: FaultyBroker, installed: Installation, onward: Dispatch): Dispatch {
     installed.loading ??= import('./faults/faulty-dispatch.ts').then(({ FaultyDispatch: Loaded }) => {
-      return new Loaded(broker.services, { all: this.#all, hold: () => this.#hold() });
+      return new Loaded(broker.services, { all: this.#all, onHit: () => this.#arrange() });
     });
     const { loading } = installed;
     // Registered first, so that `loaded` is set before the requests that wait for it continue.
     void loading.then((loaded) => void (installed.loaded = loaded));
     return (head, connection, isLate) => {
       if (installed.loaded !== undefined) return installed.loaded.dispatch(onward, head, connection, isLate);
-      const release = this.#hold();
-      return loading.then((loaded) => {
-        release();
-        return loaded.dispatch(onward, head, connection, isLate);
-      });
-    };
-  }
-
-  /** Keeps the layers installed until the returned function is called. */
-  #hold(): () => void {
-    this.#held++;
-    return () => {
-      this.#held--;
-      this.#arrange();
+      return loading.then((loaded) => loaded.dispatch(onward, head, connection, isLate));
     };
   }
 }

@@ -69,8 +69,6 @@ export type AppendResult =
       readonly reason?: string;
       /** Set if the records exceed a limit that Apache Kafka does not have. */
       readonly isOverOwnLimit?: true;
-      /** Only with `loopWork`: nothing is decided yet. Append the records again with the result of `prevalidate`. */
-      readonly isLarge?: true;
     };
 
 export interface AppendOptions {
@@ -82,7 +80,7 @@ export interface AppendOptions {
   /** The transaction.version by which end markers are validated. Default 0. */
   readonly transactionVersion?: number | undefined;
   readonly recordCheck?: RecordCheck | undefined;
-  /** Set by callers that can wait for a worker thread. */
+  /** If set, the append may throw LargeBatch. Append the records again with the result of `prevalidate`. */
   readonly loopWork?: LoopWork | undefined;
   /** Ignored if the config of the log has changed since. */
   readonly prevalidated?: Prevalidated | undefined;

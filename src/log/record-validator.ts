@@ -14,7 +14,6 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { BASE_TIMESTAMP_AT, NO_TIMESTAMP, PRODUCER_ID_AT, RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
 import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
 import { recordsOfPlain } from '../wire/record.ts';
-import { LargeBatch } from './loop-work.ts';
 import { type CheckedRecords, checkRecords, rejectedRecords } from './record-check.ts';
 import { readRecordSet, type RecordSet } from './record-set.ts';
 import { type Invalid, OverOwnLimit, Rejected, type Validated, type ValidationOptions } from './validator-contract.ts';
@@ -33,17 +32,7 @@ export function validateRecords(records: Buffer, o: ValidationOptions): Validate
   }
 }
 
-const UNDECIDED: Invalid = {
-  ok: false,
-  error: ErrorCode.UNKNOWN_SERVER_ERROR,
-  message: null,
-  recordErrors: [],
-  reason: 'The batch is too large to be validated on the event loop',
-  isLarge: true,
-};
-
 function invalidBecause(e: unknown): Invalid {
-  if (e instanceof LargeBatch) return UNDECIDED;
   if (!(e instanceof Rejected)) throw e;
   if (e instanceof OverOwnLimit)
     return { ok: false, error: e.error, message: e.message, recordErrors: [], reason: e.message, isOverOwnLimit: true };

@@ -37,8 +37,6 @@ export interface Invalid {
   readonly reason: string;
   /** Set if the records exceed a limit that Apache Kafka does not have. */
   readonly isOverOwnLimit?: true;
-  /** Only with `loopWork`: the records may be valid, but a worker thread has to find out. */
-  readonly isLarge?: true;
 }
 
 /** The result of a worker thread. It is valid as long as the log has this config. */
@@ -57,7 +55,7 @@ export interface ValidationOptions {
   readonly firstOffset: number;
   readonly partitionLeaderEpoch: number;
   readonly recordCheck?: RecordCheck | undefined;
-  /** If set, the validation counts its work, and leaves a large batch undecided. */
+  /** If set, the validation counts its work, and throws LargeBatch if a worker thread has to do it. */
   readonly loopWork?: LoopWork | undefined;
   /** The decompressed records of the batch, if the caller has them. */
   readonly plain?: Buffer | undefined;

@@ -191,7 +191,7 @@ export class Partition {
   /** Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or `onCommitted`. */
   append(records: Buffer, options: PartitionAppend): AppendResult {
     const result = this.#append(records, options);
-    if (result.ok || result.isLarge !== true) this.#traffic?.appended?.(this.topic, records.length, result);
+    this.#traffic?.appended?.(this.topic, records.length, result);
     return result;
   }
 

@@ -4,8 +4,8 @@
  * Invariants:
  * - Responses leave in the order of their requests.
  * - A request starts when all earlier requests are answered, as in Kafka, so that it sees their effects. Only consecutive Produce
- *   requests overlap. Their handler appends the records in the order of the requests, usually at once, and a single write
- *   covers all of these requests.
+ *   requests overlap: the next one starts once the previous one has appended its batches, and a single write covers them all.
+ *   So a request that waits before its append, for whatever reason, keeps its place.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next request.
  * - No request starts while the peer does not read its responses, or while the connection is muted because the client is over a
  *   quota (KIP-219).
@@ -13,11 +13,11 @@
  *   as if partitions had no leader, so every request gets a response.
  */
 import type { Authentication } from '../api/context.ts';
-import type { ProduceQueue } from '../api/shared/produce-queue.ts';
 import { LoopWork } from '../log/loop-work.ts';
 import { FrameReader } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
+import { acksOf } from '../wire/produced-records.ts';
 import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
 import { LENT_FROM_BYTES, release } from '../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../wire/requester.ts';
@@ -84,7 +84,10 @@ interface ReceivedRequest {
   readonly frameBytes: number;
   /** The request arrived during shutdown. */
   readonly isLate: boolean;
-  done: boolean;
+  /** `appended`: a Produce request waits only for its write or for replicas. */
+  state: 'running' | 'appended' | 'done';
+  /** See `#mustOutlastClient`. Undefined until a later request waits for this one. */
+  outlastsClient: boolean | undefined;
   answer: Answer;
 }
 
@@ -125,7 +128,6 @@ export class ClientConnection implements SessionClient {
   askedTopic: string | undefined;
   deniedOperation: number | undefined;
   readonly loopWork = new LoopWork();
-  produceQueue: ProduceQueue | undefined;
   /** Whether the client has sent a request that clients send only to advertised addresses. */
   hasArrived = false;
   clientSoftwareName = 'unknown';
@@ -157,7 +159,6 @@ export class ClientConnection implements SessionClient {
   #flushing = false;
   #working = false;
   #paused = false;
-  #readPauses = 0;
   #peerSlow = false;
   /** The connection's `takenBytes` at the last progress check. */
   #takenBytes: number | undefined;
@@ -240,16 +241,17 @@ export class ClientConnection implements SessionClient {
   onClosed(run: () => void): () => void {
     if (this.closed) run();
     else this.#closers.add(run);
+    // A request that watches for the close wants to be dropped then.
+    const latest = this.#inFlight.at(-1);
+    if (latest?.outlastsClient === true) this.#workSoon();
+    if (latest !== undefined) latest.outlastsClient = false;
     return () => void this.#closers.delete(run);
   }
 
-  pauseReading(): () => void {
-    this.#readPauses++;
+  startNextProduce(): void {
+    const latest = this.#inFlight.at(-1);
+    if (latest?.state === 'running') latest.state = 'appended';
     this.#workSoon();
-    return () => {
-      this.#readPauses--;
-      this.#workSoon();
-    };
   }
 
   authenticate(reader: FrameReader): void {
@@ -376,7 +378,13 @@ export class ClientConnection implements SessionClient {
       this.#o.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
     }
     this.hasLeft = !this.closed && failure === undefined;
-    this.#gone();
+    if (!this.hasLeft || !this.#mustOutlastClient) this.#gone();
+  }
+
+  /** A client with acks=0 may close its connection at once. Its requests that wait for an earlier append must still start. */
+  get #mustOutlastClient(): boolean {
+    const latest = this.#inFlight.at(-1);
+    return latest?.outlastsClient === true && latest.state === 'running';
   }
 
   #gone(): void {
@@ -403,6 +411,7 @@ export class ClientConnection implements SessionClient {
     } finally {
       this.#working = false;
     }
+    if (this.hasLeft && !this.#mustOutlastClient) this.#gone();
     if (this.closed) return;
     this.#flush();
     this.#readOrWait();
@@ -416,7 +425,7 @@ export class ClientConnection implements SessionClient {
       this.#hasAsked = true;
       const isLate = this.#stopping && (this.#answered === undefined || this.#reader.waitingBytes < this.#lateBytes);
       const head = readHead(frame, this.#o.apis);
-      this.#next = { head, frameBytes: frame.length, isLate, done: false, answer: undefined };
+      this.#next = { head, frameBytes: frame.length, isLate, state: 'running', outlastsClient: undefined, answer: undefined };
     }
     const request = this.#next;
     if (!this.#mayStart(request.head) || (this.#stopping && !this.#mayStartWhileStopping(request))) return false;
@@ -428,10 +437,12 @@ export class ClientConnection implements SessionClient {
   }
 
   #mayStart(head: RequestHead): boolean {
-    const before = this.#inFlight.length;
-    if (before === 0) return true;
-    if (head.served.name !== 'produce' || this.#inFlight[before - 1]?.head.served.name !== 'produce') return false;
-    return !this.#o.quotas.areSet && before < MAX_OVERLAPPING && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
+    const latest = this.#inFlight.at(-1);
+    if (latest === undefined) return true;
+    if (latest.head.served.name !== 'produce') return false;
+    if (latest.state === 'running') latest.outlastsClient ??= acksOf(readHead(latest.head.body.buffer, this.#o.apis)) === 0;
+    if (latest.state === 'running' || head.served.name !== 'produce' || this.#o.quotas.areSet) return false;
+    return this.#inFlight.length < MAX_OVERLAPPING && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
   }
 
   #mayStartWhileStopping({ head, isLate }: ReceivedRequest): boolean {
@@ -462,12 +473,12 @@ export class ClientConnection implements SessionClient {
 
   #settle(request: ReceivedRequest, answer: Answer): void {
     if (this.closed) return;
-    request.done = true;
+    request.state = 'done';
     request.answer = answer;
     const failed = answer && failedResponseOf(answer);
     if (failed !== undefined) this.#rememberErrors(request.head, failed, false);
     let first = this.#inFlight[0];
-    while (first?.done === true) {
+    while (first?.state === 'done') {
       this.#inFlight.shift();
       this.#inFlightBytes -= first.frameBytes;
       this.#o.memory.give(first.frameBytes);
@@ -523,7 +534,7 @@ export class ClientConnection implements SessionClient {
   }
 
   #readOrWait(): void {
-    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow || this.#readPauses > 0;
+    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow || this.#mustOutlastClient;
     if (enough === this.#paused) return;
     this.#paused = enough;
     if (enough) this.#o.connection.pause();

@@ -2,6 +2,7 @@
 import { ZSTD } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { ErrorCode } from './generated/errors.ts';
+import type { RequestHead } from './header.ts';
 import { RecordBatch, RECORDS_AT, sizeOfBatchAt } from './record-batch.ts';
 
 /** Why a record set is invalid in any Produce request. */
@@ -23,31 +24,40 @@ export interface ProduceRejection {
  * request, as in Kafka. A truncated second batch is ignored.
  */
 export function checkProducedRecords(records: Buffer | null, apiVersion: number): ProduceRejection | undefined {
-  const reject = (error: ErrorCode, what: string): ProduceRejection => {
-    return { error, message: null, ofWholeRequest: false, reason: `Produce requests with version ${apiVersion} ${what}` };
-  };
   let first = true;
   try {
     const size = records === null ? undefined : sizeOfBatchAt(records, 0);
     if (records === null || size === undefined)
-      return reject(ErrorCode.INVALID_RECORD, 'must have at least one record batch per partition');
+      return rejection(apiVersion, ErrorCode.INVALID_RECORD, 'must have at least one record batch per partition');
     const batch = new RecordBatch(records);
     if (batch.magic !== 2)
-      return reject(ErrorCode.INVALID_RECORD, 'are only allowed to contain record batches with magic version 2');
-    if (size < RECORDS_AT) return reject(ErrorCode.CORRUPT_MESSAGE, `hold a batch of ${size} bytes, less than its header`);
+      return rejection(apiVersion, ErrorCode.INVALID_RECORD, 'are only allowed to contain record batches with magic version 2');
+    if (size < RECORDS_AT)
+      return rejection(apiVersion, ErrorCode.CORRUPT_MESSAGE, `hold a batch of ${size} bytes, less than its header`);
     if (apiVersion < 7 && batch.codec > ZSTD) {
       const reason = `compression type ${batch.codec} does not exist`;
       return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null, ofWholeRequest: true, reason };
     }
     if (apiVersion < 7 && batch.codec === ZSTD) {
-      return reject(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'are not allowed to use ZStandard compression');
+      return rejection(apiVersion, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'are not allowed to use ZStandard compression');
     }
     first = false;
     if (sizeOfBatchAt(records, size) === undefined) return undefined;
-    return reject(ErrorCode.INVALID_RECORD, 'are only allowed to contain exactly one record batch per partition');
+    return rejection(apiVersion, ErrorCode.INVALID_RECORD, 'are only allowed to contain exactly one record batch per partition');
   } catch (e) {
     if (!(e instanceof DecodeError)) throw e;
     const message = e.message.replace(/ at byte \d+$/, '');
     return { error: ErrorCode.CORRUPT_MESSAGE, message: first ? message : null, ofWholeRequest: first, reason: message };
   }
+}
+
+function rejection(apiVersion: number, error: ErrorCode, what: string): ProduceRejection {
+  return { error, message: null, ofWholeRequest: false, reason: `Produce requests with version ${apiVersion} ${what}` };
+}
+
+/** Reads only the beginning of a Produce request. From version 3 on, the transactional id comes first. */
+export function acksOf({ served, apiVersion, body }: RequestHead): number {
+  if (apiVersion >= served.api.flexibleFrom) body.compactNullableString();
+  else if (apiVersion >= 3) body.nullableString();
+  return body.int16();
 }

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { type Ask, handlersOf } from '../support/handlers.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
 import { batchOf } from '../support/small-broker.ts';
 
 const INDEXES = Array.from({ length: 24 }, (_unused, index) => index);
@@ -79,6 +80,30 @@ describe('work on many partitions', () => {
       expect(turns).to.be.at.least(INDEXES.length / 2);
     });
   }
+
+  it('gives way in Produce, and keeps the order of the requests of a connection', async () => {
+    const topics = [{ name: 'wide', numPartitions: INDEXES.length, replicationFactor: 1, assignments: [], configs: [] }];
+    await ask('createTopics', 7, { topics, timeoutMs: 5000 });
+    const requestTo = (indexes: readonly number[]) => ({
+      acks: 1,
+      timeoutMs: 1000,
+      topicData: [{ name: 'wide', partitionData: indexes.map((index) => ({ index, records: batchOf(['a']) })) }],
+    });
+    const written = () => INDEXES.filter((index) => broker.services.partitions.find('wide', index)?.log.writtenOffset !== 0);
+    const client = new PlainClient(address(broker.bootstrapServers));
+    const offsets: number[] = [];
+    const producing = async (): Promise<void> => {
+      for await (const { responses } of client.calls('produce', [requestTo(INDEXES), requestTo(INDEXES.slice(-1))], 11, 'test')) {
+        expect(written()).to.deep.equal(INDEXES);
+        offsets.push(...responses.flatMap((topic) => topic.partitionResponses.map(({ baseOffset }) => Number(baseOffset))));
+      }
+    };
+    clock.sliceItems = 1;
+    const counts = new Set<number>();
+    await watching(producing(), () => counts.add(written().length)).finally(() => client.close());
+    expect(offsets).to.deep.equal([...INDEXES.map(() => 0), 1]);
+    expect(counts.size).to.be.at.least(INDEXES.length / 2);
+  });
 
   it('gives way in a snapshot, which restores all records', async () => {
     const before = await broker.messages(name);

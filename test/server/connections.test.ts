@@ -7,6 +7,7 @@ import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { type RequestHead, responseFrame } from '../../src/wire/header.ts';
+import { acksOf } from '../../src/wire/produced-records.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -66,6 +67,8 @@ async function started(
     listeners.serve(
       (head, connection) =>
         new Promise<Answer>((resolve, reject) => {
+          // As the handler does once it has appended. A request without an answer has not appended until the test says so.
+          if (head.served.name === 'produce' && acksOf(head) !== 0) connection.startNextProduce?.();
           requests.push({
             correlationId: head.correlationId,
             api: head.served.name,
@@ -130,6 +133,25 @@ describe('Connections', () => {
     expect(correlationIdsIn(client.take())).to.deep.equal([1, 2, 3]);
     expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2, 3, 4]);
   });
+
+  for (const isWatching of [false, true]) {
+    const outcome = isWatching ? 'drop it if the earlier one watches for the close' : 'start it although the client has left';
+    it(`hold a Produce request until the earlier one has appended, and with acks=0 ${outcome}`, async () => {
+      const { network, port, requests, serve } = await started();
+      serve();
+      const client = network.connect(port);
+      client.connection.write([1, 2].map((id) => requestFrame('produce', 9, id, { acks: 0, timeoutMs: 1, topicData: [] })));
+      await turns();
+      if (isWatching) requests[0]?.connection.onClosed(() => undefined);
+      client.connection.end();
+      await turns();
+      expect(requests).to.have.length(1);
+      requests[0]?.send(undefined);
+      await turns();
+      expect(requests).to.have.length(isWatching ? 1 : 2);
+      expect(requests[0]?.connection.closed).to.equal(true);
+    });
+  }
 
   it('process Produce requests one at a time while quotas are set', async () => {
     const { network, port, requests, serve } = await started({}, { areSet: true });

@@ -9,9 +9,9 @@ import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { sizeOfBatchAt } from '../../wire/record-batch.ts';
 import { recordBatchOf } from '../../wire/record/up-conversion.ts';
 import { type Context, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
-import { withoutAnswer } from '../produce.ts';
 import { hostedPartition } from '../shared/hosted-partition.ts';
 import { mergedTopics } from '../shared/merged-topics.ts';
+import { withoutAnswer } from '../shared/produce-answers.ts';
 
 type Topic = Request<'produce'>['topicData'][number];
 type TopicAnswer = Response<'produce'>['responses'][number];

@@ -4,8 +4,7 @@
  * first record for such a topic.
  */
 import type { OwnBroker } from '../../lab/own-broker.ts';
-import type { ConnectionInfo, SchemaValidation } from '../../api/context.ts';
-import { ProduceQueues } from '../../api/shared/produce-queue.ts';
+import type { SchemaValidation } from '../../api/context.ts';
 import type { CheckedTopic, RegistrySchemas } from '../../registry/records/registry-schemas.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { RecordCheck } from '../../wire/record-cursor.ts';
@@ -41,7 +40,6 @@ export function followSchemaValidation(broker: OwnBroker): void {
 class Validation implements SchemaValidation {
   readonly #broker: OwnBroker;
   readonly #topics: ReadonlyMap<string, CheckedTopic>;
-  readonly #queues = new ProduceQueues();
   #loading: Promise<RegistrySchemas> | undefined;
   #schemas: RegistrySchemas | undefined;
 
@@ -55,28 +53,15 @@ class Validation implements SchemaValidation {
     return checked && this.#schemas?.check(checked);
   }
 
-  withSchemas<T>(connection: ConnectionInfo, topics: readonly string[], append: (failure?: string) => T | Promise<T>) {
-    const queue = this.#queues.of(connection);
-    return queue.enter(() => {
-      if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) return append();
-      let failure: string | undefined;
-      const read = async (): Promise<void> => {
-        try {
-          await (await this.#load()).read();
-        } catch (error) {
-          failure = `The schemas cannot be read: ${messageOf(error)}`;
-        }
-      };
-      return queue.hold(
-        (start) => void read().then(start),
-        () => append(failure),
-      );
-    });
-  }
-
-  #load(): Promise<RegistrySchemas> {
+  readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined {
+    if (this.#schemas?.isCurrent === true || !topics.some((topic) => this.#topics.has(topic))) return undefined;
     this.#loading ??= this.#open();
-    return this.#loading;
+    return this.#loading
+      .then((schemas) => schemas.read())
+      .then(
+        () => undefined,
+        (error: unknown) => `The schemas cannot be read: ${messageOf(error)}`,
+      );
   }
 
   async #open(): Promise<RegistrySchemas> {

@@ -1,7 +1,6 @@
 /** Applies the faults in the order in which they were set, until one of them answers or drops the request. */
 import type { Services } from '../../api/context.ts';
 import type { Answer, Dispatch, MutableConnection } from '../../api/dispatching.ts';
-import { ProduceQueue, ProduceQueues } from '../../api/shared/produce-queue.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
@@ -16,8 +15,8 @@ import { asksForAll, type Call, isWithin, type Part, sift } from './parts.ts';
 
 export interface FaultSource {
   readonly all: ReadonlySet<ActiveFault>;
-  /** Keeps the layer installed until the returned function is called, and while any fault is left. */
-  hold(): () => void;
+  /** Removes the layer if this was the last hit of the last fault. */
+  onHit(): void;
 }
 
 type Go = Call['go'];
@@ -28,7 +27,6 @@ const MOST_HITS = 10_000;
 export class FaultyDispatch {
   readonly #services: Services;
   readonly #source: FaultSource;
-  readonly #queues = new ProduceQueues();
 
   constructor(services: Services, source: FaultSource) {
     this.#services = services;
@@ -40,8 +38,7 @@ export class FaultyDispatch {
     const go: Go = (changed) => next(changed, connection, isLate);
     if (apiVersion < served.minVersion || apiVersion > served.maxVersion) return go(head);
     const faults = [...this.#source.all].filter(({ name }) => name === served.name);
-    const pass = (): Answer | Promise<Answer> => this.#pass(faults, head, connection, go);
-    return served.name === 'produce' ? this.#queues.of(connection).enter(pass) : pass();
+    return this.#pass(faults, head, connection, go);
   }
 
   #pass(
@@ -59,13 +56,8 @@ export class FaultyDispatch {
     const hit = this.#partsOf(request, head, fault.scope);
     if (hit.length === 0 || fault.matches?.(head) === false || !isHit(fault)) return go(head);
     this.#note(fault, head, hit);
-    // Keeps the layer installed for a delayed request, because this may be the last hit of the last fault.
-    const release = this.#source.hold();
-    try {
-      return this.#act(fault, { head, request, hit, go }, connection);
-    } finally {
-      release();
-    }
+    this.#source.onHit();
+    return this.#act(fault, { head, request, hit, go }, connection);
   }
 
   #partsOf(request: Struct, head: RequestHead, scope: FaultScope): readonly Part[] {
@@ -112,7 +104,10 @@ export class FaultyDispatch {
       if (effect.kind === 'disconnect') connection.destroy();
       return unanswered();
     };
-    return isAfter ? Promise.resolve(go()).then(drop) : drop();
+    if (isAfter) return Promise.resolve(go()).then(drop);
+    // Only this request is lost.
+    connection.startNextProduce?.();
+    return drop();
   }
 
   #heldBack(
@@ -121,23 +116,19 @@ export class FaultyDispatch {
     connection: MutableConnection,
     go: () => Answer | Promise<Answer>,
   ): Promise<Answer> {
-    const queue = head.served.name === 'produce' ? this.#queues.of(connection) : new ProduceQueue();
-    const release = this.#source.hold();
     // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
-    const startAfterReplacement = (start: () => void) => () => {
+    const start = async (): Promise<Answer> => {
       const replacement = replacementIn(this.#services);
-      if (replacement === undefined || isOfBroker(head, requestOf(head))) start();
-      else void replacement.then(start);
+      return replacement === undefined || isOfBroker(head, requestOf(head)) ? go() : replacement.then(go);
     };
-    return queue.hold((start) => this.#wait(fault, connection, startAfterReplacement(start), release), go);
+    return new Promise((resolve) => this.#wait(fault, connection, () => resolve(start())));
   }
 
   /** Calls `run` after the delay, or when the fault releases the request, unless the connection closes first. */
-  #wait({ effect, heldRequests }: ActiveFault, connection: MutableConnection, run: () => void, done?: () => void): void {
+  #wait({ effect, heldRequests }: ActiveFault, connection: MutableConnection, run: () => void): void {
     const end = (): void => {
       heldRequests.delete(request);
       timer?.cancel();
-      done?.();
     };
     const release = (): void => {
       forget();

@@ -40,7 +40,7 @@ const isOfFollower = (head: RequestHead): boolean =>
 async function allWritten({ services: { partitions, clock, controller } }: RunningBroker): Promise<void> {
   while (partitions.unfinished.size > 0) {
     await Promise.allSettled(partitions.unfinished);
-    // The next request of the same connection may be delayed, too.
+    // The work may have started further work.
     await giveWay(clock);
   }
   // The reply to a decision waits for all earlier ones.
