@@ -68,14 +68,14 @@ export type { Action, Cause, Explanation } from '../src/inspect/explain/cause.ts
 export type { Question } from '../src/inspect/explain/question.ts';
 
 // The option `world`
-export type { World } from '../src/world/world.ts';
-export type { Clock, Timer } from '../src/world/clock.ts';
+export type { GivenWorld as World } from '../src/world/world.ts';
+export type { GivenClock as Clock, Timer } from '../src/world/clock.ts';
 export type { Chunk, FileRange, Files, FileStat, HeldFile, OpenFile, OpenMode, StorageFailure } from '../src/world/files.ts';
 export type {
   Connection,
   ConnectionEvents,
+  GivenNetwork as Network,
   ListeningSocket,
-  Network,
   TlsCaller,
   TlsIdentity,
   TlsListener,

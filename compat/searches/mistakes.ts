@@ -30,7 +30,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'each-connection-looks-up-its-name': {
     workload: 'records',
-    changes: [['client/connections/channel.js', 'network.lookUp === undefined', 'true']],
+    changes: [['client/connections/channel.js', 'addressesOfHost(network, clock, address.host)', 'Promise.resolve()']],
   },
   'successor-inherits-cleaner-offset': {
     workload: 'topics',

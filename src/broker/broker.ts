@@ -214,7 +214,7 @@ export class Broker {
       const turnMeter = options.ownsProcess === true ? nodeTurnMeter() : undefined;
       const assemble: Assemble = (more = []) =>
         compose({
-          world: { ...machine, network: options.world?.network ?? networkOf(settings, options.published) },
+          world: { ...machine, network: networkOf(settings, options) },
           settings: more.length === 0 ? settings : settingsWith(more),
           loggers,
           graceClock: isVirtual(options.clock) ? new NodeClock() : undefined,

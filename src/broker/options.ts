@@ -6,7 +6,7 @@ import type { TransactionStepName } from '../host/transactions/transaction-steps
 import type { Faults } from '../lab/faults.ts';
 import type { PublishedAddress } from '../world/node-addresses.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import type { World } from '../world/world.ts';
+import type { GivenWorld } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import { type ClockOption, isVirtual } from './laboratory/clock-option.ts';
@@ -76,7 +76,7 @@ export interface BrokerOptions {
    */
   readonly schemas?: Readonly<Record<string, string>>;
   /** Replacements for parts of the machine, such as its files or network. */
-  readonly world?: Partial<World>;
+  readonly world?: Partial<GivenWorld>;
   /** Receives log lines. Default: standard error. */
   readonly log?: Logger;
   /** The least severe level that is logged, until clients change it. Default: `warn`, or `debug` if `log` is given. */
@@ -196,7 +196,7 @@ export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
   onFatal: aFunction,
   onTransactionStep: aFunction,
 };
-const WORLD: Readonly<Record<keyof World, Kind>> = { clock, files: part, network: part, random: part, threads: part };
+const WORLD: Readonly<Record<keyof GivenWorld, Kind>> = { clock, files: part, network: part, random: part, threads: part };
 const CONTROL: Readonly<Record<keyof ControlOptions, Kind>> = {
   port: { described: 'a number from 0 to 65535', has: isPort },
   schemaRegistry: { described: REGISTRY_ADDRESS, has: isRegistryAddress, isSecret: true },

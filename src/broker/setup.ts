@@ -2,7 +2,9 @@
 import type { Clock } from '../world/clock.ts';
 import type { Files } from '../world/files.ts';
 import { givenFiles } from '../world/given-files.ts';
+import { givenClock, givenNetwork } from '../world/given-world.ts';
 import { inlineThreads } from '../world/inline-threads.ts';
+import type { Network } from '../world/network.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { onDescriptorShortage } from '../world/node-descriptors.ts';
 import { NodeFiles } from '../world/node-files.ts';
@@ -43,14 +45,15 @@ export function loggersOf({ log, logLevel }: BrokerSources, clock: Clock): Logge
 }
 
 /** Node.js has a longer default backlog than Kafka, which is kept because a single thread accepts all connections. */
-export function networkOf(settings: Settings, published: BrokerSources['published']): NodeNetwork {
+export function networkOf(settings: Settings, { world, published }: BrokerSources): Network {
+  if (world?.network) return givenNetwork(world.network);
   const name = 'socket.listen.backlog.size';
   return new NodeNetwork({ published, ...(settings.explicit().has(name) ? { backlog: settings.int(name) } : {}) });
 }
 
 export function worldOf(options: BrokerSources): Omit<World, 'network'> {
   const { clock: given, world = {}, time } = options;
-  const clock = given ? clockOf(given) : (world.clock ?? new NodeClock());
+  const clock = given ? clockOf(given) : givenClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
   // Nodes of a cluster in this process use the machine's files directly.
   const files = world.files && time === undefined ? givenFiles(world.files) : world.files;

@@ -38,7 +38,7 @@ export interface RequestOptions {
 }
 
 export interface Kafka {
-  readonly clock: Pick<Clock, 'now' | 'monotonic' | 'after' | 'endOfTurn'>;
+  readonly clock: Clock;
   readonly random: Random;
   /** Sends a request to any broker. */
   readonly any: Ask;

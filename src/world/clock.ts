@@ -1,5 +1,5 @@
 /** Clocks and timers. All waiting uses a Clock, so that tests and simulations control the time. */
-export interface Clock {
+export interface GivenClock {
   /** Milliseconds since the Unix epoch. May jump if the system clock is set. */
   now(): number;
   /** Milliseconds since an arbitrary start. The value never decreases, so use it for durations and deadlines. */
@@ -11,9 +11,13 @@ export interface Clock {
   /** Calls `run` once at the end of the current turn of the event loop. */
   endOfTurn(run: () => void): void;
   /** For timeouts between nodes: a clock that tests do not move. If absent, all nodes share this clock. */
-  readonly steady?: Clock;
+  readonly steady?: GivenClock;
   /** @internal The most items in a slice of long work. Simulations set a small number, so that small work gives way, too. */
-  readonly sliceItems?: number;
+  readonly sliceItems?: number | undefined;
+}
+
+export interface Clock extends GivenClock {
+  readonly steady: Clock;
 }
 
 export interface Timer {

@@ -5,18 +5,18 @@
  * Invariant: once `kill` has resolved, no file operation of the node is in progress, and its files, locks, ports and connections
  * are free.
  */
-import type { Clock, Timer } from './clock.ts';
+import type { GivenClock, Timer } from './clock.ts';
 import { type Files, type OpenFile, StorageFailure } from './files.ts';
 import type { Connection, ConnectionEvents, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Thread, Threads } from './threads.ts';
 import type { Wires, WireEnd } from './wires.ts';
-import type { World } from './world.ts';
+import type { GivenWorld, World } from './world.ts';
 
 type Method = (...args: unknown[]) => unknown;
 
-export class KillableWorld implements World {
-  readonly clock: Clock;
+export class KillableWorld implements GivenWorld {
+  readonly clock: GivenClock;
   readonly files: Files;
   readonly network: Network;
   readonly random: Random;
@@ -40,7 +40,7 @@ export class KillableWorld implements World {
   constructor({ clock, files, network, random, threads }: World, wires: Wires) {
     this.#wires = wires;
     this.random = random;
-    this.clock = this.#clockOver(clock);
+    this.clock = { ...this.#timersOf(clock), steady: this.#timersOf(clock.steady) };
     this.files = this.#filesOver(files);
     this.network = this.#networkOver(network);
     this.threads = { start: () => this.#threadOver(threads.start()) };
@@ -89,12 +89,7 @@ export class KillableWorld implements World {
     });
   }
 
-  #clockOver(clock: Clock): Clock {
-    const { steady } = clock;
-    return { ...this.#timersOf(clock), ...(steady === undefined ? {} : { steady: this.#timersOf(steady) }) };
-  }
-
-  #timersOf(clock: Clock): Clock {
+  #timersOf(clock: GivenClock): GivenClock {
     return {
       now: () => clock.now(),
       monotonic: () => clock.monotonic(),
@@ -176,15 +171,10 @@ export class KillableWorld implements World {
       if (this.#isKilled) connection.destroy();
       return this.#connectionOver(connection, this.#wires.join(connection, isCaller));
     };
-    const lookUp = network.lookUp?.bind(network);
     return {
       addressOf: (host) => this.#tracked(network.addressOf(host)),
-      ...(lookUp && { lookUp: (host: string) => this.#tracked(lookUp(host)) }),
-      connectTo: (...to) => {
-        const connecting = network.connectTo?.(...to);
-        if (connecting === undefined) throw new Error('this network cannot open connections');
-        return this.#tracked(connecting.then((connection) => joined(connection, true)));
-      },
+      lookUp: (host) => this.#tracked(network.lookUp(host)),
+      connectTo: (...to) => this.#tracked(network.connectTo(...to).then((connection) => joined(connection, true))),
       listen: (host, port, accept, tls) =>
         this.#tracked(
           network

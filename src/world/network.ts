@@ -1,7 +1,7 @@
 import type { Chunk, StorageFailure } from './files.ts';
 
 /** The interface of TCP for servers, and for connections between nodes. */
-export interface Network {
+export interface GivenNetwork {
   /**
    * Listens on `host`, which is an address, a name, or empty for all addresses of the machine. For a name, binds its address of
    * each family, all with the same port. Port 0 selects a free port. Rejects with the error of the operating system, whose `code`
@@ -25,6 +25,9 @@ export interface Network {
   /** Resolves a name to an address in the format of `remoteHost`; an empty name to the address of this machine. */
   addressOf(host: string): Promise<string>;
 }
+
+/** The result of `lookUp` is empty if `connectTo` looks the name up itself. */
+export type Network = Required<GivenNetwork>;
 
 /** A certificate with the certificates of its issuers, and its private key, both in PEM. */
 export interface TlsIdentity {

@@ -4,7 +4,7 @@
  * does not depend on time.
  */
 import { durationMs, shownDuration } from '../basics/duration.ts';
-import type { Clock, Timer } from './clock.ts';
+import type { Clock, GivenClock, Timer } from './clock.ts';
 
 export interface Advanced {
   /** The broker's time, in milliseconds since the Unix epoch. */
@@ -35,7 +35,9 @@ const noteOn = (aheadMs: number): string =>
   `Clients keep their own time: a record that a client stamps now is ${shownDuration(aheadMs)} old for the broker, ` +
   'and retention may delete it at once. With message.timestamp.type=LogAppendTime the broker stamps records.';
 
-export class VirtualClock implements Clock {
+export class VirtualClock implements GivenClock {
+  /** @internal */
+  readonly steady: Clock = this;
   private readonly epochMs: number;
   private elapsedMs = 0;
   private setBackMs = 0;

@@ -1,15 +1,21 @@
-import type { Clock } from './clock.ts';
+import type { Clock, GivenClock } from './clock.ts';
 import type { Files } from './files.ts';
-import type { Network } from './network.ts';
+import type { GivenNetwork, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Threads } from './threads.ts';
 
 /** The broker's access to the machine. Implementations are created only in broker/ and cli/, and in tests. */
-export interface World {
-  readonly clock: Clock;
+export interface GivenWorld {
+  readonly clock: GivenClock;
   readonly files: Files;
-  readonly network: Network;
+  readonly network: GivenNetwork;
   readonly random: Random;
   /** Threads for long computations, such as log compaction. */
   readonly threads: Threads;
+}
+
+/** All code but the entrance sees a world without optional members: `given-world.ts` fills them in. */
+export interface World extends GivenWorld {
+  readonly clock: Clock;
+  readonly network: Network;
 }

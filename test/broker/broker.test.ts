@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
-import type { Network } from '../../src/world/network.ts';
+import type { GivenNetwork } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { ask } from '../support/one-question.ts';
@@ -137,7 +137,7 @@ describe('Broker.start', function () {
   it('resolves host names again only when the connection limits change', async () => {
     const asked: string[] = [];
     const network = new NodeNetwork();
-    const counting: Network = {
+    const counting: GivenNetwork = {
       listen: (...where) => network.listen(...where),
       addressOf: (host) => {
         asked.push(host);

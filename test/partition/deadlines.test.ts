@@ -7,6 +7,7 @@ import { randomOf, SEED } from '../support/property.ts';
 /** A clock that counts the active timers. */
 class CountingClock implements Clock {
   readonly inner = new VirtualClock();
+  readonly steady = this;
   timers = 0;
   /** The number of timers so far. */
   started = 0;

@@ -185,6 +185,7 @@ export class FakeSide implements Connection {
 }
 
 export class FakeNetwork implements Network {
+  readonly lookUp = (): Promise<readonly string[]> => Promise.resolve([]);
   private readonly listening = new Map<number, (connection: Connection) => void>();
   private readonly options: Required<FakeNetworkOptions>;
   private readonly servers = new Set<FakeSide>();

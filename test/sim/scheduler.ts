@@ -138,6 +138,7 @@ export function clockError(random: SeededRandom): ClockError {
  */
 export class SimulatedClock implements Clock {
   isRunning = true;
+  readonly steady: Clock = this;
   /** So small that ordinary requests give way, and other events and crashes happen in the middle of their work. */
   readonly sliceItems = 3;
   /** Resolves when the process exits or dies. */
@@ -224,7 +225,7 @@ export class SimulatedClock implements Clock {
       const delayMs = this.random.below(this.random.oneIn(4) ? 100 : 2);
       delivered = delivered.then(() => this.pause(delayMs, 'thread')).then(() => this.run(run));
     };
-    return { now: () => this.now(), monotonic: () => this.monotonic(), after: this.after.bind(this), endOfTurn };
+    return { now: () => this.now(), monotonic: () => this.monotonic(), after: this.after.bind(this), endOfTurn, steady: this };
   }
 
   get isFrozen(): boolean {

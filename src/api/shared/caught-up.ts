@@ -12,7 +12,7 @@ export function caughtUp({ controller, clock }: Pick<Services, 'controller' | 'c
   const upToDate = controller.upToDate?.();
   if (upToDate === undefined) return undefined;
   return new Promise((resolve) => {
-    const timer = (clock.steady ?? clock).after(PATIENCE_MS, () => resolve(false));
+    const timer = clock.steady.after(PATIENCE_MS, () => resolve(false));
     const end = (hasCaughtUp: boolean): void => {
       timer.cancel();
       resolve(hasCaughtUp);

@@ -41,7 +41,7 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
       else withoutId.delete(id);
       if (mayCreate()) return randomUuid(world.random);
       if (isOver) throw new Error('another controller has returned the cluster id');
-      await sleep(world.clock.steady ?? world.clock, RETRY_MS);
+      await sleep(world.clock.steady, RETRY_MS);
     }
   };
   const reminder = (): string => {

@@ -34,7 +34,7 @@ export function lifecycleOf(
 ): BrokerLifecycle {
   const log = loggers.of('kafka.server.BrokerServer');
   return new BrokerLifecycle({
-    clock: clock.steady ?? clock,
+    clock: clock.steady,
     random,
     channel: channel.withSeparateConnections(),
     clusterId: directories.clusterId,

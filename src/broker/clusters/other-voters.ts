@@ -89,7 +89,7 @@ async function checkWhile(
     () => (isOver = true),
   );
   for (;;) {
-    const pausing = pause(clock.steady ?? clock, pauseMs);
+    const pausing = pause(clock.steady, pauseMs);
     await Promise.race([over, pausing.over]);
     pausing.end();
     if (isOver || (await Promise.race([over, check(() => isOver)]))) return;

@@ -35,7 +35,7 @@ export async function peersOf(
   alterPartition: ReplicationOptions['alterPartition'],
 ): Promise<Peers> {
   const { settings, world, loggers } = options;
-  const clock = world.clock.steady ?? world.clock;
+  const clock = world.clock.steady;
   const { image, nodeId } = controller;
   const listenerName = interBrokerListener(settings);
   const security = await securityTo(listenerName, 'sasl.mechanism.inter.broker.protocol', options);
@@ -140,7 +140,7 @@ function rackIn({ brokers }: MetadataImage, brokerId: number): string | null {
 
 const connectionOptions = ({ settings, world: { network, clock } }: StorageOptions) => ({
   network,
-  clock: clock.steady ?? clock,
+  clock: clock.steady,
   clientId: String(settings.int('node.id')),
   requestTimeoutMs: settings.int('request.timeout.ms'),
   connectTimeoutMs: settings.long('socket.connection.setup.timeout.ms'),

@@ -1,13 +1,14 @@
 /** The `clock` option, in each of its forms. */
-import type { Clock } from '../../world/clock.ts';
+import type { Clock, GivenClock } from '../../world/clock.ts';
+import { givenClock } from '../../world/given-world.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 
 /** `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or at the given time. */
-export type ClockOption = 'virtual' | { readonly virtual: Date | number } | Clock;
+export type ClockOption = 'virtual' | { readonly virtual: Date | number } | GivenClock;
 
 export function clockOf(given: ClockOption): Clock {
   if (given === 'virtual') return new VirtualClock();
-  return 'virtual' in given ? new VirtualClock(beginningOf(given)) : given;
+  return 'virtual' in given ? new VirtualClock(beginningOf(given)) : givenClock(given);
 }
 
 export const isVirtual = (given: unknown): boolean => given === 'virtual' || beginningOf(given) !== undefined;

@@ -224,8 +224,6 @@ export class Channel<Names extends ApiName> {
     const { network, clock, address, clientId, tls } = this.#o;
     const { name } = this;
     if (this.#isStopped) throw new ConnectionFailure(name, CLOSED, STOPPED);
-    const connectTo = network.connectTo?.bind(network);
-    if (connectTo === undefined) throw new Error('this network cannot open connections: give world.network a method connectTo');
     let tlsFailure: string | undefined;
     const failed: TlsCaller['failed'] = (to, reason, isRejection) => {
       if (isRejection) tlsFailure = reason;
@@ -234,14 +232,15 @@ export class Channel<Names extends ApiName> {
     const attempt = new AbortController();
     const connect = (addresses?: readonly string[]): Promise<Connection> => {
       attempt.signal.throwIfAborted();
-      return connectTo(address.host, address.port, tls && { ...tls, failed }, attempt.signal, addresses);
+      return network.connectTo(address.host, address.port, tls && { ...tls, failed }, attempt.signal, addresses);
     };
     try {
-      const connecting = network.lookUp === undefined ? connect() : addressesOfHost(network, clock, address.host).then(connect);
-      const connected = await this.#inTime(connecting, attempt);
+      const connected = await this.#inTime(addressesOfHost(network, clock, address.host).then(connect), attempt);
       return new BrokerConnection(connected, { clock, clientId, name, tlsFailure: () => tlsFailure });
     } catch (error) {
       if (this.#isStopped) throw new ConnectionFailure(name, CLOSED, STOPPED);
+      // The network has no such function, so no later attempt can succeed.
+      if ((error as { readonly code?: string }).code === 'ENOSYS') throw error;
       throw new ConnectionFailure(name, reasonOf(error), tlsFailure === undefined ? undefined : REJECTED);
     }
   }

@@ -65,7 +65,8 @@ class HostNames {
     const startMs = this.#clock.monotonic();
     name.hasFailedSlowly = false;
     try {
-      return await this.#resolver.lookUp?.(host);
+      const addresses = await this.#resolver.lookUp(host);
+      return addresses.length === 0 ? undefined : addresses;
     } catch (error) {
       name.hasFailedSlowly = this.#clock.monotonic() - startMs >= SLOW_MS;
       throw error;

@@ -96,7 +96,7 @@ export class RemoteController implements Controller, Metadata {
 
   /** Returns the controller's response byte for byte, including the header. Rejects with ControllerUnavailable. */
   async forward(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer> {
-    const clock = this.#o.clock.steady ?? this.#o.clock;
+    const clock = this.#o.clock.steady;
     const givingUp = new AbortController();
     const check = (): void => {
       if (this.outage !== undefined && isImpatient()) givingUp.abort(new ControllerUnavailable(this.outage));
@@ -223,7 +223,7 @@ export class RemoteController implements Controller, Metadata {
 
   #monotonic(): number {
     const { clock } = this.#o;
-    return (clock.steady ?? clock).monotonic();
+    return clock.steady.monotonic();
   }
 
   /** Sends the request until the leader of the quorum has responded. */

@@ -87,7 +87,7 @@ export class QuorumDriver {
     this.#listener = listener;
     this.state = newQuorum({ self, isController, listenerName, staticVoters, bootstrapServers, timeouts, below }, log, o.stored);
     this.isOnlyVoter = isOnlyVoter(this.state);
-    this.steadyClock = clock.steady ?? clock;
+    this.steadyClock = clock.steady;
     this.conditions = new Conditions(this.steadyClock);
     log.log.setHighWatermark(this.state.highWatermark);
   }

@@ -115,7 +115,7 @@ class LaggingConsumers {
   /** Returns whether the client is out of range. Some clients fetch on one connection, and ask for offsets on another. */
   #isRecovering(place: string, { clientId, connection }: OutOfRange): boolean {
     const { clock } = this.#running.services;
-    const nowMs = (clock.steady ?? clock).monotonic();
+    const nowMs = clock.steady.monotonic();
     const all = (this.#outOfRange.get(place) ?? []).filter(
       (one) => !one.connection.closed && nowMs - (one.askedAtMs ?? nowMs) < ASKING_MS,
     );

@@ -13,7 +13,7 @@ describe('Peer', () => {
     const connectTo = (): Promise<Connection> =>
       new Promise((connected) => void tries.push({ atMs: scheduler.nowMs, connected }));
     const peer = new Peer({
-      network: { connectTo },
+      network: { connectTo, lookUp: () => Promise.resolve([]) },
       clock: new SimulatedClock(scheduler, random),
       address: { host: 'controller', port: 9093 },
       clientId: '1',
