@@ -1,4 +1,5 @@
 /** Decides which failures are worth another attempt, how long to pause before it, and when to give up. */
+import { backoffMs } from '../basics/backoff.ts';
 import { RETRIABLE_ERRORS } from '../wire/generated/retriable-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { pause } from '../world/pause.ts';
@@ -24,13 +25,14 @@ export type Timing = Pick<Kafka, 'clock' | 'random' | 'backoff'>;
 export class Retries {
   readonly #timing: Timing;
   readonly #endMs: number;
-  #backoffMs: number;
+  readonly #firstMs: number;
+  #pauses = 0;
 
   /** `timeoutMs` can be infinite. */
-  constructor(timing: Timing, timeoutMs: number, backoffMs = timing.backoff?.firstMs ?? BACKOFF_MS) {
+  constructor(timing: Timing, timeoutMs: number, firstMs = timing.backoff?.firstMs ?? BACKOFF_MS) {
     this.#timing = timing;
     this.#endMs = timing.clock.monotonic() + timeoutMs;
-    this.#backoffMs = Math.max(1, Math.min(backoffMs, timing.backoff?.mostMs ?? Infinity));
+    this.#firstMs = Math.max(1, Math.min(firstMs, timing.backoff?.mostMs ?? Infinity));
   }
 
   get leftMs(): number {
@@ -44,18 +46,14 @@ export class Retries {
   /** The length of the next pause, for callers that wait in another way. */
   nextPauseMs(): number {
     const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
-    const pauseMs = (this.#backoffMs * percent) / 100;
-    this.#backoffMs = Math.max(this.#backoffMs, Math.min(2 * this.#backoffMs, this.#timing.backoff?.mostMs ?? MAX_BACKOFF_MS));
+    const longestMs = Math.max(this.#firstMs, this.#timing.backoff?.mostMs ?? MAX_BACKOFF_MS);
+    const pauseMs = (backoffMs(this.#firstMs, this.#pauses++, longestMs) * percent) / 100;
     return Math.min(Math.ceil(pauseMs), this.leftMs);
   }
 
   /** Waits before the next attempt. The signal ends the pause early. */
   async pause(signal?: AbortSignal): Promise<void> {
-    if (signal?.aborted) return;
-    const { over, end } = pause(this.#timing.clock, this.nextPauseMs());
-    signal?.addEventListener('abort', end);
-    await over;
-    signal?.removeEventListener('abort', end);
+    if (!signal?.aborted) await pause(this.#timing.clock, this.nextPauseMs(), signal).over;
   }
 
   /** Repeats `attempt` while it throws a transient Refusal. Throws the last Refusal at the deadline, or after the signal. */

@@ -7,16 +7,17 @@ export interface Pause {
   readonly end: () => void;
 }
 
-/** `ms` can be infinite. */
-export function pause(clock: Pick<Clock, 'after'>, ms: number): Pause {
-  let end = (): void => undefined;
-  const over = new Promise<void>((resolve) => (end = resolve));
-  const timer = ms === Number.POSITIVE_INFINITY ? undefined : clock.after(ms, end);
-  return {
-    over,
-    end: () => {
-      timer?.cancel();
-      end();
-    },
+/** `ms` can be infinite. The signal ends the pause, too. */
+export function pause(clock: Pick<Clock, 'after'>, ms: number, signal?: AbortSignal): Pause {
+  let finish = (): void => undefined;
+  const over = new Promise<void>((resolve) => (finish = resolve));
+  const end = (): void => {
+    timer?.cancel();
+    signal?.removeEventListener('abort', end);
+    finish();
   };
+  const timer = ms === Number.POSITIVE_INFINITY ? undefined : clock.after(ms, end);
+  signal?.addEventListener('abort', end);
+  if (signal?.aborted) end();
+  return { over, end };
 }

@@ -1,4 +1,5 @@
 /** Parses positions in a topic: `beginning`, `end`, an offset, the last N records, or a time. */
+import { durationMs } from '../../basics/duration.ts';
 import { LATEST_TIME_MS, type Position } from '../../admin/group-changes.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { Topic } from '../../client/metadata.ts';
@@ -16,7 +17,6 @@ export const POSITIONS = '`beginning`, `end`, an offset, `-10` (the last 10), `1
 
 export type StartPosition = Exclude<Position, { readonly shiftBy: number }>;
 
-const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** The name in `12:00 UTC` and `12:00 GMT+0200`. */
 const UTC_NAME = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
@@ -25,8 +25,7 @@ export function positionOf(flag: string, value: string, now: number, tell = warn
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
-  const [, ago, unit = ''] = /^(\d+)([smhd])$/.exec(value) ?? [];
-  if (ago !== undefined) return { timeMs: now - Number(ago) * (UNITS[unit] ?? 0) };
+  if (/^\d+[smhd]$/.test(value)) return { timeMs: now - durationMs(value) };
   const timeMs = /^@\d+$/.test(value) ? Number(value.slice(1)) : timestampOfDate(value.replace(UTC_NAME, ''));
   if (timeMs !== undefined && timeMs <= LATEST_TIME_MS) {
     if (lacksZone(value)) tellOfZone(`${flag} ${value}`, new Date(timeMs), tell);

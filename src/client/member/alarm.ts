@@ -20,11 +20,9 @@ export class Alarm {
   /** `ms` can be infinite. */
   async sleep(ms: number, signal?: AbortSignal): Promise<void> {
     if (!this.#hasRung && !signal?.aborted) {
-      const { over, end } = pause(this.#clock, ms);
+      const { over, end } = pause(this.#clock, ms, signal);
       this.#end = end;
-      signal?.addEventListener('abort', end);
       await over;
-      signal?.removeEventListener('abort', end);
     }
     this.#hasRung = false;
   }

@@ -1,4 +1,5 @@
 /** The life cycle of a broker in its cluster: registration, heartbeats and controlled shutdown (KIP-631, KIP-841). */
+import { backoffMs } from '../../basics/backoff.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { FeatureRange, ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
@@ -183,7 +184,7 @@ export class BrokerLifecycle {
       if (this.#phase === 'gone') return;
       const isWaiting =
         this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
-      const pauseMs = isWaiting ? Math.min(TRANSITION_HEARTBEAT_MS, 2 ** this.#beats++) : this.#o.heartbeatIntervalMs;
+      const pauseMs = isWaiting ? backoffMs(1, this.#beats++, TRANSITION_HEARTBEAT_MS) : this.#o.heartbeatIntervalMs;
       this.#timer = this.#o.clock.after(pauseMs, () => this.#beat());
     });
   }

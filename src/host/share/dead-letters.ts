@@ -6,6 +6,7 @@
  * Records that cannot be written to the queue are lost, as in Apache Kafka, so that the group can continue. Source:
  * ShareGroupDLQStateManager.
  */
+import { backoffMs } from '../../basics/backoff.ts';
 import type { ConfigReader } from '../../config/reader.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
@@ -22,7 +23,7 @@ import { messageOf } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Controller } from '../metadata/controller.ts';
-import { pausesOf } from '../pauses.ts';
+import { pause } from '../../world/pause.ts';
 
 export interface DeadLettersOptions {
   readonly clock: Clock;
@@ -139,7 +140,6 @@ export class DeadLetters {
 
   async #send(topic: string, sourceIndex: number, batch: Buffer): Promise<void> {
     const { clock, image, end } = this.#o;
-    const pause = pausesOf(clock, FIRST_PAUSE_MS, LONGEST_PAUSE_MS, end);
     for (let attempt = 1; ; attempt++) {
       const queue = image.topicsByName.get(topic);
       if (queue === undefined) throw new Error(`topic ${topic} was deleted`);
@@ -147,7 +147,7 @@ export class DeadLetters {
       if (error === ErrorCode.NONE) return;
       if (!RETRIABLE.has(error) || attempt === ATTEMPTS || end?.aborted === true)
         throw new Error(`${topic} returns ${ERROR_NAMES.get(error) ?? error}`);
-      await pause();
+      await pause(clock, backoffMs(FIRST_PAUSE_MS, attempt - 1, LONGEST_PAUSE_MS), end).over;
     }
   }
 

@@ -1,11 +1,12 @@
 /** Sends requests to the share coordinators, and retries while they are unavailable. Source: PersisterStateManager. */
+import { backoffMs } from '../../basics/backoff.ts';
 import { appendTo } from '../../basics/map-entries.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { coordinatorKey, type SharePartitionKey } from '../../machine/share/share-state.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
-import { pausesOf } from '../pauses.ts';
+import { pause } from '../../world/pause.ts';
 import type { ShareCoordinator } from './share-coordinator.ts';
 import {
   type Answered,
@@ -76,13 +77,12 @@ export class ShareStates extends Persister {
     const { clock, here } = this.#o;
     const answers = new Map<Item<P>, R>();
     const untilMs = clock.monotonic() + PATIENCE_MS;
-    const pause = pausesOf(clock, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
     let waiting = items;
-    for (;;) {
+    for (let retry = 0; ; retry++) {
       await this.#once(operation, waiting, answers);
       waiting = waiting.filter((item) => this.#isRetriable(item.key, answers.get(item)?.errorCode));
       if (waiting.length === 0 || here.topic.isStopped || clock.monotonic() > untilMs) break;
-      await pause();
+      await pause(clock, backoffMs(FIRST_PAUSE_MS, retry, LONGEST_PAUSE_MS)).over;
     }
     const exhausted = new Set(waiting);
     return items.flatMap((item) => {

@@ -7,6 +7,7 @@
  *
  * Source: Apache Kafka's TransactionMarkerChannelManager and TransactionMarkerRequestCompletionHandler.
  */
+import { backoffMs } from '../../basics/backoff.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
@@ -78,7 +79,7 @@ export class TransactionMarkers {
     const failed: TopicPartition[] = [];
     let isCancelled = false;
     let timer: Timer | undefined;
-    let retryMs = FIRST_RETRY_MS;
+    let retries = 0;
     const cancel = (): void => {
       isCancelled = true;
       timer?.cancel();
@@ -104,11 +105,10 @@ export class TransactionMarkers {
         onFenced(partition.topic, partition.index, error);
       } else if (failed.length > 0 && timer === undefined) {
         // Retries while other markers are still being written, because a partition may be blocked until its replicas are back.
-        timer = clock.after(retryMs, () => {
+        timer = clock.after(backoffMs(FIRST_RETRY_MS, retries++, LAST_RETRY_MS), () => {
           timer = undefined;
           write(failed.splice(0));
         });
-        retryMs = Math.min(2 * retryMs, LAST_RETRY_MS);
       }
     };
     write([...partitions].flatMap(([topic, indexes]) => [...indexes].map((index) => ({ topic, index }))));

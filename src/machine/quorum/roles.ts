@@ -1,4 +1,5 @@
 /** Changes of the role, and their timeouts. */
+import { backoffMs } from '../../basics/backoff.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Role } from './contract.ts';
 import { reply } from './lanes.ts';
@@ -29,7 +30,7 @@ export const electionTimeoutMs = (q: Quorum): number => jittered(q, Math.max(1, 
 
 /** The pause after an election that this node cannot win. It doubles with each of its own attempts. */
 export function electionBackoffMs(q: Quorum): number {
-  const longestMs = Math.min(q.options.timeouts.electionBackoffMaxMs, roundTripMs(q) * 2 ** Math.max(1, q.rounds));
+  const longestMs = backoffMs(roundTripMs(q), Math.max(1, q.rounds), q.options.timeouts.electionBackoffMaxMs);
   return jittered(q, Math.max(1, longestMs >> 1));
 }
 

@@ -1,4 +1,5 @@
 /** Sends requests to a schema registry, repeats them if it is busy, and explains its errors. */
+import { backoffMs } from '../../basics/backoff.ts';
 import { parsedJson } from '../../basics/json.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -110,7 +111,7 @@ export class RegistryRequests {
       const answer = await this.#answer(request).catch(requireLostConnection);
       if (answer !== undefined && !RETRIABLE.has(answer.status)) return answer;
       // A random pause keeps clients from returning at the same time.
-      await sleep(clock, 1 + random.below(FIRST_PAUSE_MS * 2 ** retry));
+      await sleep(clock, 1 + random.below(backoffMs(FIRST_PAUSE_MS, retry)));
     }
     return this.#answer(request);
   }

@@ -1,4 +1,5 @@
 /** The public keys of a token server (JWKS, RFC 7517), requested again when they are old or a key id is unknown. */
+import { backoffMs } from '../../basics/backoff.ts';
 import type { JWK } from 'jose';
 import { sleep } from '../../basics/sleep.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -80,7 +81,7 @@ export class KeySet {
   async #read(): Promise<void> {
     const { url, documents, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#o;
     const endMs = clock.monotonic() + retryBackoffMaxMs;
-    for (let pauseMs = retryBackoffMs; ; pauseMs *= 2) {
+    for (let retry = 0; ; retry++) {
       try {
         this.#keys = keysOf(await documents.read(url, tls));
         this.#readAtMs = clock.monotonic();
@@ -90,7 +91,7 @@ export class KeySet {
         const leftMs = endMs - clock.monotonic();
         this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${messageOf(error)}`;
         if (leftMs <= 0) return;
-        await sleep(clock, Math.min(Math.max(pauseMs, 1), leftMs));
+        await sleep(clock, Math.min(Math.max(backoffMs(retryBackoffMs, retry), 1), leftMs));
       }
     }
   }
