@@ -50,10 +50,11 @@ export interface Faults {
   holdIn(broker: Untyped): () => void;
 }
 
-type BasicFault = Omit<Fault, 'effect'> & { readonly effect: Exclude<FaultEffect, { readonly kind: 'hold' | 'pretend' }> };
+type BasicKind = 'error' | 'delay' | 'disconnect' | 'silence';
+type BasicFault = Omit<Fault, 'effect'> & { readonly effect: Extract<FaultEffect, { readonly kind: BasicKind }> };
 type BasicFrequency = { [Name in keyof FaultFrequency]: (...args: Parameters<FaultFrequency[Name]>) => BasicFault };
 type BasicFaultPoint = Record<'before' | 'after', () => BasicFaultPoint> & {
-  [Name in 'error' | 'delay' | 'disconnect' | 'silence']: (...args: Parameters<FaultPoint[Name]>) => BasicFrequency;
+  [Name in BasicKind]: (...args: Parameters<FaultPoint[Name]>) => BasicFrequency;
 };
 
 /** @deprecated A value inside the broker, which may change in any release. */

@@ -11,6 +11,8 @@ const FILE_COMMENT = /^\/\*\*(?:(?!\*\/)[^])*\*\/\n(?=import|\/\*\*)/;
  * builds decide by the declarations which files to check again.
  */
 const INTERNAL_MEMBER = /^ {4}\/\*\*[\s*]*@internal\b[^]*?\*\/\n.*\n(?: {4}[ })\]].*\n)*/gm;
+/** Comments are also rows of the manual, whose links lead nowhere in an editor. */
+const LINK_OF_MANUAL = /\[([^\]]+)\]\((?:[\w-]+\.md|#)[\w#-]*\)/g;
 /** A constant that only lists the values of a union. */
 const LIST_OF_VALUES = /^declare const \w+: readonly \[['"]/;
 
@@ -26,7 +28,8 @@ export async function bundleTypes(compiled: string, folder: string): Promise<str
         name: 'declarations',
         resolveId: (id, importer) =>
           importer !== undefined && id.endsWith('.ts') ? declarationsOf(join(dirname(importer), id)) : undefined,
-        load: (id) => readFileSync(id, 'utf8').replace(FILE_COMMENT, '').replaceAll(INTERNAL_MEMBER, ''),
+        load: (id) =>
+          readFileSync(id, 'utf8').replace(FILE_COMMENT, '').replaceAll(INTERNAL_MEMBER, '').replaceAll(LINK_OF_MANUAL, '$1'),
       },
       dts({ dtsInput: true, tsconfig: false }),
     ],

@@ -44,13 +44,4 @@ describe('docs/', () => {
     const named = rows.flatMap((row) => [...row.matchAll(/`([^`]+)`/g)].map(([, name]) => name));
     expect(named).to.have.members(LOGGERS);
   });
-
-  it('lists every option of Broker.start in settings.md', () => {
-    const declared =
-      /export interface BrokerOptions \{([\s\S]*?)^\}/m.exec(readFileSync('src/broker/options.ts', 'utf8'))?.[1] ?? '';
-    const options = [...declared.matchAll(/^ {2}readonly (\w+)\?/gm)].map(([, name]) => `| \`${name}\` |`);
-    expect(options).to.include('| `port` |');
-    const document = readFileSync('docs/settings.md', 'utf8');
-    expect(options.filter((row) => !document.includes(row))).to.deep.equal([]);
-  });
 });

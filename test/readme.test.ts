@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { allCommands } from '../src/cli/commands.ts';
 import { clientResults } from './support/client-results.ts';
+import { WITH_EFFECTS, withOptions } from './support/declared-members.ts';
 import { withCommandFlags, withSomeFlags } from './support/flag-tables.ts';
 import { withMetrics } from './support/metrics-table.ts';
 import { withRequests } from './support/requests-table.ts';
@@ -32,9 +33,15 @@ describe('docs/', () => {
   it('lists the requests that the broker advertises in requests.md', () => hasItsTables('docs/requests.md', withRequests));
 
   it('lists the supported settings in settings.md', () => hasItsTables('docs/settings.md', withSettings));
+
+  it('lists the options of Broker.start in settings.md', () => hasItsTables('docs/settings.md', withOptions));
 });
 
 describe('clients/', () => {
+  it('have each effect of faults, as the manual has', () => {
+    for (const [path, withEffects] of Object.entries(WITH_EFFECTS)) hasItsTables(path, withEffects);
+  });
+
   it('have the results of the control interface', () => {
     for (const [path, text] of clientResults()) hasItsTables(path, () => text);
   });

@@ -1,6 +1,6 @@
 /**
- * Validates the options of `Broker.start`, since callers in JavaScript have no types. Error messages name the wrong option and
- * the values that it accepts. An option, setting or config with the value undefined counts as left out.
+ * Declares the options of `Broker.start`: `BrokerOptions` has their types and their rows of the manual, and `OPTIONS` validates
+ * them, since callers in JavaScript have no types. An option, setting or config with the value undefined counts as left out.
  */
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import type { Faults } from '../lab/faults.ts';
@@ -38,48 +38,67 @@ export interface ControlOptions extends RegistryConfig {
 
 export interface BrokerOptions {
   /**
-   * Port of the first listener, on 127.0.0.1 unless `settings` specify another address; 0 selects a free port. Default: 9092, or
-   * the port in `listeners`.
+   * Port of the first listener, on 127.0.0.1 unless `settings` specify another address. 0 selects a free port, and
+   * `broker.bootstrapServers` contains the address. Default: 9092, or the port in `listeners`.
    */
   readonly port?: number | string;
-  /** Topics to create before the broker is ready. Existing topics stay unchanged. */
+  /**
+   * Topics to create before the broker is ready: `{ orders: 3 }` or `{ orders: { partitions: 3, configs: { 'cleanup.policy':
+   * 'compact' } } }`. Existing topics stay unchanged.
+   */
   readonly topics?: Readonly<Record<string, TopicOptions>>;
   /** The data directory. Default: a temporary directory, which is removed when the broker stops. */
   readonly dataDir?: string;
-  /** Apache Kafka's broker configs by name. */
+  /** Apache Kafka's [broker settings](#settings-of-the-broker), such as `{ 'log.retention.ms': 1000 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean | undefined>>;
   /**
-   * `auto`: listeners use TLS, with a certificate for localhost and the names of this machine. Clients have to trust the
-   * certificate in `broker.ca`.
+   * `'auto'` [encrypts connections](security.md), with a certificate for localhost and the names of this machine. Clients have to
+   * trust the CA in `broker.ca`.
    */
   readonly tls?: 'auto';
-  /** Passwords by user name. Clients have to authenticate as one of these users, with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. */
+  /**
+   * Passwords by user name, such as `{ alice: 'secret' }`. Clients have to authenticate as one of these users, with PLAIN,
+   * SCRAM-SHA-256 or SCRAM-SHA-512.
+   */
   readonly users?: Readonly<Record<string, string>>;
-  /** Use Apache Kafka's defaults instead of the defaults for development. */
+  /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
   readonly likeProduction?: boolean;
   /**
-   * An older release that clients should see, such as `kafka:2.8`, from `kafka:0.11` to `kafka:3.9`. Clients that are too old for
-   * Apache Kafka 4 then work.
+   * [An older release](older-releases.md) that clients should see, such as `'kafka:2.8'`, from 0.11 to 3.9. Clients that are too
+   * old for Apache Kafka 4 then work.
    */
   readonly like?: string;
-  /** `virtual`: time advances only by `broker.time.advance`. The clock starts at the current time, or at the given time. */
+  /**
+   * `'virtual'`: the broker's time advances only with `broker.time.advance`. It starts at the current time, or with `{ virtual:
+   * new Date('2030-01-01') }` at that date.
+   */
   readonly clock?: ClockOption;
-  /** Records client requests from startup on, for `broker.requests()`. */
+  /** `true` [records requests](testing.md#requests) from startup on, for `broker.requests()`. */
   readonly requests?: boolean;
-  /** Opens the control interface on the given port, or on a free port. Default: no control interface. */
+  /**
+   * `true` opens [the control interface](console.md#the-control-interface) on a free port, and a number opens it on that port.
+   * `broker.controlUrl` and `broker.controlToken` contain its address and token. `{ schemaRegistry, schemaRegistryCa }` also sets
+   * [the schema registry](console.md#avro-protobuf-and-json-schema).
+   */
   readonly control?: boolean | number | string | ControlOptions;
-  /** Opens the broker's own schema registry on the given port, or on a free port. Default: no schema registry. */
+  /**
+   * `true` opens [the broker's own schema registry](schema-registry.md) on a free port, and a number opens it on that port.
+   * `broker.schemaRegistryUrl` contains its address.
+   */
   readonly schemaRegistry?: boolean | number | string;
   /**
-   * Schemas to register before the broker is ready, and after each `reset`: the paths of `.avsc`, `.proto` and `.json` files, by
-   * subject. The broker then has a schema registry of its own.
+   * Schemas to register before the broker is ready, and after each `reset`: [files](schema-registry.md#schemas-from-files) by
+   * subject, such as `{ 'orders-value': './order.avsc' }`. The broker then has its own schema registry.
    */
   readonly schemas?: Readonly<Record<string, string>>;
-  /** Replacements for parts of the machine, such as its files or network. */
+  /**
+   * Replacements for the machine's files, network, clock or random numbers, for example to simulate a failing disk. If the
+   * replaced files throw an error, the broker handles it as a disk failure. The error's `code`, such as `ENOSPC`, is the reason.
+   */
   readonly world?: Partial<GivenWorld>;
-  /** Receives log lines. Default: standard error. */
+  /** An object whose functions `error`, `warn`, `info` and `debug` receive the log lines. Default: standard error. */
   readonly log?: Logger;
-  /** The least severe level that is logged, until clients change it. Default: `warn`, or `debug` if `log` is given. */
+  /** The least severe level that is logged: `error`, `warn`, `info` or `debug`. Default: `warn`, or `debug` if `log` is given. */
   readonly logLevel?: LogLevel;
   /** Cluster id for data directories that are not formatted yet. Default: random. */
   readonly clusterId?: string;
@@ -125,11 +144,16 @@ export interface Kind {
   readonly isSecret?: boolean;
   /** If true, null counts as left out as well. */
   readonly isOptional?: boolean;
+  /** If true, a fixture on another Kafka refuses the option. */
+  readonly needsBlumfeld?: boolean;
 }
 
 const optional = (kind: Kind): Kind => ({ ...kind, isOptional: true });
+const ofBlumfeld = (kind: Kind): Kind => ({ ...kind, needsBlumfeld: true });
 
 const text: Kind = { described: 'a non-empty string', has: (value) => typeof value === 'string' && value !== '' };
+const trueOrFalse: Kind = { described: 'true or false', has: (value) => typeof value === 'boolean' };
+const aPort: Kind = { described: 'a number from 0 to 65535', has: isPort };
 const aFunction = optional({ described: 'a function', has: (value) => typeof value === 'function' });
 export const counted: Kind = {
   described: 'a whole number above 0',
@@ -155,26 +179,27 @@ const clock = withFunctions('now', 'monotonic', 'after', 'endOfTurn');
 const part: Kind = { described: 'an object', has: (value) => typeof value === 'object' && value !== null };
 
 export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
-  port: { described: 'a number from 0 to 65535', has: isPort },
+  port: aPort,
   topics: optional(named('{ orders: 3 }')),
-  dataDir: { ...text, described: 'the path of a directory; leave it out for a temporary one' },
+  dataDir: ofBlumfeld({ ...text, described: 'the path of a directory; leave it out for a temporary one' }),
   settings: optional(named("{ 'log.retention.ms': 1000 }")),
-  tls: {
+  tls: ofBlumfeld({
     described: "'auto'; certificates of your own belong in settings, such as ssl.keystore.location",
     has: (value) => value === 'auto',
-  },
-  users: {
+  }),
+  users: ofBlumfeld({
     described: "an object of names and passwords, such as { alice: 'secret' }",
     has: (value) => isNamed(value) && Object.entries(value).every(([name, password]) => text.has(name) && text.has(password)),
     isSecret: true,
-  },
-  likeProduction: optional({ described: 'true or false', has: (value) => typeof value === 'boolean' }),
-  like: optional({ ...text, described: "a release such as 'kafka:2.8'" }),
+  }),
+  likeProduction: ofBlumfeld(optional(trueOrFalse)),
+  like: ofBlumfeld(optional({ ...text, described: "a release such as 'kafka:2.8'" })),
   clock: optional({
     described: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",
     has: (value) => isVirtual(value) || clock.has(value),
+    needsBlumfeld: true,
   }),
-  requests: { described: 'true or false', has: (value) => typeof value === 'boolean' },
+  requests: trueOrFalse,
   control: {
     described: "true, false, a port, or an object such as { schemaRegistry: 'http://localhost:8081' }",
     has: (value) => typeof value === 'boolean' || isPort(value) || isNamed(value),
@@ -189,16 +214,16 @@ export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
     described: "an object of subjects and files, such as { 'orders-value': './order.avsc' }",
     has: (value) => isNamed(value) && Object.values(value).every((file) => file === undefined || text.has(file)),
   }),
-  world: named('{ clock, files, network, random, threads }'),
+  world: ofBlumfeld(named('{ clock, files, network, random, threads }')),
   log: optional(withFunctions(...LOG_LEVELS)),
   logLevel: optional({ described: LOG_LEVELS.join(', '), has: (value) => LOG_LEVELS.includes(value as LogLevel) }),
   clusterId: optional(text),
   onFatal: aFunction,
-  onTransactionStep: aFunction,
+  onTransactionStep: ofBlumfeld(aFunction),
 };
 const WORLD: Readonly<Record<keyof GivenWorld, Kind>> = { clock, files: part, network: part, random: part, threads: part };
 const CONTROL: Readonly<Record<keyof ControlOptions, Kind>> = {
-  port: { described: 'a number from 0 to 65535', has: isPort },
+  port: aPort,
   schemaRegistry: { described: REGISTRY_ADDRESS, has: isRegistryAddress, isSecret: true },
   schemaRegistryCa: { ...text, described: 'the path of a file with certificates in PEM' },
 };

@@ -31,27 +31,15 @@ const upTo = (most: number): Kind => ({
   has: (value) => counted.has(value) && Number(value) <= most,
 });
 
+const { port: _port, world: _world, onFatal: _fatal, onTransactionStep: _step, ...OF_ALL_NODES } = OPTIONS;
 const CLUSTER_OPTIONS: Readonly<Record<keyof ClusterOptions, Kind>> = {
   brokers: upTo(MOST_BROKERS),
   controllers: upTo(MOST_CONTROLLERS),
-  topics: OPTIONS.topics,
-  dataDir: OPTIONS.dataDir,
-  settings: OPTIONS.settings,
-  tls: OPTIONS.tls,
-  users: OPTIONS.users,
-  requests: OPTIONS.requests,
-  like: OPTIONS.like,
-  likeProduction: OPTIONS.likeProduction,
+  ...OF_ALL_NODES,
   clock: {
     described: "'virtual' or { virtual: new Date('2030-01-01') }",
     has: (value) => value === 'virtual' || (isNamed(value) && 'virtual' in value && OPTIONS.clock.has(value)),
   },
-  log: OPTIONS.log,
-  logLevel: OPTIONS.logLevel,
-  clusterId: OPTIONS.clusterId,
-  control: OPTIONS.control,
-  schemaRegistry: OPTIONS.schemaRegistry,
-  schemas: OPTIONS.schemas,
 };
 
 export function clusterSourcesOf(given: ClusterOptions): ClusterSources {

@@ -16,7 +16,7 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { openControl } from '../laboratory/control.ts';
 import type { OpenControl } from '../laboratory/control-config.ts';
 import type { Logger } from '../../server/logger.ts';
-import type { BrokerSources } from '../options.ts';
+import { type BrokerSources, OPTIONS } from '../options.ts';
 import { callerOf } from '../registry/own-caller.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../settings/settings.ts';
@@ -42,7 +42,6 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const DEFAULT = -1;
 /** These sources only keep a broker for tests on the loopback address. */
 const OF_LOOPBACK = ['default', '--host'];
-const OF_BLUMFELD = ['dataDir', 'tls', 'users', 'like', 'likeProduction', 'clock', 'world', 'onTransactionStep'] as const;
 
 const connect = (brokers: readonly Address[]): KafkaClient =>
   new KafkaClient(
@@ -129,8 +128,8 @@ export async function openFixture(variable: string, options: BrokerSources, wait
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
-  const hasUsers = Object.keys(options.users ?? {}).length > 0;
-  const name = OF_BLUMFELD.find((one) => (one === 'users' ? hasUsers : Boolean(options[one])));
+  const given: Record<string, unknown> = { ...options, users: Object.keys(options.users ?? {}).length > 0 };
+  const [name] = Object.entries(OPTIONS).find(([one, kind]) => kind.needsBlumfeld === true && Boolean(given[one])) ?? [];
   if (name !== undefined) throw new NeedsBlumfeld(`the option ${name}`);
   if (options.control?.schemaRegistry !== undefined) throw new NeedsBlumfeld('the option control.schemaRegistry');
   const { port = 0 } = options;

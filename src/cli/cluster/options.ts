@@ -22,7 +22,7 @@ import type { Arguments } from '../arguments.ts';
 import { hostOf, portOf, single, wholeNumber } from '../flags.ts';
 import { controlConfigOf, ownRegistryOf } from '../start/control-options.ts';
 import { securityOptions } from '../start/security-options.ts';
-import { isTemporaryOf, likeOf, NODE_FLAGS, sourcesOfFlags } from '../start/options.ts';
+import { isTemporaryOf, NODE_FLAGS, optionsOfFlags, sourcesOfFlags } from '../start/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
 
@@ -48,15 +48,12 @@ export interface ClusterCommand extends ClusterSecurityOptions, NodeCounts {
   readonly host: string;
   readonly dataDir: string;
   readonly stopAtEof: boolean;
-  /** Whether all brokers record requests from startup on. */
-  readonly requests: boolean;
   /** The topics to create, in the format of `blumfeld start --topic`. */
   readonly topics: readonly string[];
   readonly overrides: ReadonlyMap<string, string>;
   /** One sentence for each setting that has no effect. */
   readonly warnings: readonly string[];
-  readonly likeProduction: boolean;
-  readonly like?: string;
+  readonly ofEachNode: ReturnType<typeof optionsOfFlags>;
   readonly logLevel: string;
   readonly control: ControlConfig | undefined;
   /** The first broker has the schema registry of the cluster. */
@@ -78,9 +75,10 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
   const shared = onlyShared(properties);
   // Validates the topics here, so that errors are reported before any broker starts.
   for (const text of topics) topicOfText(text, '--topic');
-  const { host, 'like-production': likeProduction } = values;
+  const { host } = values;
+  const ofEachNode = optionsOfFlags(values, process.env);
   // Validates the settings here, so that an error is reported once and not by each process.
-  const settings = new Settings([shared, overrides], { likeProduction, ...likeOf(values.like, process.env) });
+  const settings = new Settings([shared, overrides], ofEachNode);
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
   const premature = withoutEffect(settings.explicit());
   const people = securityOptions(values, process.env, new NodeFiles());
@@ -91,12 +89,10 @@ export function clusterCommandOf({ values, positionals }: Arguments<typeof CLUST
     host,
     dataDir,
     stopAtEof: values['stop-at-eof'],
-    requests: values.requests,
     topics,
     overrides: new Map([...shared.values, ...overrides.values]),
     warnings: settings.warnings.filter((warning) => !premature.includes(warning)),
-    likeProduction,
-    ...likeOf(values.like, process.env),
+    ofEachNode,
     logLevel,
     control: controlConfigOf(values, process.env),
     ...ownRegistryOf(values, process.env),

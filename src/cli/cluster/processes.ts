@@ -194,9 +194,7 @@ export class ClusterProcesses {
         files.makeDirectory(`${dataDir}/${folderOf(id)}`);
         const file = await control.write(id, formatProperties(values));
         const flags = [
-          ...(command.likeProduction ? ['--like-production'] : []),
-          ...(command.like === undefined ? [] : ['--like', command.like]),
-          ...(command.requests ? ['--requests'] : []),
+          ...Object.entries(command.ofEachNode).flatMap(flagOf),
           ...(id === FIRST_BROKER_ID && command.schemaRegistry ? ['--schema-registry', `${command.schemaRegistry.port}`] : []),
         ];
         const args = [
@@ -324,8 +322,8 @@ function settingsOf(
   addresses: readonly NodeAddress[],
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
-  const { brokers, dataDir, overrides, likeProduction } = command;
-  const defaults = clusterDefaults({ brokers, sessionMs: likeProduction ? undefined : SESSION_MS });
+  const { brokers, dataDir, overrides, ofEachNode } = command;
+  const defaults = clusterDefaults({ brokers, sessionMs: ofEachNode.likeProduction ? undefined : SESSION_MS });
   const controllers = addresses.slice(brokers).map(({ address }) => address);
   const ids = [...brokerIdsOf(command), ...controllerIdsOf(command)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
@@ -337,4 +335,10 @@ function settingsOf(
       return [id, { address, values: new Map([...plain, ...(security?.settingsOf(plain) ?? [])]) }];
     }),
   );
+}
+
+function flagOf([option, value]: readonly [string, string | number | boolean]): string[] {
+  const flag = `--${option.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
+  if (value === false) return [];
+  return value === true ? [flag] : [flag, String(value)];
 }

@@ -7,7 +7,7 @@ import { type Flags, portOf, repeated, single, type Values, wholeNumber } from '
 import { NodeFiles } from '../../world/node-files.ts';
 import { CONTROL_FLAGS, controlConfigOf, schemasOf } from '../start/control-options.ts';
 import { securityOptions } from '../start/security-options.ts';
-import { BROKER_FLAGS, likeOf, sourceOfFlag } from '../start/options.ts';
+import { BROKER_FLAGS, optionsOfFlags, sourceOfFlag } from '../start/options.ts';
 
 /** Flags of `blumfeld run` and `blumfeld prove`. */
 export const PROGRAM_FLAGS = {
@@ -64,8 +64,7 @@ export function optionsFor(
     broker: {
       ...securityOptions(values, environment, new NodeFiles()),
       ...(control === undefined ? {} : { control }),
-      ...likeOf(values.like, environment),
-      likeProduction: values['like-production'],
+      ...optionsOfFlags(values, environment),
       port: values.port ?? 0,
       schemaRegistry: { port: 0, schemas: schemasOf(values.schema) },
       sources: [

@@ -51,6 +51,13 @@ export const NODE_FLAGS = {
   ...CONTROL_FLAGS,
 };
 
+/** The options of `Broker.start` that a flag of the same name sets. `blumfeld cluster` passes them on to its nodes. */
+export function optionsOfFlags(values: Values<typeof BROKER_FLAGS> & { readonly requests?: boolean }, environment: Environment) {
+  // The variable is for the container image, whose users seldom set flags.
+  const like = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
+  return { likeProduction: values['like-production'], ...(like === '' ? {} : { like }), requests: values.requests === true };
+}
+
 export const START_FLAGS = {
   port: single('N', 'port of the first listener; 0 selects a free port', { parse: portOf, otherwise: '`listeners`, else 9092' }),
   host: single('HOST', 'address or name of this machine for all listeners', { otherwise: '`listeners`, else all addresses' }),
@@ -104,12 +111,10 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
     topics: [...topicsOfEnvironment(environment), ...values.topic.map((text) => topicOfText(text, '--topic'))],
     clock: new NodeClock(),
     logLevel,
-    likeProduction,
-    ...likeOf(values.like, environment),
+    ...optionsOfFlags(values, environment),
     readyFile: values['ready-file'],
     isInContainer,
     stopAtEof: values['stop-at-eof'],
-    requests: values.requests,
     settingsFile: values['write-settings'],
     formatting: formattingOfEnvironment(environment),
     ...securityOptions(values, environment, files),
@@ -120,12 +125,6 @@ export function startOptions({ values, positionals }: Arguments<typeof START_FLA
     clusterFile: ofCluster === undefined ? undefined : file,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
-}
-
-/** The variable is for the container image, whose users seldom set flags. */
-export function likeOf(flag: string | undefined, environment: Environment): Pick<BrokerSources, 'like'> {
-  const like = flag ?? environment['BLUMFELD_LIKE'] ?? '';
-  return like === '' ? {} : { like };
 }
 
 function sourcesOf(

@@ -126,14 +126,7 @@ export function Faults(): JSX.Element {
 }
 
 function sentenceOf({ api, effect, error, delayMs, when, scope }: Fault): string {
-  const what = {
-    error: `returns ${error}`,
-    delay: `is delayed by ${span(delayMs ?? 0)}`,
-    hold: 'is held',
-    pretend: EFFECTS.pretend,
-    disconnect: EFFECTS.disconnect,
-    silence: EFFECTS.silence,
-  }[effect];
+  const what = { ...EFFECTS, error: `returns ${error}`, delay: `is delayed by ${span(delayMs ?? 0)}`, hold: 'is held' }[effect];
   const where = Object.entries(scope).map(([name, value]) => `${name} ${value}`);
   return line(
     `${api} ${what}${when === 'after' ? ', after processing' : ''}${where.length === 0 ? '' : ` (${where.join(', ')})`}`,

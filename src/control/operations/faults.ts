@@ -1,7 +1,7 @@
 /** Injects faults into requests. */
 import { type Static, Type } from 'typebox';
 import type { Fault, FaultFrequency, FaultPoint } from '../../lab/faults.ts';
-import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
+import { type FaultHit as Hit, PLAIN_EFFECTS } from '../../lab/faults/fault.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { operation } from '../operation.ts';
@@ -23,22 +23,15 @@ const Scope = Type.Object(
   },
 );
 
+const EFFECTS = ['error', 'delay', ...PLAIN_EFFECTS].map((kind) => Type.Literal(kind));
 const PLAN = {
   api: Type.String({ description: "Kafka's name of the API, for example `Produce`" }),
-  effect: Type.Union(
-    [
-      Type.Literal('error'),
-      Type.Literal('delay'),
-      Type.Literal('hold'),
-      Type.Literal('pretend'),
-      Type.Literal('disconnect'),
-      Type.Literal('silence'),
-    ],
-    {
+  effect: Type.Unsafe<Fault['effect']['kind']>(
+    Type.Union(EFFECTS, {
       description:
         '`hold` keeps a request until `faults/{id}/release` or `faults/{id}/drop` is called. ' +
         '`pretend` returns success without storing the records of Produce or the offsets of OffsetCommit and TxnOffsetCommit',
-    },
+    }),
   ),
   error: Type.Optional(
     Type.String({ description: 'The name of the error for the effect `error`, for example `NOT_LEADER_OR_FOLLOWER`' }),
@@ -189,11 +182,8 @@ function effectOf(point: FaultPoint, { effect, error, delayMs }: NewFault): Faul
     throw new Refusal('invalid', 'give "error" if the effect is "error", and only then');
   if ((delayMs !== undefined) !== (effect === 'delay'))
     throw new Refusal('invalid', 'give "delayMs" if the effect is "delay", and only then');
-  if (error !== undefined) return point.error(error);
-  if (delayMs !== undefined) return point.delay(delayMs);
-  if (effect === 'hold') return point.hold();
-  if (effect === 'pretend') return point.pretend();
-  return effect === 'silence' ? point.silence() : point.disconnect();
+  if (effect === 'error') return point.error(error ?? '');
+  return effect === 'delay' ? point.delay(delayMs ?? 0) : point[effect]();
 }
 
 function repeated(often: FaultFrequency, { onCall, times, everyTime, probability, seed }: NewFault): Fault {

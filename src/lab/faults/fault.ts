@@ -23,13 +23,13 @@ export interface FaultError {
   readonly fromVersion: number;
 }
 
+/** The effects without an argument. Each is a method of `FaultPoint`, whose comment the manual and the libraries repeat. */
+export const PLAIN_EFFECTS = ['hold', 'pretend', 'disconnect', 'silence'] as const;
+
 export type FaultEffect =
   | FaultError
   | { readonly kind: 'delay'; readonly ms: number }
-  | { readonly kind: 'hold' }
-  | { readonly kind: 'pretend' }
-  | { readonly kind: 'disconnect' }
-  | { readonly kind: 'silence' };
+  | { [Kind in (typeof PLAIN_EFFECTS)[number]]: { readonly kind: Kind } }[(typeof PLAIN_EFFECTS)[number]];
 
 /** Selects which of the matching requests are hit. `first` and `last` count the matching requests from 1. */
 export interface Frequency {
@@ -102,13 +102,18 @@ export interface FaultPoint {
   after(): FaultPoint;
   /** `error` is the name or code of a Kafka error. */
   error(error: string | number): FaultFrequency;
+  /** Delays the request, or with `after()` its response. */
   delay(ms: number): FaultFrequency;
-  /** Holds the request, or with `after()` its response, until `release()` or `drop()` of the fault is called. */
+  /** Holds the request, or with `after()` its response, until you call `release()` or `drop()` of the fault. */
   hold(): FaultFrequency;
-  /** The client gets a successful response, although the broker has not stored its records or offsets. */
+  /**
+   * Confirms a Produce, OffsetCommit or TxnOffsetCommit request without storing anything. So does a leader that dies before its
+   * followers have the records.
+   */
   pretend(): FaultFrequency;
+  /** Closes the connection. */
   disconnect(): FaultFrequency;
-  /** The client gets no response, and the connection stays open. */
+  /** Sends no response, and keeps the connection open. */
   silence(): FaultFrequency;
 }
 

@@ -81,6 +81,8 @@ class FaultPoint:
         """Delays the request, or with `after()` the response. A number is in seconds."""
         return self._with(effect="delay", delayMs=milliseconds(duration))
 
+    # `npm run docs` writes the following effects, from src/lab/faults/fault.ts.
+
     def hold(self) -> FaultFrequency:
         """Holds the request, or with `after()` the response, until `release()` or `drop()` of the fault."""
         return self._with(effect="hold")

@@ -23,7 +23,7 @@ public final class Fault implements AutoCloseable {
         return (String) states.get(0).get("api");
     }
 
-    /** {@code error}, {@code delay}, {@code hold}, {@code pretend}, {@code disconnect} or {@code silence}. */
+    /** The name of the method of {@link FaultPoint} that chose the effect, such as {@code disconnect}. */
     public String effect() {
         return (String) states.get(0).get("effect");
     }

@@ -79,6 +79,8 @@ public final class FaultPoint {
         return with("delay", null, delay.toNanos() / 1e6);
     }
 
+    // `npm run docs` writes the following effects, from src/lab/faults/fault.ts.
+
     /** Holds the request, or with {@link #after} the response, until {@link Fault#release} or {@link Fault#drop}. */
     public FaultFrequency hold() {
         return with("hold", null, null);
