@@ -51,27 +51,15 @@ export interface BrokerOptions {
   readonly dataDir?: string;
   /** Apache Kafka's [broker settings](#settings-of-the-broker), such as `{ 'log.retention.ms': 1000 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean | undefined>>;
-  /**
-   * `'auto'` [encrypts connections](security.md), with a certificate for localhost and the names of this machine. Clients have to
-   * trust the CA in `broker.ca`.
-   */
+  /** `'auto'` [encrypts connections](security.md) with a new certificate. Clients have to trust the CA in `broker.ca`. */
   readonly tls?: 'auto';
-  /**
-   * Passwords by user name, such as `{ alice: 'secret' }`. Clients have to authenticate as one of these users, with PLAIN,
-   * SCRAM-SHA-256 or SCRAM-SHA-512.
-   */
+  /** Passwords by user name, such as `{ alice: 'secret' }`. Clients have to authenticate with PLAIN or SCRAM. */
   readonly users?: Readonly<Record<string, string>>;
   /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
   readonly likeProduction?: boolean;
-  /**
-   * [An older release](older-releases.md) that clients should see, such as `'kafka:2.8'`, from 0.11 to 3.9. Clients that are too
-   * old for Apache Kafka 4 then work.
-   */
+  /** [An older release](older-releases.md) that clients should see, from `'kafka:0.11'` to `'kafka:3.9'`. */
   readonly like?: string;
-  /**
-   * `'virtual'`: the broker's time advances only with `broker.time.advance`. It starts at the current time, or with `{ virtual:
-   * new Date('2030-01-01') }` at that date.
-   */
+  /** `'virtual'`: time advances only with `broker.time.advance`, from now or from `{ virtual: new Date('2030-01-01') }`. */
   readonly clock?: ClockOption;
   /** `true` [records requests](testing.md#requests) from startup on, for `broker.requests()`. */
   readonly requests?: boolean;

@@ -34,6 +34,7 @@ describe('explain, from evidence', () => {
       now: () => own.clock.now(),
       monotonic: () => own.clock.monotonic(),
       endOfTurn: (run) => own.clock.endOfTurn(run),
+      steady: own.clock.steady,
       after: (_ms, run) => own.clock.after(0, () => void Promise.resolve(meanwhile?.()).then(run)),
     };
     return explainWithKafka(question, { ...own, clock });

@@ -74,6 +74,7 @@ describe('the limits of the schema registry', () => {
         monotonic: () => clock.monotonic(),
         after: (delayMs: number, run: () => void | Promise<void>) => clock.after(delayMs / 100, run),
         endOfTurn: (run: () => void) => clock.endOfTurn(run),
+        steady: clock.steady,
       },
       controller: ((name, request) =>
         isKilled ? new Promise<never>(() => undefined) : kafka.controller(name, request)) as typeof kafka.controller,

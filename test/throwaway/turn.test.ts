@@ -29,6 +29,7 @@ describe('the turn of a fixture', () => {
       now: () => admin.clock.now(),
       monotonic: () => admin.clock.monotonic(),
       endOfTurn: (run) => admin.clock.endOfTurn(run),
+      steady: admin.clock.steady,
       after: (ms, run) => {
         if (ms < HEARTBEAT_MS) void inPause().then(run, run);
         return { cancel: () => undefined };

@@ -33,8 +33,7 @@ export class PasswordLogin {
     const identity = await this.#login(header);
     if (identity === undefined) {
       // Slows down password guessing, as the broker's listeners do.
-      const clock = this.#around.clock.steady;
-      if (header !== '') await sleep(clock, this.#sasl.failureDelayMs);
+      if (header !== '') await sleep(this.#around.clock.steady, this.#sasl.failureDelayMs);
       return undefined;
     }
     if (this.#known.size >= MOST_REMEMBERED) this.#known.clear();
