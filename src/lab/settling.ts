@@ -8,6 +8,7 @@
  *
  * The wait excludes later work, so it also ends while clients keep writing.
  */
+import { within } from '../world/pause.ts';
 import type { Services } from '../api/context.ts';
 import { counted } from '../basics/plural.ts';
 import { firstNames } from '../basics/shortened.ts';
@@ -95,19 +96,13 @@ export class Settling implements SettlingNode {
     const silence = [`a coordinator on broker ${this.id} does not respond`];
     const leftMs = (work: readonly string[]): number =>
       startMs + (work.every((one) => this.#overdue.has(one)) ? OVERDUE_MS : SETTLING_MS) - this.#clock.monotonic();
+    const patienceMs = (): number => Math.max(leftMs(silence), OVERDUE_MS);
     for (;;) {
       const checked = check();
-      const work = checked instanceof Promise ? await this.#within(checked, leftMs(silence), silence) : checked;
+      const work = checked instanceof Promise ? await within(this.#clock, patienceMs(), checked, silence) : checked;
       if (work.length === 0 || leftMs(work) <= 0) return work;
       await sleep(this.#clock, POLL_INTERVAL_MS);
     }
-  }
-
-  #within<T>(result: Promise<T>, ms: number, otherwise: T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#clock.after(Math.max(ms, OVERDUE_MS), () => resolve(otherwise));
-      result.finally(() => timer.cancel()).then(resolve, reject);
-    });
   }
 }
 

@@ -1,4 +1,4 @@
-/** A pause that can end early. */
+/** Waits that can end early. */
 import type { Clock } from './clock.ts';
 
 export interface Pause {
@@ -21,3 +21,10 @@ export function pause(clock: Pick<Clock, 'after'>, ms: number, signal?: AbortSig
   if (signal?.aborted) end();
   return { over, end };
 }
+
+/** Settles as `work` does, or resolves with `otherwise` after `ms`. Leaves no timer behind. */
+export const within = <T>(clock: Pick<Clock, 'after'>, ms: number, work: Promise<T>, otherwise: T): Promise<T> =>
+  new Promise((resolve, reject) => {
+    const timer = clock.after(ms, () => resolve(otherwise));
+    work.finally(() => timer.cancel()).then(resolve, reject);
+  });

@@ -1,4 +1,5 @@
 /** Creates the topics that a broker of a cluster was started with. The topics may need more brokers than have joined yet. */
+import { within } from '../../world/pause.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -25,12 +26,8 @@ export interface TopicCreationOptions {
 export async function createClusterTopics(options: TopicCreationOptions, topics: readonly TopicToCreate[]): Promise<void> {
   if (topics.length === 0) return;
   const { clock, log } = options;
-  let isLate = (): void => undefined;
-  const late = new Promise<'late'>((resolve) => (isLate = () => resolve('late')));
-  const timer = clock.after(PATIENCE_MS, isLate);
-  // A pending timer would prevent the process from exiting.
-  const created = createWithEnoughBrokers(options, topics).finally(() => timer.cancel());
-  if ((await Promise.race([created, late])) !== 'late') return;
+  const created = createWithEnoughBrokers(options, topics);
+  if ((await within<unknown>(clock, PATIENCE_MS, created, 'late')) !== 'late') return;
   const names = topics.map(({ name }) => name).join(', ');
   log.warn(`too few brokers have joined for the replicas of some of these topics, which will be created later: ${names}`);
   created.catch((error: unknown) => log.error(messageOf(error)));

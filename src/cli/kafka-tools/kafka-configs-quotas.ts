@@ -1,6 +1,7 @@
 /** Supports users, clients and IP addresses in `kafka-configs`: their quotas, and the SCRAM passwords of users. */
 import { changeQuota, type QuotaEntity, quotasLike } from '../../admin/quotas.ts';
 import { alterPasswords, MECHANISMS, usersOf } from '../../admin/users.ts';
+import { javaDouble } from '../../basics/java-double.ts';
 import type { ToolCall } from './tool.ts';
 import { MIN_ITERATIONS } from '../../wire/special-values.ts';
 
@@ -48,16 +49,6 @@ export async function describeQuotas({ client, out }: ToolCall, entities: readon
     const credentials = user.mechanisms.map(({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`);
     await out.write(`SCRAM credential configs for user-principal '${user.name}' are ${credentials.join(', ')}\n`);
   }
-}
-
-/** Formats a number like Java's Double.toString. */
-function javaDouble(value: number): string {
-  const size = Math.abs(value);
-  if (size !== 0 && (size >= 1e7 || size < 1e-3)) {
-    const [digits = '', exponent] = value.toExponential().split('e');
-    return `${digits.includes('.') ? digits : `${digits}.0`}E${Number(exponent)}`;
-  }
-  return Number.isInteger(value) ? `${value}.0` : String(value);
 }
 
 export async function alterQuotas({ client }: ToolCall, entities: readonly ConfigEntity[], changes: Changes): Promise<void> {

@@ -1,4 +1,5 @@
 /** The steps of one broker when its cluster is cleared: records are deleted up to the end, and groups move there. */
+import { within } from '../../world/pause.ts';
 import { describedGroups, type Group } from '../../admin/group-kinds.ts';
 import { listedGroups, progressOf } from '../../admin/groups.ts';
 import { placeOf, type TopicPartition } from '../../client/partition-offsets.ts';
@@ -78,13 +79,7 @@ async function replicated(
   { name }: Partition,
   wait: (done: (error: ErrorCode) => void) => void,
 ): Promise<void> {
-  const error = await new Promise<ErrorCode>((resolve) => {
-    const timer = machineClock.after(TIMEOUT_MS, () => resolve(ErrorCode.REQUEST_TIMED_OUT));
-    wait((outcome) => {
-      timer.cancel();
-      resolve(outcome);
-    });
-  });
+  const error = await within(machineClock, TIMEOUT_MS, new Promise<ErrorCode>(wait), ErrorCode.REQUEST_TIMED_OUT);
   refuse(`partition ${name}`, 'was not cleared', error);
 }
 
