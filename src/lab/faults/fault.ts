@@ -104,7 +104,7 @@ export interface FaultPoint {
   error(error: string | number): FaultFrequency;
   /** Delays the request, or with `after()` its response. */
   delay(ms: number): FaultFrequency;
-  /** Holds the request, or with `after()` its response, until you call `release()` or `drop()` of the fault. */
+  /** Holds the request, or with `after()` its response, until `release()` or `drop()` of the fault. */
   hold(): FaultFrequency;
   /**
    * Confirms a Produce, OffsetCommit or TxnOffsetCommit request without storing anything. So does a leader that dies before its

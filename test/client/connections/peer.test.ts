@@ -26,6 +26,7 @@ describe('Peer', () => {
         .request('describeCluster', { includeClusterAuthorizedOperations: false }, { version: 0 })
         .catch((error: Error) => error);
     const first = ask();
+    await new Promise(setImmediate);
     while (tries.length === 1 && (await scheduler.step()));
     expect(String(await first)).to.equal('Refusal: controller:9093 cannot be reached: no connection within 10000 ms');
     void ask();

@@ -84,7 +84,7 @@ class FaultPoint:
     # `npm run docs` writes the following effects, from src/lab/faults/fault.ts.
 
     def hold(self) -> FaultFrequency:
-        """Holds the request, or with `after()` the response, until `release()` or `drop()` of the fault."""
+        """Holds the request, or with `after()` its response, until `release()` or `drop()` of the fault."""
         return self._with(effect="hold")
 
     def pretend(self) -> FaultFrequency:

@@ -81,7 +81,7 @@ public final class FaultPoint {
 
     // `npm run docs` writes the following effects, from src/lab/faults/fault.ts.
 
-    /** Holds the request, or with {@link #after} the response, until {@link Fault#release} or {@link Fault#drop}. */
+    /** Holds the request, or with {@code after} its response, until {@code release} or {@code drop} of the fault. */
     public FaultFrequency hold() {
         return with("hold", null, null);
     }
