@@ -55,6 +55,18 @@ describe('clear', () => {
     }
   });
 
+  it('leaves out a topic that is deleted while it waits for the records to be committed', async () => {
+    await send('prices', 'one');
+    const partition = broker.services.partitions.find('orders', 0)!;
+    const onCommitted = partition.onCommitted.bind(partition);
+    partition.onCommitted = (offset, done) => {
+      onCommitted(offset + 1, done);
+      void plain.call('deleteTopics', { topicNames: ['orders'], timeoutMs: 5000 }, 3);
+    };
+    await broker.clear();
+    expect(await stored('prices')).to.deep.equal([]);
+  });
+
   it('explains an empty topic without blaming its retention', async () => {
     await send('orders', 'one');
     await broker.clear();

@@ -43,8 +43,8 @@ export async function endsOf(broker: BrokerAccess, brokerIds: readonly number[])
     if (isKept(partition)) return [];
     const { topic, topicId, index, log } = partition;
     const offset = log.logEndOffset;
-    await replicated(broker, partition, (done) => partition.onCommitted(offset, done));
-    return [{ topic, topicId, partition: index, offset }];
+    const exists = await replicated(broker, partition, (done) => partition.onCommitted(offset, done));
+    return exists ? [{ topic, topicId, partition: index, offset }] : [];
   });
   return (await Promise.all(ends)).flat();
 }
@@ -68,19 +68,22 @@ async function deleteRecords(broker: BrokerAccess, { topic, topicId, partition: 
   const partition = broker.running().services.partitions.find(topic, index);
   if (partition?.topicId !== topicId || !partition.isLeader || offset <= partition.log.logStartOffset) return;
   // A leader that was elected after `endsOf` may have a lower high watermark.
-  await replicated(broker, partition, (done) => partition.onCommitted(offset, done));
+  if (!(await replicated(broker, partition, (done) => partition.onCommitted(offset, done)))) return;
   partition.log.advanceLogStartOffset(offset);
   if (partition.followers !== undefined) partition.wakeParked();
   await replicated(broker, partition, (done) => partition.onTrimmed(offset, done));
 }
 
+/** Returns false if the topic was deleted meanwhile, which leaves nothing to clear. */
 async function replicated(
   { machineClock }: BrokerAccess,
   { name }: Partition,
   wait: (done: (error: ErrorCode) => void) => void,
-): Promise<void> {
+): Promise<boolean> {
   const error = await within(machineClock, TIMEOUT_MS, new Promise<ErrorCode>(wait), ErrorCode.REQUEST_TIMED_OUT);
+  if (error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
   refuse(`partition ${name}`, 'was not cleared', error);
+  return true;
 }
 
 /** Partitions without a committed offset get one, so that a consumer with auto.offset.reset=latest misses no later record. */
