@@ -61,7 +61,7 @@ describe('clear', () => {
     const onCommitted = partition.onCommitted.bind(partition);
     partition.onCommitted = (offset, done) => {
       onCommitted(offset + 1, done);
-      void plain.call('deleteTopics', { topicNames: ['orders'], timeoutMs: 5000 }, 3);
+      void plain.call('deleteTopics', { topicNames: ['orders'], timeoutMs: 5000 }, 3, 'admin');
     };
     await broker.clear();
     expect(await stored('prices')).to.deep.equal([]);
