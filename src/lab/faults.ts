@@ -15,16 +15,17 @@ import {
   checkPretence,
   checkScope,
 } from './faults/checks.ts';
-import type {
-  ActiveFault,
-  Fault,
-  FaultEffect,
-  FaultFrequency,
-  FaultPlan,
-  FaultPoint,
-  FaultScope,
-  FaultyBroker,
-  SharedCount,
+import {
+  type ActiveFault,
+  type Fault,
+  type FaultEffect,
+  type FaultFrequency,
+  type FaultPlan,
+  type FaultPoint,
+  type FaultScope,
+  type FaultyBroker,
+  PLAIN_EFFECTS,
+  type SharedCount,
 } from './faults/fault.ts';
 import type { FaultyDispatch } from './faults/faulty-dispatch.ts';
 
@@ -52,6 +53,7 @@ export class Faults {
     checkScope(name, scope);
     const pointOf = (isAfter: boolean): FaultPoint => {
       const often = (effect: FaultEffect): FaultFrequency => {
+        if (effect.kind === 'pretend') checkPretence(name, isAfter);
         const set = (first: number, last: number, probability = 1, seed = 1): Fault =>
           this.#add(
             { api: spelledApi(api), name, scope: { ...scope }, isAfter, effect, frequency: { first, last, probability, seed } },
@@ -65,18 +67,13 @@ export class Faults {
           withProbability: (p, seed) => set(1, Number.POSITIVE_INFINITY, checkedProbability(p), seed),
         };
       };
+      const plain = PLAIN_EFFECTS.map((kind) => [kind, () => often({ kind })]);
       return {
         before: () => pointOf(false),
         after: () => pointOf(true),
         error: (error) => often(checkedError(name, scope, error)),
         delay: (ms) => often({ kind: 'delay', ms: checkedDelay(ms) }),
-        hold: () => often({ kind: 'hold' }),
-        pretend: () => {
-          checkPretence(name, isAfter);
-          return often({ kind: 'pretend' });
-        },
-        disconnect: () => often({ kind: 'disconnect' }),
-        silence: () => often({ kind: 'silence' }),
+        ...(Object.fromEntries(plain) as Record<(typeof PLAIN_EFFECTS)[number], () => FaultFrequency>),
       };
     };
     return pointOf(false);

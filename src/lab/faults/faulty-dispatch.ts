@@ -101,7 +101,7 @@ export class FaultyDispatch {
       );
     }
     const drop = (): Promise<Answer> => {
-      if (effect.kind === 'disconnect') connection.destroy();
+      if ((effect.kind satisfies 'disconnect' | 'silence') === 'disconnect') connection.destroy();
       return unanswered();
     };
     if (isAfter) return Promise.resolve(go()).then(drop);
