@@ -17,11 +17,11 @@ export interface TransactionEnd {
 /** Appends the marker as partition leader. Use `onCommitted` to wait until it is committed. */
 export function appendEndMarker(partition: Partition, end: TransactionEnd, timestamp: number): AppendResult {
   const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = end;
-  const record = writeControlRecord({ kind: committed ? 'Commit' : 'Abort', value: { coordinatorEpoch } });
+  const { key, value } = writeControlRecord({ kind: committed ? 'Commit' : 'Abort', value: { coordinatorEpoch } });
   const batch = buildBatch({
     baseOffset: 0,
     partitionLeaderEpoch: partition.leaderEpoch,
-    records: [{ ...record, timestamp }],
+    records: [{ key, value, timestamp }],
     producerId,
     producerEpoch,
     transactional: true,

@@ -39,7 +39,10 @@ export interface BatchDraft {
   readonly maxTimestamp?: number;
 }
 
-export interface BatchHeader extends Omit<BatchDraft, 'records' | 'level' | 'maxTimestamp'> {
+type GivenFields = Omit<BatchDraft, 'records' | 'level' | 'maxTimestamp'>;
+
+/** The fields of a header that follow from the records. */
+interface DerivedFields {
   readonly lastOffsetDelta: number;
   readonly count: number;
   /** A bigint when a number would round it. */
@@ -48,6 +51,8 @@ export interface BatchHeader extends Omit<BatchDraft, 'records' | 'level' | 'max
   /** Whether `baseTimestamp` is the delete horizon of the batch's tombstones and markers (KIP-534). */
   readonly deleteHorizon?: boolean;
 }
+
+export interface BatchHeader extends GivenFields, DerivedFields {}
 
 /** Builds one batch. Throws an Error if there are no records, because only compaction leaves empty batches. */
 export function buildBatch(draft: BatchDraft): Buffer {
@@ -59,8 +64,7 @@ export function buildBatch(draft: BatchDraft): Buffer {
   const w = new Writer();
   let index = 0;
   for (const record of records) packRecord(w, record, index++, record.timestamp - first.timestamp);
-  return assembleBatch(compress(draft.codec ?? 0, w.concat(), draft.level), {
-    ...draft,
+  return withHeader(compress(draft.codec ?? 0, w.concat(), draft.level), draft, {
     lastOffsetDelta: records.length - 1,
     count: records.length,
     baseTimestamp: first.timestamp,
@@ -70,19 +74,24 @@ export function buildBatch(draft: BatchDraft): Buffer {
 
 /** Adds a header to an encoded record section. */
 export function assembleBatch(records: Buffer, header: BatchHeader): Buffer {
+  return withHeader(records, header, header);
+}
+
+/** Takes the header in two parts, since joining them costs more than writing a small batch. */
+function withHeader(records: Buffer, header: GivenFields, derived: DerivedFields): Buffer {
   const batch = Buffer.allocUnsafe(layout.RECORDS_AT + records.length);
   writeInt64(batch, header.baseOffset, layout.BASE_OFFSET_AT);
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD, layout.LENGTH_AT);
   batch.writeInt32BE(header.partitionLeaderEpoch, layout.PARTITION_LEADER_EPOCH_AT);
   batch.writeInt8(2, layout.MAGIC_AT);
-  batch.writeUInt16BE(attributesOf(header), layout.ATTRIBUTES_AT);
-  batch.writeInt32BE(header.lastOffsetDelta, layout.LAST_OFFSET_DELTA_AT);
-  writeTimestamp(batch, header.baseTimestamp, layout.BASE_TIMESTAMP_AT);
-  writeTimestamp(batch, header.maxTimestamp, layout.MAX_TIMESTAMP_AT);
+  batch.writeUInt16BE(attributesOf(header, derived), layout.ATTRIBUTES_AT);
+  batch.writeInt32BE(derived.lastOffsetDelta, layout.LAST_OFFSET_DELTA_AT);
+  writeTimestamp(batch, derived.baseTimestamp, layout.BASE_TIMESTAMP_AT);
+  writeTimestamp(batch, derived.maxTimestamp, layout.MAX_TIMESTAMP_AT);
   writeInt64(batch, header.producerId ?? layout.NO_PRODUCER_ID, layout.PRODUCER_ID_AT);
   batch.writeInt16BE(header.producerEpoch ?? layout.NO_PRODUCER_EPOCH, layout.PRODUCER_EPOCH_AT);
   batch.writeInt32BE(header.baseSequence ?? layout.NO_SEQUENCE, layout.BASE_SEQUENCE_AT);
-  batch.writeInt32BE(header.count, layout.RECORD_COUNT_AT);
+  batch.writeInt32BE(derived.count, layout.RECORD_COUNT_AT);
   records.copy(batch, layout.RECORDS_AT);
   batch.writeUInt32BE(crc32c(batch, layout.ATTRIBUTES_AT), layout.CRC_AT);
   return batch;
@@ -93,13 +102,13 @@ function writeTimestamp(batch: Buffer, timestamp: number | bigint, at: number): 
   else writeInt64(batch, timestamp, at);
 }
 
-function attributesOf(header: BatchHeader): number {
+function attributesOf(header: GivenFields, derived: DerivedFields): number {
   return (
     (header.codec ?? 0) |
     (header.timestampType === 'LogAppendTime' ? layout.TIMESTAMP_TYPE_BIT : 0) |
     (header.transactional ? layout.TRANSACTIONAL_BIT : 0) |
     (header.control ? layout.CONTROL_BIT : 0) |
-    (header.deleteHorizon ? layout.DELETE_HORIZON_BIT : 0)
+    (derived.deleteHorizon ? layout.DELETE_HORIZON_BIT : 0)
   );
 }
 

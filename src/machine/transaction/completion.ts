@@ -58,8 +58,10 @@ export function complete(turn: Turn, transactionalId: string): void {
   const before = preparedTransaction(turn, transactionalId);
   if (before === undefined) return;
   const state = before.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
-  const changes = { nextProducerId: NO_PRODUCER_ID, partitions: NO_PARTITIONS, lastUpdateMs: turn.now.timeMs };
-  put(turn, transactionalId, next(before, state, { ...afterCompletion(before), ...changes }));
+  const { producerId, producerEpoch } = afterCompletion(before);
+  const lastUpdateMs = turn.now.timeMs;
+  const changes = { producerId, producerEpoch, nextProducerId: NO_PRODUCER_ID, partitions: NO_PARTITIONS, lastUpdateMs };
+  put(turn, transactionalId, next(before, state, changes));
   turn.after.push({ kind: 'completed', transactionalId });
 }
 
