@@ -73,8 +73,8 @@ function asRead(log: LogParts, offset: number, upTo: ReadBound, { chunks, sizeIn
 function asUnread(log: LogParts, offset: number, upTo: ReadBound, part: UnreadPart): LogRead {
   const { segment, position, sizeInBytes, nextOffset } = part;
   const unread = segment.range(position, sizeInBytes, () => log.closed);
-  const read = { records: [], unread, sizeInBytes, nextOffset };
-  return upTo === 'lastStable' ? { ...read, abortedTransactions: abortedIn(log, offset, part) } : read;
+  if (upTo !== 'lastStable') return { records: [], unread, sizeInBytes, nextOffset };
+  return { records: [], unread, sizeInBytes, nextOffset, abortedTransactions: abortedIn(log, offset, part) };
 }
 
 /**

@@ -25,7 +25,7 @@ export interface LogOptions {
   /**
    * The files in the directory, if the caller has just listed them. `topicId` must then be equal to the id in partition.metadata.
    */
-  readonly names?: readonly string[];
+  readonly names?: readonly string[] | undefined;
   readonly config: LogConfig;
   /** The first offset that may be unsynced, from recovery-point-offset-checkpoint. Default 0. */
   readonly recoveryPoint?: number;

@@ -77,18 +77,19 @@ function newLog({ files, handles, clock, directory, producers }: RecoveryOptions
   segment.indexes.begin();
   const segments = new Segments();
   segments.add(segment);
-  const producerState = new ProducerState({ ...producers, snapshots: new ProducerSnapshots(files, directory, []) });
+  const producerState = new ProducerState({ snapshots: new ProducerSnapshots(files, directory, []), ...producers });
   return { segments, producerState, logStartOffset: 0, recoveryPoint: 0, logEndOffset: 0 };
 }
 
 function assembled(o: LogOptions, recovered: Recovered, found: Pick<LogParts, 'topicId' | 'handles' | 'leaderEpochs'>): LogParts {
   const { segments, producerState, logStartOffset } = recovered;
+  const { topicId, handles, leaderEpochs } = found;
   const tailMemory = o.tailMemory ?? new TailMemory();
   const writer = new LogWriter({
     clock: o.clock,
     files: o.files,
     directory: () => log.directory,
-    leaderEpochs: found.leaderEpochs,
+    leaderEpochs,
     segments,
     onWritten: () => {
       for (const listener of log.listeners) listener();
@@ -103,7 +104,9 @@ function assembled(o: LogOptions, recovered: Recovered, found: Pick<LogParts, 't
   writer.reset(recovered.logEndOffset, recovered.recoveryPoint);
   const log: LogParts = {
     o,
-    ...found,
+    topicId,
+    handles,
+    leaderEpochs,
     segments,
     producerState,
     writer,

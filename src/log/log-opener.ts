@@ -41,27 +41,30 @@ export interface LogOpenerOptions {
 export type OpenLog = (name: string, opening: Opening, tailMemory: TailMemory) => Promise<Log>;
 
 export function logOpener(o: LogOpenerOptions): OpenLog {
-  return async (name, { cleanShutdown, received, ...opening }, tailMemory) => {
+  return async (name, { topic, partition, topicId, config, cleanShutdown, names, received }, tailMemory) => {
     const { folders, handles, checkpoints, live, onFailure, onTruncated } = o;
     const { files, clock, random, path, batchThread } = o.directory;
     const { producerIdExpirationMs, verifiesTransactions } = live();
-    const key = directoryName(opening.topic, opening.partition);
+    const key = directoryName(topic, partition);
     const directory = `${path}/${name}`;
     if (received !== undefined) {
       await checkpoints.forget(key);
       files.rename(received.folder, directory);
     }
-    const isNew = opening.names === undefined && files.stat(directory) === undefined;
+    const isNew = names === undefined && files.stat(directory) === undefined;
     const isCopy = name !== key;
     if (isNew) await checkpoints.forget(key);
-    if (isNew && !isCopy) folders.make(directory, opening.topicId);
+    if (isNew && !isCopy) folders.make(directory, topicId);
     const log = await Log.open({
       files: folders,
       clock,
       random,
       directory,
-      ...opening,
-      ...(isNew && !isCopy && { names: [] }),
+      topic,
+      partition,
+      topicId,
+      config,
+      names: isNew && !isCopy ? [] : names,
       recoveryPoint: received?.recoveryPoint ?? (isNew ? 0 : (checkpoints.recoveryPoints.get(key) ?? 0)),
       logStartOffset: received?.logStartOffset ?? (isNew ? 0 : (checkpoints.logStarts.get(key) ?? 0)),
       cleanShutdown: received === undefined && (cleanShutdown || isNew),

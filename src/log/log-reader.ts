@@ -178,8 +178,9 @@ export class LogReader {
     const cutsLast = o.cutsLast === true && maxBytes <= LARGEST_READ_BYTES;
     const place = this.placeOf(offset);
     if (place === undefined) return nothingAt(offset);
-    const available = this.sizeOf(place.segment) - place.position;
-    const wanted: Wanted = { ...place, offset, maxBytes, minOneBatch, cutsLast, unreadFromBytes, bound, available };
+    const { segment, position } = place;
+    const available = this.sizeOf(segment) - position;
+    const wanted: Wanted = { segment, position, offset, maxBytes, minOneBatch, cutsLast, unreadFromBytes, bound, available };
     const part = this.unreadPartAt(wanted, false);
     if (part !== undefined) return part;
     const size = sizeToRead(wanted);
@@ -241,9 +242,10 @@ export class LogReader {
   readRecent(offset: number, maxBytes: number, bound: number): TailRead | undefined {
     const place = this.placeOf(offset);
     if (place === undefined || !this.isRecent(place)) return undefined;
-    const available = this.sizeOf(place.segment) - place.position;
+    const { segment, position } = place;
+    const available = this.sizeOf(segment) - position;
     const rest = { minOneBatch: true, cutsLast: false, unreadFromBytes: Number.POSITIVE_INFINITY };
-    return readNow({ ...place, ...rest, offset, maxBytes, bound, available }, this.seen);
+    return readNow({ segment, position, offset, maxBytes, bound, available, ...rest }, this.seen);
   }
 
   /** Resolves when no read is running. */
