@@ -13,11 +13,13 @@
  *   that is not a replica gets UNKNOWN_LEADER_EPOCH, or NOT_LEADER_OR_FOLLOWER if the request has no leader epoch.
  * - From version 11 on, consumers can read from any replica (KIP-392), even if the partition has no leader. If
  *   `replica.selector.class` is set, the leader returns no records but the id of the replica in the consumer's rack.
+ * - A request for thousands of partitions gives way to other clients between its passes over them, and reads in slices.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeFetchResponse } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { Writer } from '../wire/writer.ts';
+import { fillsSlice, giveWay } from '../world/slices.ts';
 import type {
   Context,
   FetchContext,
@@ -38,17 +40,37 @@ const ANY_REPLICA_FROM_VERSION = 11;
 const DIVERGENCE_FROM_VERSION = 12;
 const NO_RECORDS = Buffer.alloc(0);
 
+type Answer = Response<'fetch'> | Promise<Response<'fetch'>>;
+
 export const fetch: Handler<'fetch'> = (request, context) => {
   const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId;
-  const charge = replicaId >= 0 ? undefined : context.charge;
   if (replicaId >= 0) context.charge?.exempt();
-  const session = openSession(request, replicaId, context);
+  return afterPass(partitionCount(request.topics), context, () => {
+    const session = openSession(request, replicaId, context);
+    return afterPass(session.partitions.length, context, () => readSession(request, session, replicaId, context));
+  });
+};
+
+/** Continues after a pass over this many partitions. Any state may have changed when `next` runs. */
+function afterPass(count: number, { clock, partitions }: Context, next: () => Answer): Answer {
+  return fillsSlice(clock, count) ? partitions.track(giveWay(clock)).then(next) : next();
+}
+
+function partitionCount(topics: readonly { readonly partitions: readonly unknown[] }[]): number {
+  let count = 0;
+  for (const { partitions } of topics) count += partitions.length;
+  return count;
+}
+
+function readSession(request: Request<'fetch'>, session: FetchContext, replicaId: number, context: Context): Answer {
+  const charge = replicaId >= 0 ? undefined : context.charge;
   const { interesting, erroneous } = sorted(session, replicaId >= 0, context);
-  const answer = (results: readonly FetchedData[]): Response<'fetch'> => {
+  const answer = (results: readonly FetchedData[]): Answer => {
     const all = erroneous.length === 0 ? results : [...results, ...erroneous];
     const untellable = context.apiVersion < DIVERGENCE_FROM_VERSION && all.some(({ data }) => data.divergingEpoch !== undefined);
     const response = responseOf(session, all, replicaId >= 0, untellable ? undefined : charge, context);
-    return untellable ? refusalOf('fetch', request, ErrorCode.UNSUPPORTED_VERSION, context.apiVersion) : response;
+    if (untellable) return refusalOf('fetch', request, ErrorCode.UNSUPPORTED_VERSION, context.apiVersion);
+    return afterPass(partitionCount(response.responses), context, () => response);
   };
   if (interesting.length === 0) return answer([]);
   let maxBytes = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
@@ -71,7 +93,7 @@ export const fetch: Handler<'fetch'> = (request, context) => {
     connection: context.connection,
   });
   return results instanceof Promise ? results.then(answer) : answer(results);
-};
+}
 
 function rackClient(rackId: string, context: Context): RackClient {
   return { rackId, isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined };
@@ -101,10 +123,9 @@ function openSession(request: Request<'fetch'>, replicaId: number, context: Cont
     }
   }
   const forgotten = request.forgottenTopicsData.flatMap((topic) => {
-    const named = usesTopicIds
-      ? { topic: nameOf(topic.topicId), topicId: topic.topicId }
-      : { topic: topic.topic, topicId: ZERO_UUID };
-    return topic.partitions.map((index) => ({ ...named, index }));
+    const name = usesTopicIds ? nameOf(topic.topicId) : topic.topic;
+    const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
+    return topic.partitions.map((index) => ({ topic: name, topicId, index }));
   });
   const { sessionId, sessionEpoch } = request;
   return context.fetchSessions.open({
@@ -159,8 +180,9 @@ function endsInLaterSegment(
   readCommitted: boolean,
   context: Context,
 ): boolean {
-  const log = context.partitions.find(topic, index)?.log;
-  if (log === undefined) return false;
+  const partition = context.partitions.find(topic, index);
+  if (partition?.failure !== ErrorCode.NONE) return false;
+  const { log } = partition;
   const endOffset = readCommitted ? log.lastStableOffset : log.highWatermark;
   return (log.segmentList().findLast(({ baseOffset }) => baseOffset <= endOffset)?.baseOffset ?? 0) > fetchOffset;
 }

@@ -1,7 +1,6 @@
 /** Fetches several partitions with shared limits. Returns the available records, or waits until there are enough. */
-import type { Deadlines } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
-import { type Closable, parkFetch } from './parked-fetch.ts';
+import { type Closable, type Parking, parkFetch } from './parked-fetch.ts';
 import { type Found, isUrgent, type Reader, readPartitions } from './partition-read.ts';
 import type { Replication } from './replication.ts';
 
@@ -20,15 +19,11 @@ export interface FetchOptions extends Pick<Reader, 'replicaId' | 'replicaEpoch' 
 
 type Results = readonly FetchedData[];
 
-/** Returns a promise only if the fetch reads from a file or waits. `replication` is undefined on a single node. */
-export function fetchPartitions(
-  options: FetchOptions,
-  deadlines: Deadlines,
-  replication?: Replication,
-): Results | Promise<Results> {
+/** Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is undefined on a single node. */
+export function fetchPartitions(options: FetchOptions, parking: Parking, replication?: Replication): Results | Promise<Results> {
   const { connection, find, maxBytes, maxWaitMs, minBytes, partitions } = options;
   const reader = readerOf(options, replication);
-  const read = (by: Reader): Results | Promise<Results> => readPartitions(partitions, find, by, maxBytes);
+  const read = (by: Reader): Results | Promise<Results> => readPartitions(partitions, find, by, maxBytes, parking);
   const answer = (results: Results): Results => counted(results, reader);
   const wait = (results: Results, stale: boolean): Promise<Results> =>
     new Promise((resolve) => {
@@ -38,7 +33,7 @@ export function fetchPartitions(
         const all = read(later);
         resolve(all instanceof Promise ? all.then(answer) : answer(all));
       };
-      parkFetch({ deadlines, connection, results, stale, find, reader: later, minBytes, maxWaitMs, done });
+      parkFetch({ parking, connection, results, stale, find, reader: later, minBytes, maxWaitMs, done });
     });
   const results = read(reader);
   if (results instanceof Promise)
@@ -55,7 +50,7 @@ function counted(results: Results, { replicaId, replication }: Reader): Results 
 
 function readerOf(options: FetchOptions, replication: Replication | undefined): Reader {
   const { fromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch } = options;
-  if (replicaId >= 0) return { replicaId, replicaEpoch, upTo: 'logEnd', fromAnyReplica: false, replication };
+  if (replicaId >= 0) return { replicaId, replicaEpoch, upTo: 'logEnd', fromAnyReplica: false, replication, isNoted: false };
   const upTo = readCommitted ? 'lastStable' : 'highWatermark';
   return { replicaId, replicaEpoch, upTo, fromAnyReplica, replication, rackClient };
 }

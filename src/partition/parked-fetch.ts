@@ -6,10 +6,15 @@
  * connection. After that, no partition wakes it.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
+import { fillsSlice, Slices } from '../world/slices.ts';
 import type { Deadline, Deadlines } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import { Partition } from './partition.ts';
-import { type Found, isHeldBack, isUrgent, type Reader, readPartition, readableEnd } from './partition-read.ts';
+import { type Found, isHeldBack, isUrgent, type Reader, readPartition, readableEnd, type Turns } from './partition-read.ts';
+
+export interface Parking extends Turns {
+  readonly deadlines: Deadlines;
+}
 
 export interface Closable {
   readonly closed: boolean;
@@ -18,7 +23,7 @@ export interface Closable {
 }
 
 export interface ParkOptions {
-  readonly deadlines: Deadlines;
+  readonly parking: Parking;
   readonly connection: Closable;
   /** The results so far, which contain too few bytes. */
   readonly results: readonly FetchedData[];
@@ -48,6 +53,8 @@ class ParkedFetch {
   /** For each partition: the fetch parameters, and the number of bytes available at the last check. */
   readonly #partitions = new Map<Partition, { readonly wanted: FetchedPartition; bytes: number }>();
   readonly #woken = new Set<Partition>();
+  /** The sum of the bytes in `#partitions`. */
+  #bytes = 0;
   #deadline: Deadline | undefined;
   #ended = false;
 
@@ -56,13 +63,14 @@ class ParkedFetch {
   }
 
   start(): void {
-    const { connection, deadlines, maxWaitMs, results, stale } = this.#options;
-    this.#deadline = deadlines.after(maxWaitMs, () => this.#end(true));
+    const { connection, parking, maxWaitMs, results, stale } = this.#options;
+    this.#deadline = parking.deadlines.after(maxWaitMs, () => this.#end(true));
     keepFor(connection, this);
     for (const { partition: wanted, sizeInBytes } of results) {
       const found = this.#options.find(wanted);
       if (!(found instanceof Partition)) return this.#end(true);
       this.#partitions.set(found, { wanted, bytes: sizeInBytes });
+      this.#bytes += sizeInBytes;
       found.park(this);
     }
     if (stale) for (const partition of this.#partitions.keys()) this.wake(partition);
@@ -80,17 +88,21 @@ class ParkedFetch {
 
   #check(): void {
     if (this.#ended) return;
+    const { minBytes, parking } = this.#options;
+    const pace = fillsSlice(parking.clock, this.#woken.size) ? new Slices(parking.clock) : undefined;
     for (const partition of this.#woken) {
+      // The partition stays in `#woken` during the pause, so `wake` starts no second check.
+      if (pace?.isDue() === true) return void parking.track(pace.rest()).then(() => this.#check());
       const state = this.#partitions.get(partition);
-      if (state === undefined) continue;
-      const bytes = this.#bytesAt(state.wanted, partition);
-      if (bytes === undefined) return this.#end(true);
-      state.bytes = bytes;
+      if (state !== undefined) {
+        const bytes = this.#bytesAt(state.wanted, partition);
+        if (bytes === undefined) return this.#end(true);
+        this.#bytes += bytes - state.bytes;
+        state.bytes = bytes;
+        if (this.#bytes >= minBytes) return this.#end(true);
+      }
+      this.#woken.delete(partition);
     }
-    this.#woken.clear();
-    let bytes = 0;
-    for (const state of this.#partitions.values()) bytes += state.bytes;
-    if (bytes >= this.#options.minBytes) this.#end(true);
   }
 
   /** Returns the number of bytes available in the partition, or undefined if the fetch must be answered immediately. */

@@ -3,7 +3,7 @@
  *
  * Invariants: the first partition that has records returns at least one complete batch, whatever the limits are, so that a
  * consumer always makes progress (KIP-74). After that batch, no limit is exceeded, and the last batch is cut off at the limit.
- * Only reads from files are asynchronous.
+ * Only reads from files and reads of many partitions are asynchronous.
  */
 import { CorruptBatch } from '../log/corrupt-batch.ts';
 import type { LogRead, ReadBound } from '../log/log-contract.ts';
@@ -12,6 +12,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { StorageFailure } from '../world/files.ts';
+import { fillsSlice, type SliceClock, Slices } from '../world/slices.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import type { RackClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
@@ -48,34 +49,51 @@ export type Found = Partition | ErrorCode;
 
 type Data = FetchResponsePartitionDataDraft;
 
-/** Reads `partitions` in order, at most `maxBytes` in total. */
+/** Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits for the fetch. */
+export interface Turns {
+  readonly clock: SliceClock;
+  track(pause: Promise<void>): Promise<void>;
+}
+
+/** Reads `partitions` in order and in slices, at most `maxBytes` in total. */
 export function readPartitions(
   partitions: readonly FetchedPartition[],
   find: (partition: FetchedPartition) => Found,
   reader: Reader,
   maxBytes: number,
+  turns: Turns,
 ): FetchedData[] | Promise<FetchedData[]> {
+  // All are found in one step, so that a fetch does not read on in a topic that has replaced another during a pause.
+  const found = partitions.map(find);
   const results: FetchedData[] = [];
+  const pace = new Slices(turns.clock);
+  const isWide = fillsSlice(turns.clock, partitions.length);
   let left = maxBytes;
   let minOneBatch = true;
-  const take = (result: FetchedData): void => {
+  /** Returns true if the slice is over. A look at the clock costs a good part of a read that finds no records. */
+  const take = (result: FetchedData): boolean => {
     results.push(result);
-    if (result.sizeInBytes === 0) return;
-    minOneBatch = false;
+    if (result.sizeInBytes > 0) minOneBatch = false;
     left = Math.max(0, left - result.sizeInBytes);
+    return (isWide || result.sizeInBytes > 0) && results.length < partitions.length && pace.isDue();
   };
-  const readOne = (partition: FetchedPartition): FetchedData | Promise<FetchedData> =>
-    readPartition(partition, find(partition), reader, { maxBytes: Math.min(partition.maxBytes, left), minOneBatch });
-  const readRest = async (first: Promise<FetchedData>, from: number): Promise<FetchedData[]> => {
-    take(await first);
-    for (const partition of partitions.slice(from)) take(await readOne(partition));
-    return results;
+  /** Returns a promise if it has to stop for the disk or for other clients. */
+  const readSome = (): Promise<void> | undefined => {
+    while (results.length < partitions.length) {
+      const wanted = partitions[results.length] as FetchedPartition;
+      const limits = { maxBytes: Math.min(wanted.maxBytes, left), minOneBatch };
+      const result = readPartition(wanted, found[results.length] as Found, reader, limits);
+      if (result instanceof Promise) return result.then((later) => void take(later));
+      if (take(result)) return turns.track(pace.rest());
+    }
+    return undefined;
   };
-  for (const [index, partition] of partitions.entries()) {
-    const result = readOne(partition);
-    if (result instanceof Promise) return readRest(result, index + 1);
-    take(result);
-  }
+  const stop = readSome();
+  return stop === undefined ? results : untilRead(stop, readSome, results);
+}
+
+async function untilRead(first: Promise<void>, readSome: () => Promise<void> | undefined, results: FetchedData[]) {
+  for (let stop: Promise<void> | undefined = first; stop !== undefined; stop = readSome()) await stop;
   return results;
 }
 

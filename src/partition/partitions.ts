@@ -63,7 +63,7 @@ const RENAMED_BEFORE_REPLY = 50;
 const LED_AT_ONCE = 100;
 
 export class Partitions {
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly deadlines: Deadlines;
   readonly nodeId: number;
   readonly traffic: TrafficWatch = {};
@@ -80,7 +80,7 @@ export class Partitions {
   #applying: Promise<void> = Promise.resolve();
 
   constructor(options: PartitionsOptions) {
-    this.#clock = options.clock;
+    this.clock = options.clock;
     this.deadlines = new Deadlines(options.clock);
     this.nodeId = options.nodeId;
     this.#homes = new ReplicaHomes(options.directories);
@@ -140,7 +140,7 @@ export class Partitions {
 
   /** Reads partitions with shared limits. Waits up to `maxWaitMs` until there are `minBytes`. */
   fetch(options: FetchOptions): readonly FetchedData[] | Promise<readonly FetchedData[]> {
-    const results = fetchPartitions(options, this.deadlines, this.#replication);
+    const results = fetchPartitions(options, this, this.#replication);
     this.traffic.fetching?.(options.replicaId, results);
     return results;
   }
@@ -153,7 +153,7 @@ export class Partitions {
 
   /** Call once, before `apply`. Disk failures take directories offline. Rejects if a partition has logs in two of them. */
   async start(image: MetadataImage, metadataLog?: Log): Promise<void> {
-    const pace = new Slices(this.#clock);
+    const pace = new Slices(this.clock);
     const { directories } = this.#homes;
     const found = {
       directories,
@@ -246,7 +246,7 @@ export class Partitions {
   prepare(changes: readonly MetadataChange[], ahead: MetadataImage): Promise<void> {
     const configOf = this.#configs.ofNewTopics(ahead);
     return this.#inTurn(async () => {
-      const pace = new Slices(this.#clock);
+      const pace = new Slices(this.clock);
       for (const change of changes) {
         const { topic, partitions } = newPartitionsIn(change);
         if (topic === undefined || (change.kind === 'topicCreated' && this.#byName.get(topic.name)?.some(Boolean))) continue;
@@ -267,7 +267,7 @@ export class Partitions {
     // Deleted topics go first, because a new topic may have the name of one.
     const deleted = changes.flatMap((change) => (change.kind === 'topicDeleted' ? this.#unregister(change.topic) : []));
     const rest = changes.filter((change) => change.kind !== 'topicDeleted' && !this.#showNow(change));
-    const pace = new Slices(this.#clock);
+    const pace = new Slices(this.clock);
     await this.#inTurn(
       () => this.#applyAll(deleted, rest, pace),
       (left) => this.#deleteLogs(left, pace).then(() => this.#homes.deletionsSynced()),

@@ -31,6 +31,9 @@ const SLICE_ITEMS = 2000;
 const FEW_ITEMS = 16;
 const LANES = 8;
 
+/** Whether one pass over this many items is a whole slice, however cheap each item is. */
+export const fillsSlice = (clock: SliceClock, items: number): boolean => items >= (clock.sliceItems ?? SLICE_ITEMS);
+
 /** The pace of one piece of work. */
 export class Slices implements Pace {
   readonly #clock: SliceClock;
@@ -46,7 +49,7 @@ export class Slices implements Pace {
 
   isDue(items = 1): boolean {
     this.#items += items;
-    if (this.#items >= (this.#clock.sliceItems ?? SLICE_ITEMS)) return true;
+    if (fillsSlice(this.#clock, this.#items)) return true;
     if (this.#endMs !== undefined) return this.#clock.monotonic() >= this.#endMs;
     if (this.#items >= FEW_ITEMS) this.#begin();
     return false;

@@ -11,6 +11,7 @@ import type {
 import { batchesOf } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import { recordsOf } from '../../src/wire/record.ts';
+import { StorageFailure } from '../../src/world/files.ts';
 import { type Asked, FakeConnection, batchOf, idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
 
 const LATEST = 18;
@@ -59,6 +60,67 @@ describe('Fetch', () => {
 
   const ask = (request: FetchRequestDraft, version = LATEST, charge?: RequestCharge): Asked<'fetch'> =>
     broker.ask('fetch', fetch, version, request, { charge });
+
+  describe('of many partitions', () => {
+    const all = (over: Partial<FetchRequestDraft> = {}) => requestFor('wide', Array(9).fill({}), over);
+    /** Ends one turn of the event loop. */
+    const step = async (): Promise<void> => {
+      for (const run of broker.turns.splice(0)) run();
+      await new Promise(setImmediate);
+    };
+    const fill = async (value: string): Promise<void> => {
+      for (let index = 0; index < 9; index++) await broker.append('wide', [value], index);
+    };
+
+    beforeEach(async () => {
+      await broker.createTopic('wide', 9);
+      Object.assign(broker.clock, { sliceItems: 3 });
+    });
+
+    it('gives way between slices, which share the limit, and a reset waits for each pause', async () => {
+      await fill('a');
+      const asked = ask(all({ maxBytes: 7 * batchOf(['a']).length }));
+      let pauses = 0;
+      for (; !asked.settled; await step()) pauses += broker.partitions.unfinished.size;
+      expect(pauses).to.equal(5);
+      expect(partsOf(asked.answer).map((part) => valuesOf(part).join())).to.deep.equal([...'aaaaaaa', '', '']);
+    });
+
+    it('does not read on in a topic that has replaced its topic during a pause', async () => {
+      await fill('old');
+      const asked = ask(all(), 12);
+      await step();
+      await step();
+      const paused = broker.turns.splice(0);
+      Object.assign(broker.clock, { sliceItems: undefined });
+      await broker.applyRecords([{ kind: 'RemoveTopicRecord', value: { topicId: idOf('wide') } }]);
+      await broker.createTopic('wide', 9);
+      await fill('new');
+      broker.turns.push(...paused);
+      await broker.turn();
+      const errors = partsOf(asked.answer).map(({ errorCode }) => errorCode);
+      expect(errors).to.deep.equal([0, 0, 0, ...Array(6).fill(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)]);
+    });
+
+    for (const index of [0, 8]) {
+      it(`returns a record that partition ${index} gets at any pause, without waiting`, async () => {
+        for (let steps = 0; steps < 9; steps++) {
+          const asked = ask(requestFor('wide', Array(9).fill({}).with(index, { fetchOffset: steps })));
+          for (let done = 0; done < steps; done++) await step();
+          await broker.append('wide', [`${steps}`], index);
+          expect(partsOf(asked.answer).flatMap(valuesOf)).to.deep.equal([`${steps}`]);
+          expect(broker.partition('wide', 4).waiting).to.equal(0);
+        }
+      });
+    }
+  });
+
+  it('reports an offline log directory also if it waits for more than one byte', async () => {
+    const failure = new StorageFailure('create', '/data', 'EIO');
+    Object.assign(broker.directory, { create: () => Promise.reject(failure) });
+    await broker.createTopic('lost');
+    expect(only(ask(requestFor('lost', [{}], { minBytes: 2 })).answer).errorCode).to.equal(ErrorCode.KAFKA_STORAGE_ERROR);
+  });
 
   describe('responses', () => {
     it('return written records at once', async () => {
