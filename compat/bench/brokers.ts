@@ -25,6 +25,7 @@ export type Benched = BrokerName | 'kfake' | 'bare broker';
 export interface BenchedBroker {
   readonly name: Benched;
   readonly address: string;
+  readonly pid: number;
   /** Undefined if the broker has no files. */
   readonly dataDir: string | undefined;
   /** The time from the start of the process to the first Metadata response, in milliseconds. */
@@ -40,6 +41,7 @@ export interface BenchedBroker {
 const benched = (name: Benched, broker: Broker): BenchedBroker => ({
   name,
   address: broker.address,
+  pid: broker.pid,
   dataDir: broker.dataDirs[0],
   startMs: broker.startMs,
   cpuSeconds: () => cpuSecondsOf(broker.pid),
@@ -143,7 +145,9 @@ export function machineCpuSeconds(): number {
   return (user + nice + system + irq + softIrq + steal) / TICKS_PER_SECOND;
 }
 
-/** Uses `rm`, which is faster than Node.js with the files of thousands of partitions. */
+/** Removes a broker's folder. A file system may wait for the disk after each file, so several processes share the partitions. */
 export function remove(folder: string): void {
+  if (!existsSync(folder)) return;
+  execFileSync('sh', ['-c', 'find "$0" -mindepth 2 -maxdepth 2 -print0 | xargs -0 -r -P 16 -n 60 rm -rf', folder]);
   execFileSync('rm', ['-rf', folder]);
 }

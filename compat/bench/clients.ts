@@ -19,6 +19,8 @@ export interface Figures {
   readonly alone?: number;
   /** The duration in milliseconds. */
   readonly ms?: number;
+  /** The time until the reply to CreateTopics, in milliseconds. */
+  readonly replyMs?: number;
   /** The id of the leader. */
   readonly leader?: number;
   /** The time of the first acknowledgement after a failure, in milliseconds since 1970. */

@@ -135,7 +135,8 @@ export class Members {
       const sizes = joined.map(({ owned }) => owned.reduce((sum, topic) => sum + topic.partitions.length, 0));
       const epochs = new Set(joined.map(({ epoch }) => epoch));
       const isShared = sizes.reduce((sum, size) => sum + size, 0) === partitions && Math.min(...sizes) >= share;
-      isSettled = joined.length === count && isShared && epochs.size === 1;
+      // Each new member raises the epoch. A lower one belongs to an assignment from before the last members joined.
+      isSettled = joined.length === count && isShared && epochs.size === 1 && Math.min(...epochs) >= count;
       if (performance.now() > giveUpAt) throw new Error(`${groupId} did not settle within ${PATIENCE_MS / 1000} s`);
       await pause(LOOKS_AGAIN_MS);
     }

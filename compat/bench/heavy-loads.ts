@@ -23,8 +23,12 @@ interface Done {
 
 export interface HeavyLoad {
   readonly name: string;
-  /** How many rounds Apache Kafka runs: none if it has no such function, and one if it needs long. Default: all. */
+  /** How many rounds Apache Kafka runs: none if the load does not apply to it, and one if it needs long. Default: all. */
   readonly kafkaRounds?: number;
+  /** True if the load needs a broker without the partitions of the earlier loads. */
+  readonly needsNewBroker?: boolean;
+  /** True if the CPU time of Blumfeld's event loop is a figure too. */
+  readonly hasLoopTime?: boolean;
   /** Runs before the measurement. */
   prepare?(target: Target): Promise<unknown>;
   run(target: Target): Promise<Done>;
@@ -159,9 +163,32 @@ export const HEAVY_LOADS: readonly HeavyLoad[] = [
     run: (target) => onTopics(target, 'administer', ADMINISTERED),
   },
   {
+    name: 'a later Produce to 20,000 partitions',
+    kafkaRounds: 1,
+    hasLoopTime: true,
+    prepare: ensureMany,
+    run: (target) => onTopics(target, 'produceToAll', manyOf(target)),
+  },
+  {
+    name: 'one Fetch of 20,000 partitions',
+    kafkaRounds: 1,
+    hasLoopTime: true,
+    prepare: ensureMany,
+    run: (target) => onTopics(target, 'fetchOfAll', manyOf(target)),
+  },
+  {
     name: 'deleting 20,000 partitions',
     kafkaRounds: 1,
     prepare: ensureMany,
     run: (target) => onTopics(target, 'deleteMany', manyOf(target)),
+  },
+  {
+    name: 'one Produce to 20,000 new partitions',
+    // Apache Kafka refuses records until it has created the partition's folder.
+    kafkaRounds: 0,
+    needsNewBroker: true,
+    hasLoopTime: true,
+    prepare: (target) => onTopics(target, 'createUnused', manyOf(target)),
+    run: (target) => onTopics(target, 'produceToAll', manyOf(target)),
   },
 ];

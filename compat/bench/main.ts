@@ -129,33 +129,40 @@ async function measureLoad(load: Load, round: number): Promise<void> {
   if (load.bare !== undefined && round === 1) await journal.measure(load.name, 'bare broker', () => onBare(load));
 }
 
-/** Creates 1,000 partitions, runs `use`, and deletes them. */
+type Flags = Readonly<Record<string, string | number>>;
+
+/** Creates 1,000 partitions in this number of topics, runs `use`, and deletes them. */
 async function withPartitions<T>(
   { address, dataDir = '' }: BenchedBroker,
-  use: (flags: Readonly<Record<string, string | number>>) => Promise<T>,
-): Promise<{ readonly used: T; readonly createMs: number; readonly deleteMs: number }> {
-  const flags = { topic: newName('many'), topics: scaled(10), partitions: 100, folder: dataDir };
-  const { ms: createMs = Number.NaN } = await franzGo(installed, address, 'createMany', flags);
+  topics: number,
+  use: (flags: Flags) => Promise<T>,
+): Promise<{ readonly used: T; readonly times: Measured['figures'] }> {
+  const flags = { topic: newName('many'), topics: scaled(topics), partitions: 1000 / topics, folder: dataDir };
+  const { ms: createMs = Number.NaN, replyMs = Number.NaN } = await franzGo(installed, address, 'createMany', flags);
   const used = await use(flags);
   const { ms: deleteMs = Number.NaN } = await franzGo(installed, address, 'deleteMany', flags);
-  return { used, createMs, deleteMs };
+  return {
+    used,
+    times: { 'time to the reply to CreateTopics, ms': replyMs, 'time to create, ms': createMs, 'time to delete, ms': deleteMs },
+  };
 }
 
+/** The load that writes comes first, because its creation and deletion warm up the brokers for the one that measures them. */
 async function measurePartitions(round: number): Promise<void> {
-  for (const name of inTurn(round, BROKERS))
-    await journal.measure(PARTITIONS, name, async () => {
-      const { createMs, deleteMs } = await withPartitions(await brokerOf(name), () => Promise.resolve());
-      return { figures: { 'time to create, ms': createMs, 'time to delete, ms': deleteMs } };
-    });
   for (const name of inTurn(round, BROKERS))
     await journal.measure(WRITING_TO_PARTITIONS, name, async () => {
       const broker = await brokerOf(name);
-      const { used } = await withPartitions(broker, (flags) =>
+      const { used } = await withPartitions(broker, 10, (flags) =>
         sampled(broker, { client: 'franz-go' }, () =>
           franzGo(installed, broker.address, 'many', { ...flags, size: 100, seconds: SECONDS }),
         ),
       );
       return used;
+    });
+  for (const name of inTurn(round, BROKERS))
+    await journal.measure(PARTITIONS, name, async () => {
+      const { times } = await withPartitions(await brokerOf(name), 100, () => Promise.resolve());
+      return { figures: times };
     });
 }
 

@@ -1,4 +1,4 @@
-/** The variables that select and size the loads of `single`, `pauses` and `cluster`. README.md describes them. */
+/** The variables that select and size the loads of the benchmarks. README.md describes them. */
 import type { Benched } from './brokers.ts';
 
 const listOf = (name: string): string[] => (process.env[name] ?? '').split('|').filter((text) => text !== '');

@@ -24,15 +24,16 @@ const installed = { tools: '', franzGo: franzGoPath, librdkafka: '' };
 const journal = new Journal('pauses');
 
 interface Light {
-  /** Returns the longest wait since this time. Both are in milliseconds. */
-  longestWaitSince(time: number): Promise<number>;
+  /** Returns the longest wait since this time, and the most CPU time of the broker's main thread during a wait. */
+  worstSince(timeMs: number): Promise<{ readonly waitMs: number; readonly loopMs: number }>;
   stop(): void;
 }
 
 /** Starts the light client in its own process, and waits for the end of its warm-up. */
 async function startLight({ broker, go }: Target): Promise<Light> {
   await go('create', { topic: 'light' });
-  const child = endsWithThis(spawn(franzGoPath, [broker.address, 'light', '-topic=light', `-seconds=${SECONDS}`]));
+  const flags = ['-topic=light', `-seconds=${SECONDS}`, `-pid=${broker.pid}`];
+  const child = endsWithThis(spawn(franzGoPath, [broker.address, 'light', ...flags]));
   let errors = '';
   child.stderr.on('data', (chunk) => (errors += String(chunk)));
   child.stdin.on('error', () => undefined);
@@ -46,9 +47,10 @@ async function startLight({ broker, go }: Target): Promise<Light> {
   };
   await nextLine();
   return {
-    longestWaitSince: async (time) => {
-      child.stdin.write(`${time}\n`);
-      return Number(await nextLine());
+    worstSince: async (timeMs) => {
+      child.stdin.write(`${timeMs}\n`);
+      const [waitMs = Number.NaN, loopMs = Number.NaN] = (await nextLine()).split(' ').map(Number);
+      return { waitMs, loopMs };
     },
     stop: () => void child.kill(),
   };
@@ -77,20 +79,28 @@ async function measureRound(name: BrokerName, round: number): Promise<void> {
   const folder = temporaryFolder('bench');
   let target: Target | undefined;
   let light: Light | undefined;
+  const end = async (): Promise<void> => {
+    light?.stop();
+    await target?.broker.kill();
+    remove(folder);
+    light = undefined;
+    target = undefined;
+  };
   for (const load of HEAVY_LOADS.filter(({ kafkaRounds = round }) => name === 'Blumfeld' || round <= kafkaRounds))
     await journal.measure(load.name, name, async () => {
+      if (load.needsNewBroker === true) await end();
       target ??= await startTarget(folder, name);
       light ??= await startLight(target);
       await load.prepare?.(target);
       const begun = Date.now();
       const { from = begun, note } = await load.run(target);
       await pause(AFTERMATH_MS);
-      const figures = { 'longest wait, ms': await light.longestWaitSince(from) };
+      const { waitMs, loopMs } = await light.worstSince(from);
+      const hasLoop = load.hasLoopTime === true && name === 'Blumfeld';
+      const figures = { 'longest wait, ms': waitMs, ...(hasLoop && { "event loop's CPU time during a wait, ms": loopMs }) };
       return { figures, ...(note !== undefined && { note }) };
     });
-  light?.stop();
-  await target?.broker.kill();
-  remove(folder);
+  await end();
 }
 
 for (const round of ROUNDS) {

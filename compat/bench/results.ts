@@ -1,18 +1,20 @@
-/** Writes RESULTS.md and CLUSTER.md from the raw results. */
-import { writeFileSync } from 'node:fs';
+/** Writes RESULTS.md with its chart, CLUSTER.md, GROUPS.md and SHARES.md from the raw results. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CLUSTER_AIMS, PAUSE_AIMS, SINGLE_AIMS } from './aims.ts';
+import { CLUSTER_AIMS, GROUP_AIMS, PAUSE_AIMS, SHARE_AIMS, SINGLE_AIMS } from './aims.ts';
 import { IS_QUICK, SECONDS } from './options.ts';
 import { type ReleaseRun, releaseReport } from './release-report.ts';
 import { aboutCells } from './report.ts';
 import { rawPath, readRaw, type Run } from './samples.ts';
-import { caveats, kfakeLeads, table } from './table.ts';
+import { CHART, chartOf, summaryOf } from './summary.ts';
+import { caveats, table } from './table.ts';
 
-export type Part = 'single' | 'pauses' | 'cluster';
+export type Part = 'single' | 'pauses' | 'cluster' | 'groups' | 'shares';
 
 const origin = (part: Part, { begun, machine, rounds, minutes }: Run): string =>
   `\`${IS_QUICK ? 'QUICK=1 ' : ''}compat/bench/run ${part}\` measured ${rounds === 1 ? 'one round' : `${rounds} rounds`} in ${minutes.toFixed(1)} minutes, from ${begun}. The brokers and the clients shared one machine with ${machine}.`;
 
+const FOLDER = 'compat/bench';
 const RATIOS =
   "The ratio is Blumfeld's value divided by Apache Kafka's. For rates, higher is better. For all other figures, lower is better.";
 const METHOD = `Loads with a fixed duration are measured for ${SECONDS} seconds after a warm-up. [README.md](README.md#method) describes the method.`;
@@ -20,20 +22,20 @@ const METHOD = `Loads with a fixed duration are measured for ${SECONDS} seconds 
 const SECTIONS: Readonly<Record<Part, (run: Run) => readonly string[]>> = {
   single: (run) => [
     '# Blumfeld compared with Apache Kafka',
+    ...summaryOf(run),
+    '## All figures',
     `${origin('single', run)} ${METHOD}`,
     `${aboutCells(run.rounds)} ${RATIOS} CPU is the broker's CPU time. Producers use \`acks=all\`.`,
     [
-      "- `kfake` is franz-go's broker for tests. Here it keeps its records only in memory.",
       '- `at most` is the ratio at which the client alone would use the whole machine.',
       '- `bare` is the ratio of a server that only responds, from a single run. If it misses an aim too, the client or the kernel is the limit.',
     ].join('\n'),
     table(run, SINGLE_AIMS, true),
     ...caveats(run),
-    ...(kfakeLeads(run).length === 0 ? [] : ['## Where kfake is ahead', ...kfakeLeads(run)]),
   ],
   pauses: (run) => [
     '## Pauses',
-    'A light client writes a record of 100 bytes, waits for the acknowledgement, and writes the next one a millisecond later. The table contains its longest wait while another client causes a heavy load. This includes the time in which the broker or the client waits for a core or for the disk. A dash means that Apache Kafka has no such function.',
+    'A light client writes a record of 100 bytes, waits for the acknowledgement, and writes the next one a millisecond later. The table contains its longest wait while another client causes a heavy load. This includes the time in which the broker or the client waits for a core or for the disk. Some rows also have the most CPU time that the event loop used during one wait. A dash means that the load or the figure does not apply to Apache Kafka.',
     `${origin('pauses', run)} ${aboutCells(run.rounds)}`,
     table(run, PAUSE_AIMS),
     ...caveats(run),
@@ -43,6 +45,21 @@ const SECTIONS: Readonly<Record<Part, (run: Run) => readonly string[]>> = {
     `${origin('cluster', run)} ${METHOD}`,
     `Each cluster has a controller and three brokers. CPU time and memory are the sums of all its processes. ${aboutCells(run.rounds)} ${RATIOS}`,
     table(run, CLUSTER_AIMS),
+    ...caveats(run),
+  ],
+  groups: (run) => [
+    '# What consumer groups cost',
+    `${origin('groups', run)} ${aboutCells(run.rounds)} ${RATIOS} CPU is the broker's CPU time.`,
+    "One program simulates the members over 250 connections, with `group.protocol=consumer`. They follow their assignment as Apache Kafka's consumer does, with a heartbeat every 5 seconds. Heartbeats without news arrive at 2,000 a second.",
+    'The committed offsets are those of 10,000 groups in 100 partitions. Apache Kafka wrote them, and both brokers start with copies of that directory. The offsets count as loaded when OffsetFetch has succeeded for all partitions of `__consumer_offsets`.',
+    table(run, GROUP_AIMS),
+    ...caveats(run),
+  ],
+  shares: (run) => [
+    '# What share groups cost',
+    `${origin('shares', run)} ${aboutCells(run.rounds)} ${RATIOS} CPU is the broker's CPU time.`,
+    'One share consumer of Java (`kafka-share-consumer-perf-test`) reads and acknowledges the records of 6 partitions. Each round has a new group. Before the first round, another group warms up the broker.',
+    table(run, SHARE_AIMS),
     ...caveats(run),
   ],
 };
@@ -61,16 +78,28 @@ function releaseSection(): string[] {
   return [`${text}\n\`compat/bench/run release\` measured this from ${run.begun}.\n`];
 }
 
+/** Returns the end of GROUPS.md, which is written by hand. */
+function groupBounds(): string[] {
+  const path = join(FOLDER, 'GROUPS.md');
+  return (existsSync(path) ? /^## What bounds them$.*/ms.exec(readFileSync(path, 'utf8')) : null) ?? [];
+}
+
 /** Writes the reports for which a whole run exists, and returns their paths. Those of quick runs stay in the build folder. */
 export function writeReports(): string[] {
-  const single = wholeSection('single');
+  const single = readRaw<Run>('single');
+  const groups = wholeSection('groups');
   const reports = {
-    'RESULTS.md': single.length === 0 ? [] : [...single, ...wholeSection('pauses'), ...releaseSection()],
+    ...(single?.isWhole === true && {
+      'RESULTS.md': [sectionOf('single', single), ...wholeSection('pauses'), ...releaseSection()],
+      [CHART]: [chartOf(single)],
+    }),
     'CLUSTER.md': wholeSection('cluster'),
+    'GROUPS.md': groups.length === 0 ? [] : [...groups, ...groupBounds()],
+    'SHARES.md': wholeSection('shares'),
   };
   return Object.entries(reports).flatMap(([name, sections]) => {
     if (sections.length === 0) return [];
-    const path = IS_QUICK ? rawPath(name) : join('compat/bench', name);
+    const path = IS_QUICK ? rawPath(name) : join(FOLDER, name);
     writeFileSync(path, sections.join('\n'));
     return [path];
   });

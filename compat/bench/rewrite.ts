@@ -2,5 +2,5 @@
 import { writeReports } from './results.ts';
 
 const paths = writeReports();
-console.log(paths.length === 0 ? 'build/bench contains no whole run of single or cluster' : `Wrote ${paths.join(' and ')}`);
+console.log(paths.length === 0 ? 'build/bench contains no whole run' : `Wrote ${paths.join(', ')}`);
 process.exitCode = paths.length === 0 ? 1 : 0;

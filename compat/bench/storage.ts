@@ -115,23 +115,27 @@ async function write({ installed, jars }: Bench, directory: Directory, partition
   }
 }
 
-async function startOnCopy({ jars, folder }: Bench, original: Directory, name: BrokerName): Promise<Measured> {
+async function timeToStart(directory: Directory, name: BrokerName, jars: string): Promise<Measured> {
+  // Otherwise, the broker's own syncs would wait for the earlier writes.
+  execFileSync('sync', ['-f', directory.folder]);
+  const broker = await startIn(directory, name, jars);
+  await broker.kill();
+  return { figures: { 'time, ms': broker.startMs } };
+}
+
+async function startOnCopy({ jars, folder }: Bench, original: Directory): Promise<Measured> {
   const copy = await newDirectory(join(folder, 'copy'));
   try {
     execFileSync('cp', ['-a', join(original.folder, 'data'), copy.folder]);
-    // Otherwise, the broker's own syncs would wait for the copy.
-    execFileSync('sync', ['-f', copy.folder]);
-    const broker = await startIn(copy, name, jars);
-    await broker.kill();
-    return { figures: { 'time, ms': broker.startMs } };
+    return await timeToStart(copy, 'Apache Kafka', jars);
   } finally {
     remove(copy.folder);
   }
 }
 
 /**
- * Measures each startup once, because Apache Kafka needs up to a minute. Both brokers use copies of the same directory, which
- * Blumfeld has written.
+ * Measures each startup once, because Apache Kafka needs up to a minute. Blumfeld writes a directory, Apache Kafka starts with a
+ * copy of it, and then Blumfeld with the original.
  */
 async function starts(bench: Bench, partitions: number): Promise<void> {
   const original = await newDirectory(join(bench.folder, 'original'));
@@ -141,7 +145,7 @@ async function starts(bench: Bench, partitions: number): Promise<void> {
     for (const name of BOTH)
       await bench.journal.measure(load, name, async () => {
         await (written ??= write(bench, original, partitions, end));
-        return startOnCopy(bench, original, name);
+        return name === 'Blumfeld' ? timeToStart(original, name, bench.jars) : startOnCopy(bench, original);
       });
   }
   remove(original.folder);

@@ -11,13 +11,13 @@ const LEAST_LEAD = 1.05;
 /** The figure of a load without a single result. */
 const NO_FIGURE = '–';
 
-interface Row {
+export interface Row {
   readonly load: string;
   readonly figure: string;
   readonly samples: readonly Sample[];
 }
 
-function rowsOf(run: Run): Row[] {
+export function rowsOf(run: Run): Row[] {
   return run.loads.flatMap((load) => {
     const samples = run.samples.filter((one) => one.load === load);
     const names = [...new Set(samples.flatMap(({ figures }) => Object.keys(figures)))];
@@ -25,7 +25,7 @@ function rowsOf(run: Run): Row[] {
   });
 }
 
-const isRate = ({ figure }: Row): boolean => /^(?:rate|fraction)/.test(figure);
+export const isRate = ({ figure }: Row): boolean => /^(?:rate|fraction)/.test(figure);
 const samplesOf = ({ samples }: Row, name: Benched): Sample[] => samples.filter(({ broker }) => broker === name);
 const valuesOf = (row: Row, name: Benched): number[] => samplesOf(row, name).flatMap(({ figures }) => figures[row.figure] ?? []);
 const failuresOf = (row: Row, name: Benched): number =>
@@ -33,28 +33,42 @@ const failuresOf = (row: Row, name: Benched): number =>
 const noteOf = (row: Row, name: Benched): string | undefined => samplesOf(row, name).find(({ note }) => note !== undefined)?.note;
 
 /** Returns the value that is compared. There is none if a run has failed, or had another load. */
-function valueOf(row: Row, name: Benched): number | undefined {
+export function valueOf(row: Row, name: Benched): number | undefined {
   return failuresOf(row, name) > 0 || noteOf(row, name) !== undefined ? undefined : median(valuesOf(row, name));
 }
 
 const divided = (above: number | undefined, below: number | undefined): number | undefined =>
   above === undefined || below === undefined || below === 0 ? undefined : above / below;
 
-const ratioOf = (row: Row, name: Benched): number | undefined => divided(valueOf(row, name), valueOf(row, 'Apache Kafka'));
+export const ratioOf = (row: Row, name: Benched): number | undefined => divided(valueOf(row, name), valueOf(row, 'Apache Kafka'));
 
 function cell(row: Row, name: Benched): string {
   const values = valuesOf(row, name);
   const failures = failuresOf(row, name);
   if (failures > 0) return values.length === 0 ? 'failed' : `${failures} failed; ${spread(values)}`;
+  if (values.length === 0) return NO_FIGURE;
   return `${spread(values)} ${noteOf(row, name) ?? ''}`.trim();
+}
+
+/** Returns the lowest ratio of Blumfeld to Apache Kafka in the same round. */
+function lowestRatioOf(row: Row): number | undefined {
+  const kafka = valuesOf(row, 'Apache Kafka');
+  const ratios = valuesOf(row, 'Blumfeld').flatMap((value, round) => divided(value, kafka[round]) ?? []);
+  return ratioOf(row, 'Blumfeld') === undefined ? undefined : Math.min(...ratios);
 }
 
 function aimCell(row: Row, aims: readonly Aim[]): string {
   const aim = aims.find((one) => one.row.test(`${row.load} | ${row.figure}`));
   if (aim === undefined) return '';
   const { limit, unit } = aim;
-  if (unit === undefined) return verdict(ratioOf(row, 'Blumfeld'), ratioOf(row, 'bare broker'), limit, isRate(row));
-  return verdict(valueOf(row, 'Blumfeld'), undefined, limit, isRate(row)).replace(String(limit), `${limit} ${unit}`);
+  const judged = (value: number | undefined, words: string): string =>
+    verdict(value, undefined, limit, isRate(row)).replace(String(limit), `${limit} ${words}`);
+  const shown = (ratio: number | undefined, words: string): string =>
+    `${judged(ratio, words)}${ratio === undefined ? '' : ` (${ratio.toFixed(2)})`}`;
+  if (aim.isToKfake === true) return shown(divided(valueOf(row, 'Blumfeld'), valueOf(row, 'kfake')), 'of kfake');
+  if (aim.isForEveryRound === true) return shown(lowestRatioOf(row), 'in the worst round');
+  if (unit !== undefined) return judged(valueOf(row, 'Blumfeld'), unit);
+  return verdict(ratioOf(row, 'Blumfeld'), ratioOf(row, 'bare broker'), limit, isRate(row));
 }
 
 function peerCells(row: Row): string[] {
@@ -99,20 +113,15 @@ export function caveats({ samples, repeated, isComplete }: Run): string[] {
   ];
 }
 
-/** Returns the paragraphs that say where kfake is ahead of Blumfeld. */
-export function kfakeLeads(run: Run): string[] {
-  const compared = rowsOf(run).flatMap((row) => {
+/** Returns the sentence that says in how many figures kfake is ahead, if both have any. */
+export function kfakeLeads(run: Run): string | undefined {
+  const leads = rowsOf(run).flatMap((row) => {
     const ratio = row.figure.startsWith('fraction') ? undefined : divided(valueOf(row, 'kfake'), valueOf(row, 'Blumfeld'));
     if (ratio === undefined) return [];
-    return [{ row, ratio, lead: isRate(row) ? ratio : 1 / ratio }];
+    return isRate(row) ? ratio : 1 / ratio;
   });
-  if (compared.length === 0) return [];
-  const ahead = compared.filter(({ lead }) => lead > LEAST_LEAD);
-  const behind = compared.filter(({ lead }) => lead < 1 / LEAST_LEAD).length;
-  const counts = `Of the ${compared.length} figures that both have, kfake is ahead in ${ahead.length} and Blumfeld in ${behind}. The other ${compared.length - ahead.length - behind} differ by at most ${Math.round((LEAST_LEAD - 1) * 100)} %.`;
-  const items = ahead.map(({ row: { load } }) => {
-    const leads = ahead.filter(({ row }) => row.load === load);
-    return `${load}: ${leads.map(({ row, ratio }) => `${row.figure.split(',')[0]} ${ratio.toFixed(2)}`).join(', ')}`;
-  });
-  return [counts, ...list("kfake is ahead in these figures. Each number is kfake's value divided by Blumfeld's:", items)];
+  if (leads.length === 0) return undefined;
+  const ahead = leads.filter((lead) => lead > LEAST_LEAD).length;
+  const behind = leads.filter((lead) => lead < 1 / LEAST_LEAD).length;
+  return `Of the ${leads.length} figures that both have, kfake is ahead in ${ahead} and Blumfeld in ${behind}.`;
 }

@@ -23,7 +23,7 @@ type options struct {
 	address, topic, acks, codec, brokers     string
 	folder, configs                          string
 	size, records, partitions, clients, pace int
-	topics, keys, per, replicas              int
+	topics, keys, per, replicas, pid         int
 	seconds, warm                            time.Duration
 	keeps                                    bool
 }
@@ -50,6 +50,7 @@ func main() {
 	set.StringVar(&o.folder, "folder", "", "the data directory, or the folder of a partition")
 	set.StringVar(&o.configs, "configs", "", "of a new topic, as name=value,name=value")
 	set.IntVar(&o.per, "per", 10, "records of a transaction")
+	set.IntVar(&o.pid, "pid", 0, "of the broker")
 	set.BoolVar(&o.keeps, "keeps", false, "whether the bare broker has what it was given for readers")
 	seconds := set.Float64("seconds", 3, "")
 	o.address = os.Args[1]
@@ -61,6 +62,7 @@ func main() {
 		"roundtrip": roundTrip, "single": single, "tail": tail, "many": many,
 		"spread": spread, "keyed": keyed, "compact": compact, "past": past,
 		"evict": evict, "cache": cache, "createMany": createMany, "deleteMany": deleteMany,
+		"createUnused": createUnused, "produceToAll": produceToAll, "fetchOfAll": fetchOfAll,
 		"light": light, "large": large, "expanding": expanding, "offsetsByTime": offsetsByTime, "administer": administer,
 		"memory": memory, "idempotence": idempotence, "transactions": transactions, "isolation": isolation,
 		"bare": bare, "paced": paced, "failover": failover, "assigned": assigned, "assign": assign, "insync": inSync, "group": group,

@@ -31,10 +31,12 @@ const (
 	crcAt            = 17
 )
 
-// administrator returns clients that wait long for a response, and whose Produce requests contain the names of topics.
+// administrator returns clients that wait long for a response, and whose Produce and Fetch requests contain the names of
+// topics.
 func administrator(o options) (*kgo.Client, *kadm.Client) {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.Produce.Int16(), 12)
+	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), 12)
 	client := connect(o, kgo.MaxVersions(versions), kgo.RequestTimeoutOverhead(patience))
 	admin := kadm.NewClient(client)
 	admin.SetTimeoutMillis(int32(patience.Milliseconds()))
@@ -82,24 +84,42 @@ func batchOf(isZstd bool, values ...[]byte) []byte {
 	return bytes
 }
 
-// writeToEach returns when each partition of the topic has acknowledged the batch.
-func writeToEach(client *kgo.Client, topic string, partitions int, batch []byte) {
-	pending := make([]kmsg.ProduceRequestTopicPartition, partitions)
-	for i := range pending {
-		pending[i] = kmsg.ProduceRequestTopicPartition{Partition: int32(i), Records: batch}
+// writeToEach sends one request with the batch for each partition of the topics, and returns when all have acknowledged it.
+func writeToEach(client *kgo.Client, topics []string, partitions int, batch []byte) {
+	var pending []kmsg.ProduceRequestTopic
+	for _, name := range topics {
+		topic := kmsg.ProduceRequestTopic{Topic: name}
+		for i := range int32(partitions) {
+			topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: i, Records: batch})
+		}
+		pending = append(pending, topic)
 	}
-	await(topic+" accepts records", nextLook, func() bool {
+	await(topics[0]+" accepts records", nextLook, func() bool {
 		request := kmsg.NewPtrProduceRequest()
-		request.Acks, request.TimeoutMillis = -1, int32(patience.Milliseconds())
-		request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: pending}}
+		request.Acks, request.TimeoutMillis, request.Topics = -1, int32(patience.Milliseconds()), pending
 		response, err := request.RequestWith(background, client.SeedBrokers()[0])
 		must(err)
-		for _, p := range response.Topics[0].Partitions {
-			if err := kerr.ErrorForCode(p.ErrorCode); err == nil {
-				pending = slices.DeleteFunc(pending, func(one kmsg.ProduceRequestTopicPartition) bool { return one.Partition == p.Partition })
-			} else if !kerr.IsRetriable(err) {
-				must(err)
+		unanswered := 0
+		for _, topic := range pending {
+			unanswered += len(topic.Partitions)
+		}
+		pending = nil
+		for _, topic := range response.Topics {
+			again := kmsg.ProduceRequestTopic{Topic: topic.Topic}
+			for _, p := range topic.Partitions {
+				unanswered--
+				if err := kerr.ErrorForCode(p.ErrorCode); kerr.IsRetriable(err) {
+					again.Partitions = append(again.Partitions, kmsg.ProduceRequestTopicPartition{Partition: p.Partition, Records: batch})
+				} else {
+					must(err)
+				}
 			}
+			if len(again.Partitions) > 0 {
+				pending = append(pending, again)
+			}
+		}
+		if unanswered != 0 {
+			must(fmt.Errorf("the response to Produce lacks %d partitions", unanswered))
 		}
 		return len(pending) == 0
 	})
@@ -113,7 +133,7 @@ func createAll(o options, admin *kadm.Client) {
 	}
 }
 
-// createMany creates topics, and measures the time until every partition has acknowledged a record.
+// createMany creates topics, and measures the time until the reply, and until every partition has acknowledged a record.
 func createMany(o options) figures {
 	client, admin := administrator(o)
 	defer client.Close()
@@ -121,10 +141,21 @@ func createMany(o options) figures {
 	batch := batchOf(false, value(100))
 	begin := time.Now()
 	createAll(o, admin)
+	reply := since(begin)["ms"]
 	for _, name := range topicNames(o) {
-		writeToEach(client, name, o.partitions, batch)
+		writeToEach(client, []string{name}, o.partitions, batch)
 	}
-	return since(begin)
+	out := since(begin)
+	out["replyMs"] = reply
+	return out
+}
+
+// createUnused creates topics, and writes nothing to them.
+func createUnused(o options) figures {
+	client, admin := administrator(o)
+	defer client.Close()
+	createAll(o, admin)
+	return figures{}
 }
 
 // deleteMany deletes topics, and measures the time until their names are free in the metadata and in the data directory. Then it

@@ -11,24 +11,37 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 type wait struct {
 	end    time.Time
 	length time.Duration
+	// cpu is the CPU time of the broker's main thread during the wait.
+	cpu time.Duration
+}
+
+// mainThreadCPU returns the CPU time that the first thread of the process has used.
+func mainThreadCPU(pid int) (cpu time.Duration) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/schedstat", pid, pid))
+	must(err)
+	_, err = fmt.Sscan(string(text), &cpu)
+	must(err)
+	return cpu
 }
 
 // light writes a small record, waits for the acknowledgement, sleeps for a millisecond, and so on. It prints `ready` after a
-// warm-up without sleep. Each input line is a time in milliseconds since 1970. The output line is the longest wait since then, in
-// milliseconds, and includes the request that was pending.
+// warm-up without sleep. Each input line is a time in milliseconds since 1970. The output line has the longest wait since then and
+// the most CPU time of the broker's main thread during a wait, in milliseconds. Both include the request that was pending.
 func light(o options) figures {
 	client := connect(o, kgo.DefaultProduceTopic(o.topic), kgo.ProducerLinger(0))
 	defer client.Close()
 	v := value(100)
 	send := func() wait {
+		cpu := mainThreadCPU(o.pid)
 		begin := time.Now()
 		must(client.ProduceSync(background, kgo.SliceRecord(v)).FirstErr())
-		return wait{time.Now(), time.Since(begin)}
+		return wait{time.Now(), time.Since(begin), mainThreadCPU(o.pid) - cpu}
 	}
 	for begin := send().end; time.Since(begin) < o.seconds; {
 		send()
@@ -50,13 +63,13 @@ func light(o options) figures {
 			}
 			from, err := strconv.ParseInt(line, 10, 64)
 			must(err)
-			var longest time.Duration
+			var longest, cpu time.Duration
 			for _, one := range waits {
 				if one.end.UnixMilli() >= from {
-					longest = max(longest, one.length)
+					longest, cpu = max(longest, one.length), max(cpu, one.cpu)
 				}
 			}
-			fmt.Println(float64(longest.Microseconds()) / 1000)
+			fmt.Println(float64(longest.Microseconds())/1000, float64(cpu.Microseconds())/1000)
 			waits = waits[:0]
 		default:
 		}
@@ -82,7 +95,7 @@ func large(o options) figures {
 	}
 	begin := time.Now()
 	for _, batch := range batches {
-		writeToEach(client, o.topic, 1, batch)
+		writeToEach(client, []string{o.topic}, 1, batch)
 	}
 	return since(begin)
 }
@@ -93,7 +106,7 @@ func expanding(o options) figures {
 	defer client.Close()
 	batch := batchOf(true, slices.Repeat([][]byte{value(o.size)}, o.records)...)
 	begin := time.Now()
-	writeToEach(client, o.topic, 1, batch)
+	writeToEach(client, []string{o.topic}, 1, batch)
 	return since(begin)
 }
 
@@ -101,6 +114,45 @@ func mustCover(o options, request string, partitions int) {
 	if partitions != o.topics*o.partitions {
 		must(fmt.Errorf("%s has succeeded for %d of %d partitions", request, partitions, o.topics*o.partitions))
 	}
+}
+
+// produceToAll writes one record to each partition of all topics, in a single request.
+func produceToAll(o options) figures {
+	client, _ := administrator(o)
+	defer client.Close()
+	begin := time.Now()
+	writeToEach(client, topicNames(o), o.partitions, batchOf(false, value(100)))
+	return since(begin)
+}
+
+// fetchOfAll reads the first batch of each partition of all topics, in a single request.
+func fetchOfAll(o options) figures {
+	client, _ := administrator(o)
+	defer client.Close()
+	request := kmsg.NewPtrFetchRequest()
+	batchBytes := len(batchOf(false, value(100)))
+	for _, name := range topicNames(o) {
+		topic := kmsg.FetchRequestTopic{Topic: name}
+		for i := range int32(o.partitions) {
+			partition := kmsg.NewFetchRequestTopicPartition()
+			partition.Partition, partition.PartitionMaxBytes = i, int32(batchBytes)
+			topic.Partitions = append(topic.Partitions, partition)
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	begin := time.Now()
+	response, err := request.RequestWith(background, client.SeedBrokers()[0])
+	must(err)
+	found := 0
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			if len(p.RecordBatches) >= batchBytes {
+				found++
+			}
+		}
+	}
+	mustCover(o, "Fetch", found)
+	return since(begin)
 }
 
 // offsetsByTime finds the record that createMany has written to each partition.
