@@ -7,7 +7,7 @@ import { isBlank } from '../basics/blank.ts';
 import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
-import { groupClientOf, noteMember } from './shared/group-client.ts';
+import { groupClientOf } from './shared/group-client.ts';
 import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
 const MEMBER_ID_FROM_VERSION = 1;
@@ -25,7 +25,6 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
     const supported = `Supported assignors: ${assignors.toSorted().toReversed().join(', ')}.`;
     return refuse(ErrorCode.UNSUPPORTED_ASSIGNOR, `ServerAssignor ${serverAssignor} is not supported. ${supported}`);
   }
-  noteMember(context, request.memberId);
   return context.groups.consumerHeartbeat(request, { ...groupClientOf(context), mayDescribe: describableTopics(context) });
 };
 

@@ -70,17 +70,6 @@ export interface ConnectionInfo {
   /** The name and version of the client's software, which clients send from ApiVersions version 3 on (KIP-511). */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
-  /** The timestamp of the latest ListOffsets request, which shows where a consumer has begun. */
-  lookedUp?: number | undefined;
-  /** The group members whose heartbeats have arrived here. */
-  memberIds?: Set<string> | undefined;
-  /** The latest topic that the client requested and that did not exist. */
-  missingTopic?: string | undefined;
-  /** The latest group whose coordinator the client looked for, and a topic of its latest request for metadata. */
-  askedGroup?: string | undefined;
-  askedTopic?: string | undefined;
-  /** The operation that the authorizer has denied in the current request. */
-  deniedOperation?: number | undefined;
   /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
   readonly loopWork?: LoopWork | undefined;
   /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */

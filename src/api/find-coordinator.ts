@@ -44,7 +44,6 @@ function isKnownType(keyType: number): boolean {
 async function find(keyType: number, key: string, context: Context): Promise<Found> {
   switch (keyType) {
     case GROUP_KEY:
-      context.connection.askedGroup = key;
       return coordinatorOf(context.groups.topic, key, context);
     case TRANSACTION_KEY:
       return coordinatorOf(context.transactions.topic, key, context);

@@ -76,7 +76,6 @@ function answerTo(topic: string, wanted: Wanted, request: Request<'listOffsets'>
       ? partition.checkLeaderEpoch(wanted.currentLeaderEpoch)
       : partition.checkLeader(wanted.currentLeaderEpoch);
   if (error !== ErrorCode.NONE) return refused(wanted, error);
-  context.connection.lookedUp = timestamp;
   const found = partition.lookUpOffset(timestamp, seenBy(request));
   return found instanceof Promise ? found.then((later) => answerOf(wanted, later, context)) : answerOf(wanted, found, context);
 }

@@ -98,8 +98,7 @@ function* withMissing(
   context: Context,
 ): Stepwise<TopicAnswer[]> {
   if (byId) return yield* mapped(keys, (id) => existing.get(id) ?? unknownId(id));
-  const { connection, configs, olderRelease } = context;
-  connection.askedTopic = request.topics?.[0]?.name ?? connection.askedTopic;
+  const { configs, olderRelease } = context;
   const isCreating = existing.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
   const absentError = (isCreating && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const missing: string[] = [];
@@ -109,7 +108,6 @@ function* withMissing(
     missing.push(name);
     return unknownName(name, absentError, operationsFor(request));
   });
-  connection.missingTopic = missing[0] ?? connection.missingTopic;
   const creatable = isCreating ? missing.filter((name) => topicNameError(name) === null) : [];
   if (creatable.length > 0) createTopicsLater(creatable, context);
   return answers;

@@ -2,19 +2,18 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
 import { refusalOf } from './refusals/table.ts';
-import { groupClientOf, noteMember } from './shared/group-client.ts';
+import { groupClientOf } from './shared/group-client.ts';
 import { JOINING, LEAVING } from '../wire/special-values.ts';
 
 /** The length of a UUID in text form. */
 const LONGEST_MEMBER_ID = 36;
 
-export const shareGroupHeartbeat: Handler<'shareGroupHeartbeat'> = async (request, context) => {
+export const shareGroupHeartbeat: Handler<'shareGroupHeartbeat'> = (request, context) => {
   const refuse = (errorCode: ErrorCode) => refusalOf('shareGroupHeartbeat', request, errorCode, context.apiVersion);
   if (!isMemberId(request.memberId)) return refuse(ErrorCode.INVALID_REQUEST);
   const invalid = problemOf(request);
   if (invalid !== undefined) return { ...refuse(ErrorCode.INVALID_REQUEST), errorMessage: invalid };
-  noteMember(context, request.memberId);
-  return (await context.groups.share()).heartbeat(request, groupClientOf(context));
+  return context.groups.share().then((groups) => groups.heartbeat(request, groupClientOf(context)));
 };
 
 export function isMemberId(memberId: string): boolean {

@@ -7,7 +7,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import type { Context, Handler, Request, Response } from './context.ts';
 import { refusalOf } from './refusals/table.ts';
-import { groupClientOf, noteMember } from './shared/group-client.ts';
+import { groupClientOf } from './shared/group-client.ts';
 import { withInternalTopics } from './streams-internal-topics.ts';
 import { JOINING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
@@ -21,7 +21,6 @@ export const streamsGroupHeartbeat: Handler<'streamsGroupHeartbeat'> = (request,
 };
 
 async function answered(request: Heartbeat, context: Context): Promise<Answer> {
-  noteMember(context, request.memberId);
   const groups = await context.groups.streams();
   const { response, toCreate } = await groups.heartbeat(request, groupClientOf(context));
   return toCreate.length === 0 ? response : withInternalTopics(response, toCreate, groups.creations, context);

@@ -6,7 +6,6 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
-import { noteMember } from './shared/group-client.ts';
 
 const PROTOCOL_DEMANDED_FROM_VERSION = 5;
 
@@ -14,7 +13,6 @@ export const syncGroup: Handler<'syncGroup'> = (request, context) => {
   if (isWithoutProtocol(request, context.apiVersion)) {
     return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: Buffer.alloc(0) };
   }
-  noteMember(context, request.memberId);
   return context.groups.syncGroup(request);
 };
 

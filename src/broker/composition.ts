@@ -16,7 +16,7 @@ import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
 import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
-import { ClientErrors } from '../lab/client-errors.ts';
+import { Interception } from '../lab/interception.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { messageOf } from '../basics/thrown.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
@@ -32,7 +32,6 @@ import { forwardTo, whileWaiting } from './clusters/forwarding.ts';
 import { endpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
-import { interceptionOf } from './laboratory/interception.ts';
 import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { LongTurns } from './long-turns.ts';
@@ -96,14 +95,14 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   const olderCluster = olderRelease !== undefined && hasPeers ? await import('./clusters/older-cluster.ts') : undefined;
   const undo: Undo[] = [];
   try {
-    const clientErrors = new ClientErrors(world.clock);
+    const interception = new Interception(world.clock);
     const listeners = new Listeners({
       network: world.network,
       clock: world.clock,
       graceClock: options.graceClock,
       settings,
       log: loggers.of('kafka.network.SocketServer'),
-      errors: clientErrors,
+      interceptor: interception,
       apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
     });
     undo.push(() => listeners.stop());
@@ -133,9 +132,11 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const stores = await checkOfStores(services, securities);
     const latest = stores === undefined ? HANDLERS : stores.handlers;
     const imitating = olderRelease?.handlers(latest) ?? latest;
-    const served = olderCluster?.advertisingToPeers(imitating, latest) ?? imitating;
+    const served = interception.aroundHandlers(olderCluster?.advertisingToPeers(imitating, latest) ?? imitating);
     const handlers =
-      services.authorizer === undefined ? served : (await import('../api/access/table.ts')).guardedHandlers(served);
+      services.authorizer === undefined
+        ? served
+        : (await import('../api/access/table.ts')).guardedHandlers(served, {}, interception.denied.bind(interception));
     const forward = forwardTo(services, settings, stores?.check);
     const dispatch = dispatchTo(handlers, services, forward);
     // The broker's own requests are those of the newest release, and need no permissions.
@@ -145,8 +146,8 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       return dispatchTo(latest, own, forward);
     };
     followSchemaValidation({ services, ownDispatch, elsewhere });
-    const interception = interceptionOf(loggers.logRequests(dispatch, world.clock));
-    listeners.serve(watched(interception.dispatch, options, listeners, undo), services.quotas);
+    const intercepted = interception.aroundDispatch(loggers.logRequests(dispatch, world.clock));
+    listeners.serve(watched(intercepted, options, listeners, undo), services.quotas);
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
       const { createClusterTopics } = await import('./clusters/cluster-topics.ts');
@@ -162,8 +163,8 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     return {
       listeners: isBroker(settings) ? bound : [quorum?.bound ?? NOWHERE],
       connections: () => listeners.connections,
-      clientErrors,
-      intercept: interception.add,
+      clientErrors: interception.clientErrors,
+      intercept: interception.add.bind(interception),
       services,
       telemetry,
       ownDispatch,
@@ -171,7 +172,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       securities,
       keepClients: (ms) => {
         listeners.keepOpen(ms);
-        services.groups.keepMembers(ms, listeners.goneMembers());
+        services.groups.keepMembers(ms, interception.goneMembers(listeners.connections));
       },
       stop,
     };

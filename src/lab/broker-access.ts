@@ -54,8 +54,6 @@ export interface ClientConnection extends MutableConnection {
   readonly clientId: string;
   /** The latest request. */
   readonly api: ApiName | undefined;
-  /** Whether the client has sent a request that clients send only to advertised addresses. */
-  readonly hasArrived: boolean;
   /** By the monotonic clock. */
   readonly openedAtMs: number;
   /** The remaining time for which a quota mutes the connection. */

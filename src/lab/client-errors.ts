@@ -5,13 +5,14 @@
  * An entry contains only numbers and short texts of its own, and no part of a request's memory.
  */
 import type { ConnectionInfo } from '../api/context.ts';
-import type { Closing, ErrorObserver, Peer } from '../server/error-observer.ts';
+import type { Closing, Peer } from '../server/interceptor.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestHead } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
+import { notesOf } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 import { isOfBroker } from './faults/fetches.ts';
 import { GROUP_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
@@ -88,7 +89,7 @@ const numberOf = (value: unknown): number | undefined => (value === undefined ? 
 const structsIn = (value: unknown): readonly Struct[] =>
   Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
 
-export class ClientErrors implements ErrorObserver {
+export class ClientErrors {
   readonly #clock: Clock;
   /** By kind of subject, the latest last. */
   readonly #errors = new Map<string, Map<string, ClientError>>();
@@ -124,7 +125,10 @@ export class ClientErrors implements ErrorObserver {
     const client = clientOf(peer, head.clientId);
     for (const facts of found.values()) {
       if (kindOf(facts) === 'other' && !WITHOUT_SUBJECT.has(api)) continue;
-      this.#add({ ...facts, api, isUnanswered, operation: peer.deniedOperation, asked: askedIn(request, facts) }, client);
+      this.#add(
+        { ...facts, api, isUnanswered, operation: notesOf(peer).deniedOperation, asked: askedIn(request, facts) },
+        client,
+      );
     }
   }
 
@@ -132,7 +136,9 @@ export class ClientErrors implements ErrorObserver {
     this.#add({ refusal, reason: keptText(reason) }, clientOf(peer, clientId));
   }
 
-  closed(peer: ConnectionInfo, clientId: string, hasArrived: boolean): void {
+  closed(peer: ConnectionInfo, clientId: string): void {
+    const { hasArrived, askedTopic, askedGroup } = notesOf(peer);
+    if (!hasArrived && (askedTopic ?? askedGroup) === undefined) return;
     const key = `${peer.listenerName} ${peer.remoteHost}`;
     if (this.#visits.get(key)?.hasArrived === true) return;
     const { localHost, localPort, remoteHost, listenerName } = peer;
@@ -163,18 +169,12 @@ function keepLatest<T>(entries: Map<string, T>, key: string, entry: T): void {
   if (entries.size > MOST_ENTRIES) entries.delete(oldest);
 }
 
-export const clientOf = (
-  { id, remoteHost, listenerName, requester, askedGroup, askedTopic }: Peer,
-  clientId: string,
-): Client => ({
-  clientId: keptText(clientId),
-  host: remoteHost,
-  listenerName,
-  connectionId: id,
-  requester,
-  askedGroup: textOf(askedGroup),
-  askedTopic: textOf(askedTopic),
-});
+export function clientOf(peer: Peer, clientId: string): Client {
+  const { id, remoteHost, listenerName, requester } = peer;
+  const { askedGroup, askedTopic } = notesOf(peer);
+  const asked = { askedGroup: textOf(askedGroup), askedTopic: textOf(askedTopic) };
+  return { clientId: keptText(clientId), host: remoteHost, listenerName, connectionId: id, requester, ...asked };
+}
 
 function kindOf({ groupId, transactionalId, topic, topicId }: Place): string {
   if (groupId !== undefined) return 'group';

@@ -34,7 +34,7 @@ import { type ClosedClients, foreignPeerOf, isForeign } from './closed-clients.t
 import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { SaslSession, SessionClient, SessionOptions } from './sasl-session.ts';
-import type { Closing, ErrorObserver } from './error-observer.ts';
+import type { Closing, Interceptor } from './interceptor.ts';
 
 export interface ListenerSecurity {
   readonly tls: ListenerTls | undefined;
@@ -55,19 +55,6 @@ const SILENT_MS = 500;
 
 /** Shutdown does not wait for these requests, since they may wait for other clients. */
 const MAY_PARK: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
-
-/** Clients send these requests to their bootstrap servers, and most others only to advertised addresses. */
-const BOOTSTRAP_APIS: ReadonlySet<ApiName> = new Set([
-  'apiVersions',
-  'saslHandshake',
-  'saslAuthenticate',
-  'metadata',
-  'describeCluster',
-  'findCoordinator',
-  'initProducerId',
-  'getTelemetrySubscriptions',
-  'pushTelemetry',
-]);
 
 /** Shared by all connections without pending responses; stays empty. */
 const NOTHING: Chunk[] = [];
@@ -91,6 +78,16 @@ interface ReceivedRequest {
   answer: Answer;
 }
 
+/** The progress of a connection through the broker's shutdown. */
+interface Shutdown {
+  /** The number of bytes that have arrived since shutdown began. */
+  lateBytes: number;
+  /** Called once every request that arrived before shutdown is answered. */
+  answered: (() => void) | undefined;
+  /** True when the client has stopped sending, or has not stopped in time. */
+  isQuiet: boolean;
+}
+
 export interface ClientConnectionOptions {
   readonly id: number;
   readonly listenerName: string;
@@ -104,7 +101,7 @@ export interface ClientConnectionOptions {
   readonly memory: RequestMemory;
   readonly log: Logger;
   readonly closed: ClosedClients;
-  readonly errors: ErrorObserver | undefined;
+  readonly interceptor: Interceptor | undefined;
   readonly clock: Clock;
   /** Called when the client stops keeping up with its responses. */
   readonly onSlow: () => void;
@@ -122,14 +119,8 @@ export class ClientConnection implements SessionClient {
   requester: Requester;
   closed = false;
   /** Whether the client has closed the connection, and not the broker. */
-  hasLeft = false;
-  memberIds: Set<string> | undefined;
-  askedGroup: string | undefined;
-  askedTopic: string | undefined;
-  deniedOperation: number | undefined;
+  #hasLeft = false;
   readonly loopWork = new LoopWork();
-  /** Whether the client has sent a request that clients send only to advertised addresses. */
-  hasArrived = false;
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */
@@ -163,13 +154,7 @@ export class ClientConnection implements SessionClient {
   /** The connection's `takenBytes` at the last progress check. */
   #takenBytes: number | undefined;
   #hasAsked = false;
-  #stopping = false;
-  /** The number of bytes that have arrived since shutdown began. */
-  #lateBytes = 0;
-  /** Called once every request that arrived before shutdown is answered. */
-  #answered: (() => void) | undefined;
-  /** True when the client has stopped sending, or has not stopped in time. */
-  #isQuiet = false;
+  #shutdown: Shutdown | undefined;
   #muted: Timer | undefined;
   #mutedUntilMs = 0;
 
@@ -312,7 +297,8 @@ export class ClientConnection implements SessionClient {
   mute(ms: number): void {
     const { clock } = this.#o;
     const untilMs = clock.monotonic() + ms;
-    if (ms <= 0 || this.closed || this.#stopping || untilMs <= this.#mutedUntilMs || this.#muted === UNTIL_KNOWN) return;
+    if (ms <= 0 || this.closed || this.#shutdown !== undefined || untilMs <= this.#mutedUntilMs || this.#muted === UNTIL_KNOWN)
+      return;
     this.#mutedUntilMs = untilMs;
     this.#muted?.cancel();
     this.#muted = clock.after(ms, () => {
@@ -324,11 +310,9 @@ export class ClientConnection implements SessionClient {
   /** Runs `answered` once all requests that have arrived are answered. The connection closes when the client is quiet. */
   stop(answered: () => void): void {
     const { clock, connection } = this.#o;
-    this.#stopping = true;
-    this.#answered = answered;
     // A client that waits for a response does not count as silent, even if this process has stalled.
     const isSilent = this.#inFlight.length === 0 && clock.monotonic() - this.activeAtMs > SILENT_MS;
-    this.#isQuiet = connection.whenQuiet === undefined || isSilent;
+    this.#shutdown = { lateBytes: 0, answered, isQuiet: connection.whenQuiet === undefined || isSilent };
     this.#muted?.cancel();
     if (this.#muted !== UNTIL_KNOWN) this.#muted = undefined;
     this.#work();
@@ -360,7 +344,7 @@ export class ClientConnection implements SessionClient {
   #data(chunk: Buffer): void {
     if (this.closed) return;
     this.activeAtMs = this.#o.clock.monotonic();
-    if (this.#stopping) this.#lateBytes += chunk.length;
+    if (this.#shutdown !== undefined) this.#shutdown.lateBytes += chunk.length;
     this.#reader.push(chunk);
     this.#work();
     this.#reader.own();
@@ -377,8 +361,8 @@ export class ClientConnection implements SessionClient {
       const client = `${this.remoteHost}:${this.remotePort}`;
       this.#o.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
     }
-    this.hasLeft = !this.closed && failure === undefined;
-    if (!this.hasLeft || !this.#mustOutlastClient) this.#gone();
+    this.#hasLeft = !this.closed && failure === undefined;
+    if (!this.#hasLeft || !this.#mustOutlastClient) this.#gone();
   }
 
   /** A client with acks=0 may close its connection at once. Its requests that wait for an earlier append must still start. */
@@ -390,13 +374,14 @@ export class ClientConnection implements SessionClient {
   #gone(): void {
     if (this.closed) return;
     this.closed = true;
-    this.#answered?.();
+    this.#shutdown?.answered?.();
     this.#muted?.cancel();
     this.#o.memory.forget(this.#retry);
     this.#o.memory.give(this.#requests.admittedBytes + (this.#next?.frameBytes ?? 0) + this.#inFlightBytes);
     this.#inFlightBytes = 0;
     this.#next = undefined;
     this.#out = NOTHING;
+    this.#o.interceptor?.closed(this, this.clientId, this.#hasLeft);
     for (const run of this.#closers) run();
     this.#closers.clear();
   }
@@ -411,7 +396,7 @@ export class ClientConnection implements SessionClient {
     } finally {
       this.#working = false;
     }
-    if (this.hasLeft && !this.#mustOutlastClient) this.#gone();
+    if (this.#hasLeft && !this.#mustOutlastClient) this.#gone();
     if (this.closed) return;
     this.#flush();
     this.#readOrWait();
@@ -419,16 +404,19 @@ export class ClientConnection implements SessionClient {
 
   #startNext(): boolean {
     if (this.closed || this.#peerSlow || this.#muted !== undefined) return false;
+    const shutdown = this.#shutdown;
     if (this.#next === undefined) {
       const frame = this.#reader.next();
       if (frame === undefined) return false;
       this.#hasAsked = true;
-      const isLate = this.#stopping && (this.#answered === undefined || this.#reader.waitingBytes < this.#lateBytes);
+      const isLate =
+        shutdown !== undefined && (shutdown.answered === undefined || this.#reader.waitingBytes < shutdown.lateBytes);
       const head = readHead(frame, this.#o.apis);
       this.#next = { head, frameBytes: frame.length, isLate, state: 'running', outlastsClient: undefined, answer: undefined };
     }
     const request = this.#next;
-    if (!this.#mayStart(request.head) || (this.#stopping && !this.#mayStartWhileStopping(request))) return false;
+    if (!this.#mayStart(request.head) || (shutdown !== undefined && !this.#mayStartWhileStopping(request, shutdown)))
+      return false;
     this.#next = undefined;
     this.#inFlight.push(request);
     this.#inFlightBytes += request.frameBytes;
@@ -445,15 +433,14 @@ export class ClientConnection implements SessionClient {
     return this.#inFlight.length < MAX_OVERLAPPING && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
   }
 
-  #mayStartWhileStopping({ head, isLate }: ReceivedRequest): boolean {
+  #mayStartWhileStopping({ head, isLate }: ReceivedRequest, { isQuiet }: Shutdown): boolean {
     const { name } = head.served;
-    return isLate ? !this.#isQuiet && ANSWERED_WHILE_STOPPING.has(name) : !MAY_PARK.has(name);
+    return isLate ? !isQuiet && ANSWERED_WHILE_STOPPING.has(name) : !MAY_PARK.has(name);
   }
 
   #start(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
     this.api = request.head.served.name;
-    this.hasArrived ||= !BOOTSTRAP_APIS.has(this.api);
     let answer: Answer | Promise<Answer>;
     try {
       answer = this.#dispatch(request.head, this, request.isLate);
@@ -520,15 +507,16 @@ export class ClientConnection implements SessionClient {
   }
 
   #closeIfDone(): void {
-    if (!this.#stopping || this.closed || this.#out.length > 0) return;
+    const shutdown = this.#shutdown;
+    if (shutdown === undefined || this.closed || this.#out.length > 0) return;
     if (this.#inFlight.some(({ head }) => !MAY_PARK.has(head.served.name))) return;
-    const isOver = this.#isQuiet || this.#peerSlow || this.#next !== undefined || this.#inFlight.length > 0;
+    const isOver = shutdown.isQuiet || this.#peerSlow || this.#next !== undefined || this.#inFlight.length > 0;
     if (isOver) return this.end();
-    if (this.#answered === undefined) return;
-    this.#answered();
-    this.#answered = undefined;
+    if (shutdown.answered === undefined) return;
+    shutdown.answered();
+    shutdown.answered = undefined;
     this.#o.connection.whenQuiet?.(() => {
-      this.#isQuiet = true;
+      shutdown.isQuiet = true;
       this.#closeIfDone();
     });
   }
@@ -570,12 +558,11 @@ export class ClientConnection implements SessionClient {
   }
 
   #remember(refusal: Closing, reason: string): void {
-    this.#o.errors?.refused(this, this.clientId, refusal, reason);
+    this.#o.interceptor?.refused(this, this.clientId, refusal, reason);
   }
 
   /** The handler has moved the reader of `head`, so the header is read again. */
   #rememberErrors(head: RequestHead, response: object, isUnanswered: boolean): void {
-    this.#o.errors?.answered(readHead(head.body.buffer, this.#o.apis), this, response, isUnanswered);
-    this.deniedOperation = undefined;
+    this.#o.interceptor?.failed(readHead(head.body.buffer, this.#o.apis), this, response, isUnanswered);
   }
 }

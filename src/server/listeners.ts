@@ -22,13 +22,12 @@ import { quotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { messageOf } from '../basics/thrown.ts';
-import type { ErrorObserver } from './error-observer.ts';
+import type { Interceptor } from './interceptor.ts';
 
 /** The number of progress checks of slow readers within connections.max.idle.ms. */
 const SLOW_CHECKS = 8;
 /** How long shutdown waits for requests in progress. */
 const STOP_GRACE_MS = 1000;
-const MOST_DISCONNECTED_MEMBERS = 1000;
 
 export interface ListenersOptions {
   readonly network: Network;
@@ -37,7 +36,7 @@ export interface ListenersOptions {
   readonly graceClock?: Clock | undefined;
   readonly settings: BrokerConfigs;
   readonly log: Logger;
-  readonly errors?: ErrorObserver;
+  readonly interceptor?: Interceptor;
   /** The APIs that the listener serves. Default: the APIs of a broker. */
   readonly apis?: ServedApis | undefined;
 }
@@ -68,8 +67,6 @@ export class Listeners {
   readonly #closed: ClosedClients;
   readonly #sockets: ListeningSocket[] = [];
   readonly #connections = new Set<ClientConnection>();
-  /** Group members whose clients have closed a connection, the latest ones last. */
-  readonly #disconnectedMembers = new Set<string>();
   /** Accepted but not read yet, because the broker is not ready, or has reached a limit of connections. */
   readonly #waiting: Waiting[] = [];
   readonly #maxRequestBytes: number;
@@ -156,7 +153,7 @@ export class Listeners {
       failed: (peer, reason) => {
         logFailure(peer, reason);
         const why = reason ?? 'the client ended the handshake; it may not trust the certificate';
-        this.#o.errors?.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
+        this.#o.interceptor?.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
       },
       weak: (reason) =>
         log.warn(
@@ -242,7 +239,7 @@ export class Listeners {
     if (!this.#limits.enter(address)) {
       const reason = `${address} has all ${this.#limits.allowedFrom(address)} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
-      this.#o.errors?.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
+      this.#o.interceptor?.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
       connection.destroy();
       return;
     }
@@ -258,7 +255,7 @@ export class Listeners {
       memory: this.#memory,
       log,
       closed: this.#closed,
-      errors: this.#o.errors,
+      interceptor: this.#o.interceptor,
       clock,
       onSlow: this.#onSlow,
       quotas: this.#quotas,
@@ -282,27 +279,8 @@ export class Listeners {
 
   #end(client: ClientConnection): void {
     this.#connections.delete(client);
-    if (client.hasLeft) this.#noteDisconnected(client.memberIds ?? []);
-    if (client.hasArrived || (client.askedTopic ?? client.askedGroup) !== undefined)
-      this.#o.errors?.closed(client, client.clientId, client.hasArrived);
     this.#limits.leave(client.remoteHost);
     this.#admitWaiting();
-  }
-
-  #noteDisconnected(memberIds: Iterable<string>): void {
-    for (const memberId of memberIds) {
-      this.#disconnectedMembers.delete(memberId);
-      this.#disconnectedMembers.add(memberId);
-      const [oldest = ''] = this.#disconnectedMembers.size > MOST_DISCONNECTED_MEMBERS ? this.#disconnectedMembers : [];
-      this.#disconnectedMembers.delete(oldest);
-    }
-  }
-
-  /** Returns the group members whose clients have closed their connection and have sent no heartbeat on another one since. */
-  goneMembers(): ReadonlySet<string> {
-    const gone = new Set(this.#disconnectedMembers);
-    for (const { memberIds = [] } of this.#connections) for (const memberId of memberIds) gone.delete(memberId);
-    return gone;
   }
 
   #admitWaiting(): void {

@@ -8,7 +8,7 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Handler, HandlerTable } from '../context.ts';
 import { type GroupProtocol, serves } from '../shared/group-protocols.ts';
-import { Access, type Answer, type Guard, type Request } from './access.ts';
+import { Access, type Answer, type Guard, type OnDenied, type Request } from './access.ts';
 import { configChanges, describeConfigs } from './configs.ts';
 import { consumerGroupDescribe, consumerGroupHeartbeat } from './consumer-groups.ts';
 import {
@@ -180,19 +180,22 @@ export const CONTROLLER_GUARDS: Partial<GuardTable> = {
   describeCluster: withPermission(AclOperation.ALTER),
 };
 
-function guarded<N extends ApiName>(name: N, handler: Handler<N>, guard: Guard<N>): Handler<N> {
+function guarded<N extends ApiName>(name: N, handler: Handler<N>, guard: Guard<N>, onDenied?: OnDenied): Handler<N> {
   return (request, context) => {
     const { authorizer } = context;
     if (authorizer === undefined || authorizer.allowsAll) return handler(request, context);
-    return guard(request, new Access(name, handler, context, authorizer));
+    return guard(request, new Access(name, handler, context, authorizer, onDenied));
   };
 }
 
 /** Wraps each handler in its guard. Guards in `others` take precedence. */
-export function guardedHandlers(handlers: HandlerTable, others: Partial<GuardTable> = {}): HandlerTable {
+export function guardedHandlers(handlers: HandlerTable, others: Partial<GuardTable> = {}, onDenied?: OnDenied): HandlerTable {
   const guards = { ...GUARDS, ...others } as { readonly [N in ApiName]: Guard<ApiName> };
   const names = Object.keys(handlers) as ApiName[];
   return Object.fromEntries(
-    names.map((name) => [name, handlers[name] === null ? null : guarded(name, handlers[name] as Handler<ApiName>, guards[name])]),
+    names.map((name) => [
+      name,
+      handlers[name] === null ? null : guarded(name, handlers[name] as Handler<ApiName>, guards[name], onDenied),
+    ]),
   ) as unknown as HandlerTable;
 }

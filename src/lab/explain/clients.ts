@@ -21,6 +21,7 @@ import { lastResetOf } from '../snapshots/last-reset.ts';
 import { adviceOnRefusal, hasReturned, strandedClients } from './connections.ts';
 import { type Finding, findingOn, isOfOutsider, JOINS, type Role } from './findings.ts';
 import { hostOf } from './members.ts';
+import { notesOf } from '../client-notes.ts';
 
 interface Subject extends Question {
   /** The topics that the group reads. */
@@ -244,7 +245,9 @@ const FENCED: ReadonlySet<number | undefined> = new Set([
 ]);
 
 function isStillRefused({ errorCode, connectionId }: ClientError, { connections }: RunningBroker): boolean {
-  return FENCED.has(errorCode) || [...connections()].some(({ id, memberIds }) => id === connectionId && memberIds === undefined);
+  return (
+    FENCED.has(errorCode) || [...connections()].some((one) => one.id === connectionId && notesOf(one).memberIds === undefined)
+  );
 }
 
 function causeOf(error: ClientError, tie: Tie, role: Role, running: RunningBroker): Cause | undefined {

@@ -5,7 +5,8 @@ import { unmappedAddress } from '../../basics/java-address.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Client, type ClientError, clientOf } from '../client-errors.ts';
-import type { Closing } from '../../server/error-observer.ts';
+import type { Closing } from '../../server/interceptor.ts';
+import { notesOf } from '../client-notes.ts';
 
 type Advice = Pick<Cause, 'cause' | 'remedy'>;
 
@@ -44,7 +45,7 @@ export function adviceOnRefusal(refusal: Closing, { reason = '', listenerName }:
 /** Whether the client has connected again since the error, and has got further. */
 export function hasReturned({ clientId, host, lastMs }: ClientError, { connections }: RunningBroker): boolean {
   return [...connections()].some(
-    (one) => one.hasArrived && one.openedAtMs > lastMs && one.remoteHost === host && one.clientId === clientId,
+    (one) => notesOf(one).hasArrived && one.openedAtMs > lastMs && one.remoteHost === host && one.clientId === clientId,
   );
 }
 
@@ -56,7 +57,7 @@ export function strandedClients(
 ): readonly Cause[] {
   const open = [...connections()]
     .filter(({ api }) => api !== undefined)
-    .map((one) => ({ ...clientOf(one, one.clientId), ...endsOf(one), hasArrived: one.hasArrived }));
+    .map((one) => ({ ...clientOf(one, one.clientId), ...endsOf(one), hasArrived: notesOf(one).hasArrived }));
   const all = [...open, ...clientErrors.visits.filter(({ hasArrived, lastMs }) => hasArrived || lastMs >= sinceMs)];
   return all.flatMap((client) => {
     const { host, listenerName, clientId, localHost, localPort } = client;

@@ -9,6 +9,7 @@ import { isOfBroker } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
 import type { Position, Seen } from '../../inspect/explain/inquiry.ts';
+import { notesOf } from '../client-notes.ts';
 
 interface FetchRequest {
   readonly sessionId: number;
@@ -81,11 +82,11 @@ export async function watchMembers(
     (!heard.has(member.memberId) && missed.size > 0 && placesOf(member).every((place) => missed.has(place)));
   const gone = members.filter((member) => placesOf(member).length > 0 && isGone(member));
   for (const place of [...doubtful, ...gone.flatMap(placesOf)]) found.delete(place);
-  const own = [...connections()].filter((one) => one.lookedUp !== undefined && isMember(one.clientId, one.remoteHost));
+  const own = [...connections()].filter((one) => notesOf(one).lookedUp !== undefined && isMember(one.clientId, one.remoteHost));
   const fetching = own.filter(({ id }) => [...found.values()].some(({ connection }) => connection === id));
   // Some clients fetch on one connection, and ask for offsets on another.
-  const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => one.lookedUp));
-  const connected = new Set([...heard, ...[...connections()].flatMap(({ memberIds = [] }) => [...memberIds])]);
+  const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => notesOf(one).lookedUp));
+  const connected = new Set([...heard, ...[...connections()].flatMap((one) => [...(notesOf(one).memberIds ?? [])])]);
   const isWaiting = [...connections()].some(
     (one) => one.isFetching && !fetchers.has(one.id) && isMember(one.clientId, one.remoteHost),
   );

@@ -9,6 +9,7 @@ import { kafkaOf } from '../own-broker.ts';
 import { errorSourceOf } from '../requests/error-sources.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type FormerMember, type LastReset, lastResetOf, softwareOf } from '../snapshots/last-reset.ts';
+import { notesOf } from '../client-notes.ts';
 
 export interface ResetExplanation extends Pick<Explanation, 'text' | 'causes'> {
   /** The recorded requests that failed while their clients recovered from the reset or the clear. */
@@ -106,7 +107,7 @@ async function aftermathOf(running: RunningBroker): Promise<Aftermath | undefine
   const losses = [
     ...members.flatMap(lostStores),
     ...members.flatMap((member) => lostTopics(member, member.subscribed, reset, running)),
-    ...asking.flatMap((one) => lostTopics(clientOf(one), [one.missingTopic ?? []].flat(), reset, running)),
+    ...asking.flatMap((one) => lostTopics(clientOf(one), [notesOf(one).missingTopic ?? []].flat(), reset, running)),
   ];
   const isFirst = (loss: Loss): boolean => losses.find(({ topics }) => loss.topics.some((one) => topics.includes(one))) === loss;
   return { reset, members: members.filter((one) => one.isConnected), losses: losses.filter(isFirst) };

@@ -2,6 +2,7 @@
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Evicted } from '../../machine/group/input.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
+import { notesOf } from '../client-notes.ts';
 
 /** A client that was a member of a group when it was reset. */
 export interface FormerMember {
@@ -60,7 +61,7 @@ export function rememberReset(running: RunningBroker, groups: readonly Group[]):
   const earlier = (previous?.members ?? []).filter((member) => member.connectionIds.some((id) => connectionIds.has(id)));
   const current = groups.flatMap((group) => membersOf(group, changelogsOf(group, running), connections, earlier));
   return () => {
-    for (const connection of connections) connection.missingTopic = undefined;
+    for (const connection of connections) notesOf(connection).missingTopic = undefined;
     running.clientErrors.clear();
     lastResets.set(services, {
       // A reset may set the clock back.
@@ -95,7 +96,9 @@ function membersOf(
   return members.flatMap(({ memberId, clientId, subscribed }) => {
     const named = connections.filter((one) => one.clientId === clientId);
     // Many clients have the default client id of their library. Each thread of Kafka Streams has its own.
-    const beating = clientId.includes('StreamThread') ? [] : named.filter(({ memberIds }) => memberIds?.has(memberId) === true);
+    const beating = clientId.includes('StreamThread')
+      ? []
+      : named.filter((one) => notesOf(one).memberIds?.has(memberId) === true);
     const own = beating.length > 0 ? beating : named;
     const [first] = own;
     if (first === undefined) return [];

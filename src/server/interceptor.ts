@@ -1,0 +1,28 @@
+/** All that test functions see or change of a broker's requests. Handlers know nothing of it. `lab/interception.ts` implements it. */
+import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
+import type { Dispatch } from '../api/dispatching.ts';
+import type { RequestHead } from '../wire/header.ts';
+import type { Requester } from '../wire/requester.ts';
+
+/** Why the broker closed a connection. `request`: the request was unreadable or unsupported. */
+export type Closing = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
+
+/** What is known of a client. A connection that fails early has only an address. */
+export interface Peer extends Partial<ConnectionInfo> {
+  readonly remoteHost: string;
+  readonly listenerName: string;
+  readonly requester?: Requester;
+}
+
+export interface Interceptor {
+  /** Sees each request first and each response last, and may hold, change or answer it. */
+  aroundDispatch(dispatch: Dispatch): Dispatch;
+  /** Sees the decoded requests, as far as the authorizer allows them. */
+  aroundHandlers(handlers: HandlerTable): HandlerTable;
+  denied(connection: ConnectionInfo, operation: number): void;
+  /** Only for responses with an error. `head` is positioned before the body of the request. */
+  failed(head: RequestHead, connection: ConnectionInfo, response: object, isUnanswered: boolean): void;
+  refused(peer: Peer, clientId: string, refusal: Closing, reason: string): void;
+  /** `hasLeft`: the client has closed the connection, and not the broker. */
+  closed(connection: ConnectionInfo, clientId: string, hasLeft: boolean): void;
+}
