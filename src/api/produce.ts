@@ -22,7 +22,7 @@ import { LeaderHints } from './shared/leader-hints.ts';
 import { mergedTopics } from './shared/merged-topics.ts';
 import { type Answer, appended, refused, refusedByLog, unverified, withoutAnswer } from './shared/produce-answers.ts';
 import { supportOf, transactionalBatchOf } from './shared/transactional-produce.ts';
-import { type Attempt, appendInOrder, done, type QueuedBatch, tryAppend } from './shared/waiting-appends.ts';
+import { type Attempt, appendInOrder, done, type QueuedBatch, restIfWide, tryAppend } from './shared/waiting-appends.ts';
 
 const ADMIN_CLIENT_ID = '__admin_client';
 const SEVERAL_PRODUCERS = 'Transactional records contained more than one producer ID';
@@ -58,7 +58,7 @@ interface Producing {
 /** A step returns a promise only if it has to wait. The connection starts no later request before `wait`. */
 type Step = (producing: Producing) => Promise<void> | void;
 
-const STEPS: readonly Step[] = [readSchemas, check, verify, append, wait];
+const STEPS: readonly Step[] = [restIfWide, readSchemas, check, verify, append, wait];
 
 export const produce: Handler<'produce'> = (request, context) => {
   const topics = mergedTopics(request.topicData, 'partitionData', indexOf);

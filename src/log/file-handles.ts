@@ -58,6 +58,10 @@ export class FileHandles {
     }
   }
 
+  isOpen(path: string): boolean {
+    return this.open.has(path);
+  }
+
   /** Creates and opens the file, or delays its creation until it is opened. */
   create(path: string): void {
     if (this.files.createLater?.(path) !== true) this.handle(path, 'create');

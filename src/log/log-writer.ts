@@ -35,7 +35,8 @@ interface Waiter {
 }
 
 /** Joins buffers that are adjacent in memory. */
-function joined(buffers: readonly Buffer[]): Buffer[] {
+function joined(buffers: readonly Buffer[]): readonly Buffer[] {
+  if (buffers.length === 1) return buffers;
   const runs: Buffer[] = [];
   for (let i = 0; i < buffers.length; ) {
     const first = buffers[i] as Buffer;
@@ -104,12 +105,17 @@ export class LogWriter {
     return this.queue.length === 0 && !this.syncing;
   }
 
-  /** Queues `records` for writing, and releases them when they are written. */
+  /** Queues `records` for writing, and releases them when they are written. Throws StorageFailure. */
   enqueue(records: Buffer, endOffset: number): void {
-    this.queue.push(records);
+    // An array that `push` creates takes several times as much memory as a literal.
+    if (this.queue.length === 0) this.queue = [records];
+    else this.queue.push(records);
     this.queuedBytes += records.length;
     this.queuedOffset = endOffset;
     if (this.scheduled) return;
+    // Opening a file, and perhaps creating its folder, takes long. It happens now, where the caller's slices count that time.
+    const { handles, path } = this.o.segments.active;
+    if (!handles.isOpen(path)) this.write();
     this.scheduled = true;
     this.o.clock.endOfTurn(() => {
       this.scheduled = false;

@@ -24,13 +24,14 @@ export class OffsetWaiters {
 
   add(offset: number, run: WhenReached): void {
     const waiting = this.#waiting;
-    const last = waiting[waiting.length - 1];
-    if (last === undefined || last.offset <= offset) {
-      waiting.push({ offset, run });
-      return;
+    const last = waiting.at(-1);
+    const waiter = { offset, run };
+    if (last === undefined) this.#waiting = [waiter];
+    else if (last.offset <= offset) waiting.push(waiter);
+    else {
+      const index = waiting.findIndex((other) => other.offset > offset);
+      waiting.splice(index, 0, waiter);
     }
-    const index = waiting.findIndex((waiter) => waiter.offset > offset);
-    waiting.splice(index, 0, { offset, run });
   }
 
   /** Runs the callbacks that wait for `offset` or a lower offset. Callbacks added in the meantime wait for the next call. */

@@ -50,6 +50,11 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
   }
 }
 
+/** The decoding of a request for thousands of partitions takes a slice by itself. */
+export function restIfWide({ batches, context }: Queue): Promise<void> | undefined {
+  return new Slices(context.clock).isDue(batches.length) ? context.partitions.track(giveWay(context.clock)) : undefined;
+}
+
 /** Gives each batch its answer. */
 export function appendInOrder<Q extends Queue>(queue: Q, append: Append<Q>): Promise<void> | undefined {
   const rest = appendFrom(0, queue, append);
