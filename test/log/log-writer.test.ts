@@ -31,7 +31,7 @@ class Bench {
       baseOffset: 0,
       size: 0,
       path: '/data/0.log',
-      handles: { file: () => file },
+      handles: { isOpen: () => true, file: () => file },
       sync: () =>
         new Promise<void>((resolve, reject) => {
           this.events.push('sync');

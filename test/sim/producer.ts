@@ -85,7 +85,7 @@ export function atVersion(request: ProduceRequestDraft, apiVersion: number): Pro
   };
 }
 
-/** Sends batches of different topics in one request. Returns their error codes, or none without a response. */
+/** Sends batches of different partitions in one request. Returns their error codes, or none without a response. */
 async function send(client: Client, node: SimulatedNode, batches: readonly Batch[], acks: number): Promise<readonly number[]> {
   const apiVersion = client.version('produce', batches.some(({ codec }) => codec === ZSTD) ? 7 : 3, 13);
   const topicData = batches.map(({ topic, index, bytes }) => ({
@@ -100,9 +100,10 @@ async function send(client: Client, node: SimulatedNode, batches: readonly Batch
   return batches.map((batch) => {
     const model = modelOf(batch);
     const { name, id } = batch.topic;
-    const found = answer.responses.find((one) => (apiVersion >= 13 ? one.topicId === id : one.name === name))
-      ?.partitionResponses[0];
-    demand(found?.index === batch.index, () => `${client.name}: no answer for ${model.name}`);
+    const found = answer.responses
+      .find((one) => (apiVersion >= 13 ? one.topicId === id : one.name === name))
+      ?.partitionResponses.find(({ index }) => index === batch.index);
+    demand(found !== undefined, () => `${client.name}: no answer for ${model.name}`);
     const { errorCode, baseOffset, errorMessage } = found;
     client.world.trace.log(
       client.world.scheduler.nowMs,
@@ -131,7 +132,7 @@ export async function producePlainly(
   let number = 0;
   const waiting: Promise<void>[] = [];
   for (let sent = 0; sent < count; sent++) {
-    const chosen = random.oneIn(2) ? [random.pick(targets)] : [...new Map(targets.map((one) => [one.topic, one])).values()];
+    const chosen = random.oneIn(2) ? [random.pick(targets)] : targets;
     const [some = []] = await client.groupedByBroker(chosen, (one) => one);
     const { node } = await client.leaderOf(some[0] as Target);
     const batches = some.map((target) => draftBatch(client, target, (number += 10), mayBeLarge));
