@@ -112,7 +112,7 @@ export interface ClientMetrics {
 export interface SchemaValidation {
   /** Undefined if the topic does not validate schema ids. */
   checkOf(topic: string): RecordCheck | undefined;
-  /** Returns undefined if `checkOf` knows all schemas for these topics. Otherwise reads them, and resolves with a failure, if any. */
+  /** Undefined if `checkOf` knows all schemas for these topics. Otherwise reads them, and resolves with any failure. */
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined;
 }
 

@@ -144,7 +144,7 @@ function append(producing: Producing): Promise<void> | undefined {
   return appendInOrder(producing, appendBatch);
 }
 
-/** Runs again for a large batch, once a worker thread has validated it. So all checks of the state share a turn with the append. */
+/** Runs again once a worker thread has validated a large batch, so all checks of the state share a turn with the append. */
 function appendBatch(batch: Batch, producing: Producing): Attempt<Answer> {
   const { request, context } = producing;
   const { topic, data, verified } = batch;

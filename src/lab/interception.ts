@@ -1,4 +1,4 @@
-/** Takes notes about clients, and runs the layers that tests add and remove. Without layers, a request costs one function call. */
+/** Takes notes about clients, and runs the layers that tests add and remove while the broker runs. */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch, Layer } from '../api/dispatching.ts';
 import type { Closing, Interceptor, Peer } from '../server/interceptor.ts';

@@ -30,7 +30,7 @@ export const maxBytesOnLoop = (codec: number): number => LONGEST_NS / decompress
 export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * RECORD_NS > LONGEST_NS;
 
 /** Ends the validation of a batch that a worker thread has to validate. */
-export class LargeBatch extends Error {}
+class LargeBatch extends Error {}
 
 /** The work that the batches of one connection have caused in the current turn of the event loop. */
 export class LoopWork {
@@ -71,5 +71,9 @@ export class LoopWork {
   giveUp(): never {
     this.#ns = LONGEST_NS;
     throw new LargeBatch();
+  }
+
+  gaveUpWith(error: unknown): boolean {
+    return error instanceof LargeBatch;
   }
 }

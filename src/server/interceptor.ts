@@ -1,4 +1,4 @@
-/** All that test functions see or change of a broker's requests. Handlers know nothing of it. `lab/interception.ts` implements it. */
+/** How test functions see or change requests, outside the handlers. `lab/interception.ts` implements it. */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch } from '../api/dispatching.ts';
 import type { RequestHead } from '../wire/header.ts';

@@ -1,8 +1,7 @@
 /**
- * Appends the batches of a Produce request in their order, without blocking other clients. A batch waits for a worker thread if it
- * is large. It waits for its turn if earlier batches have used up the slice. Most requests never wait, and get no promise.
+ * Appends the batches of a Produce request in their order, without blocking other clients. A batch waits for a worker thread if
+ * it is large. It waits for its turn if earlier batches have used up the slice. Most requests never wait, and get no promise.
  */
-import { LargeBatch } from '../../log/loop-work.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { giveWay, Slices } from '../../world/slices.ts';
 import type { AppendResult, Context, Partition, PartitionAppend, Prevalidated, Request } from '../context.ts';
@@ -45,7 +44,7 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
   try {
     return done(partition.append(records, options));
   } catch (error) {
-    if (!(error instanceof LargeBatch)) throw error;
+    if (options.loopWork?.gaveUpWith(error) !== true) throw error;
     return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
   }
 }
