@@ -42,18 +42,22 @@ const NO_RECORDS = Buffer.alloc(0);
 
 type Answer = Response<'fetch'> | Promise<Response<'fetch'>>;
 
-export const fetch: Handler<'fetch'> = (request, context) => {
+export const fetch: Handler<'fetch'> = (request, context) =>
+  pauseAfter(partitionCount(request.topics), context)?.then(() => begin(request, context)) ?? begin(request, context);
+
+function begin(request: Request<'fetch'>, context: Context): Answer {
   const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId;
   if (replicaId >= 0) context.charge?.exempt();
-  return afterPass(partitionCount(request.topics), context, () => {
-    const session = openSession(request, replicaId, context);
-    return afterPass(session.partitions.length, context, () => readSession(request, session, replicaId, context));
-  });
-};
+  const session = openSession(request, replicaId, context);
+  const pause = pauseAfter(session.partitions.length, context);
+  return (
+    pause?.then(() => readSession(request, session, replicaId, context)) ?? readSession(request, session, replicaId, context)
+  );
+}
 
-/** Continues after a pass over this many partitions. Any state may have changed when `next` runs. */
-function afterPass(count: number, { clock, partitions }: Context, next: () => Answer): Answer {
-  return fillsSlice(clock, count) ? partitions.track(giveWay(clock)).then(next) : next();
+/** Gives way after a pass over this many partitions, unless they are few. Any state may change at the pause. */
+function pauseAfter(count: number, { clock, partitions }: Context): Promise<void> | undefined {
+  return fillsSlice(clock, count) ? partitions.track(giveWay(clock)) : undefined;
 }
 
 function partitionCount(topics: readonly { readonly partitions: readonly unknown[] }[]): number {
@@ -70,7 +74,7 @@ function readSession(request: Request<'fetch'>, session: FetchContext, replicaId
     const untellable = context.apiVersion < DIVERGENCE_FROM_VERSION && all.some(({ data }) => data.divergingEpoch !== undefined);
     const response = responseOf(session, all, replicaId >= 0, untellable ? undefined : charge, context);
     if (untellable) return refusalOf('fetch', request, ErrorCode.UNSUPPORTED_VERSION, context.apiVersion);
-    return afterPass(partitionCount(response.responses), context, () => response);
+    return pauseAfter(partitionCount(response.responses), context)?.then(() => response) ?? response;
   };
   if (interesting.length === 0) return answer([]);
   let maxBytes = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
@@ -195,13 +199,13 @@ function responseOf(
   context: Context,
 ): Response<'fetch'> {
   const { apiVersion } = context;
-  const hints = new LeaderHints(context);
-  const tell = apiVersion >= 16 || apiVersion <= 5 ? results.map((result) => forVersion(result, hints, apiVersion)) : results;
+  const hints = results.some(hasError) ? new LeaderHints(context) : undefined;
+  const tell = hints === undefined ? results : results.map((result) => forVersion(result, hints, apiVersion));
   const throttleTimeMs = charge?.chargeFetched(sizeOf(context.fetchSessions.preview(session, tell), apiVersion)) ?? 0;
   const isThrottled = throttleTimeMs > 0;
   const told = isThrottled ? context.fetchSessions.answerNothing(session) : context.fetchSessions.answer(session, tell);
   const responses = byTopic(told.results);
-  const nodeEndpoints = fromFollower ? [] : hints.endpoints;
+  const nodeEndpoints = fromFollower || hints === undefined ? [] : hints.endpoints;
   return { throttleTimeMs, errorCode: told.error, sessionId: told.sessionId, responses, nodeEndpoints };
 }
 
@@ -212,10 +216,11 @@ function sizeOf(told: readonly FetchedData[], apiVersion: number): number {
   return 4 + w.size;
 }
 
+const hasError = ({ data }: FetchedData): boolean => data.errorCode !== ErrorCode.NONE;
+
 function forVersion(result: FetchedData, hints: LeaderHints, apiVersion: number): FetchedData {
   const { data, partition } = result;
   const { errorCode } = data;
-  if (errorCode === ErrorCode.NONE) return result;
   // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their metadata.
   if (apiVersion <= 5 && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
     return { ...result, data: { ...data, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER } };
