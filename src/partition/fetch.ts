@@ -1,16 +1,13 @@
 /** Fetches several partitions with shared limits. Returns the available records, or waits until there are enough. */
-import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
+import type { FetchedData } from './fetch-sessions.ts';
 import { type Closable, type Parking, parkFetch } from './parked-fetch.ts';
-import { type Found, isUrgent, type Reader, readPartitions } from './partition-read.ts';
+import { type FetchedPartitions, isUrgent, PartitionsRead, type Reader } from './partition-read.ts';
 import type { Replication } from './replication.ts';
 
-export interface FetchOptions extends Pick<Reader, 'replicaId' | 'replicaEpoch' | 'fromAnyReplica' | 'rackClient'> {
-  /** In order of priority: earlier partitions use up the limits first. */
-  readonly partitions: readonly FetchedPartition[];
-  /** Finds the partition. Called again after the fetch has waited. */
-  find(partition: FetchedPartition): Found;
+export interface FetchOptions
+  extends FetchedPartitions,
+    Pick<Reader, 'replicaId' | 'replicaEpoch' | 'fromAnyReplica' | 'rackClient'> {
   readonly readCommitted: boolean;
-  readonly maxBytes: number;
   readonly minBytes: number;
   readonly maxWaitMs: number;
   /** If the connection closes while the fetch waits, the fetch is dropped and its promise never settles. */
@@ -21,21 +18,20 @@ type Results = readonly FetchedData[];
 
 /** Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is undefined on a single node. */
 export function fetchPartitions(options: FetchOptions, parking: Parking, replication?: Replication): Results | Promise<Results> {
-  const { connection, find, maxBytes, maxWaitMs, minBytes, partitions } = options;
+  const { connection, find, maxWaitMs, minBytes } = options;
   const reader = readerOf(options, replication);
-  const read = (by: Reader): Results | Promise<Results> => readPartitions(partitions, find, by, maxBytes, parking);
   const answer = (results: Results): Results => counted(results, reader);
   const wait = (results: Results, stale: boolean): Promise<Results> =>
     new Promise((resolve) => {
       // The follower's fetch offset was recorded when its request arrived, and must not be recorded again later.
       const later = reader.replicaId < 0 ? reader : { ...reader, isNoted: true };
       const done = (): void => {
-        const all = read(later);
+        const all = new PartitionsRead(options, later, parking).results();
         resolve(all instanceof Promise ? all.then(answer) : answer(all));
       };
       parkFetch({ parking, connection, results, stale, find, reader: later, minBytes, maxWaitMs, done });
     });
-  const results = read(reader);
+  const results = new PartitionsRead(options, reader, parking).results();
   if (results instanceof Promise)
     return results.then((later) => (isEnough(later, options, reader) ? answer(later) : wait(later, true)));
   return isEnough(results, options, reader) ? answer(results) : wait(results, false);

@@ -49,52 +49,76 @@ export type Found = Partition | ErrorCode;
 
 type Data = FetchResponsePartitionDataDraft;
 
+export interface FetchedPartitions {
+  /** In order of priority: earlier partitions use up the limits first. */
+  readonly partitions: readonly FetchedPartition[];
+  /** Finds the partition. Called again after the fetch has waited. */
+  readonly find: (partition: FetchedPartition) => Found;
+  readonly maxBytes: number;
+}
+
 /** Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits for the fetch. */
 export interface Turns {
   readonly clock: SliceClock;
   track(pause: Promise<void>): Promise<void>;
 }
 
-/** Reads `partitions` in order and in slices, at most `maxBytes` in total. */
-export function readPartitions(
-  partitions: readonly FetchedPartition[],
-  find: (partition: FetchedPartition) => Found,
-  reader: Reader,
-  maxBytes: number,
-  turns: Turns,
-): FetchedData[] | Promise<FetchedData[]> {
-  // All are found in one step, so that a fetch does not read on in a topic that has replaced another during a pause.
-  const found = partitions.map(find);
-  const results: FetchedData[] = [];
-  const pace = new Slices(turns.clock);
-  const isWide = fillsSlice(turns.clock, partitions.length);
-  let left = maxBytes;
-  let minOneBatch = true;
-  /** Returns true if the slice is over. A look at the clock costs a good part of a read that finds no records. */
-  const take = (result: FetchedData): boolean => {
-    results.push(result);
-    if (result.sizeInBytes > 0) minOneBatch = false;
-    left = Math.max(0, left - result.sizeInBytes);
-    return (isWide || result.sizeInBytes > 0) && results.length < partitions.length && pace.isDue();
-  };
+/** One read of `partitions`, in order and in slices, of at most `maxBytes` in total. */
+export class PartitionsRead {
+  readonly #partitions: readonly FetchedPartition[];
+  /** All are found in one step, so that a fetch does not read on in a topic that has replaced another during a pause. */
+  readonly #found: readonly Found[];
+  readonly #reader: Reader;
+  readonly #turns: Turns;
+  readonly #results: FetchedData[] = [];
+  #leftBytes: number;
+  #minOneBatch = true;
+  #pace: Slices | undefined;
+
+  constructor(wanted: FetchedPartitions, reader: Reader, turns: Turns) {
+    this.#partitions = wanted.partitions;
+    this.#found = wanted.partitions.map(wanted.find);
+    this.#leftBytes = wanted.maxBytes;
+    this.#reader = reader;
+    this.#turns = turns;
+  }
+
+  results(): FetchedData[] | Promise<FetchedData[]> {
+    const stop = this.#readSome();
+    return stop === undefined ? this.#results : this.#readRest(stop);
+  }
+
+  async #readRest(first: Promise<FetchedData | void>): Promise<FetchedData[]> {
+    for (let stop: typeof first | undefined = first; stop !== undefined; stop = this.#readSome()) {
+      const fromDisk = await stop;
+      if (fromDisk !== undefined) this.#take(fromDisk);
+    }
+    return this.#results;
+  }
+
   /** Returns a promise if it has to stop for the disk or for other clients. */
-  const readSome = (): Promise<void> | undefined => {
-    while (results.length < partitions.length) {
-      const wanted = partitions[results.length] as FetchedPartition;
-      const limits = { maxBytes: Math.min(wanted.maxBytes, left), minOneBatch };
-      const result = readPartition(wanted, found[results.length] as Found, reader, limits);
-      if (result instanceof Promise) return result.then((later) => void take(later));
-      if (take(result)) return turns.track(pace.rest());
+  #readSome(): Promise<FetchedData | void> | undefined {
+    const { length } = this.#partitions;
+    const { clock } = this.#turns;
+    for (let index = this.#results.length; index < length; index++) {
+      const wanted = this.#partitions[index] as FetchedPartition;
+      const limits = { maxBytes: Math.min(wanted.maxBytes, this.#leftBytes), minOneBatch: this.#minOneBatch };
+      const result = readPartition(wanted, this.#found[index] as Found, this.#reader, limits);
+      if (result instanceof Promise) return result;
+      this.#take(result);
+      // A look at the clock would be a good part of a read that finds no records.
+      if (index === length - 1 || (result.sizeInBytes === 0 && !fillsSlice(clock, length))) continue;
+      this.#pace ??= new Slices(clock);
+      if (this.#pace.isDue()) return this.#turns.track(this.#pace.rest());
     }
     return undefined;
-  };
-  const stop = readSome();
-  return stop === undefined ? results : untilRead(stop, readSome, results);
-}
+  }
 
-async function untilRead(first: Promise<void>, readSome: () => Promise<void> | undefined, results: FetchedData[]) {
-  for (let stop: Promise<void> | undefined = first; stop !== undefined; stop = readSome()) await stop;
-  return results;
+  #take(result: FetchedData): void {
+    this.#results.push(result);
+    if (result.sizeInBytes > 0) this.#minOneBatch = false;
+    this.#leftBytes = Math.max(0, this.#leftBytes - result.sizeInBytes);
+  }
 }
 
 export function readPartition(
