@@ -62,7 +62,8 @@ describe('Fetch', () => {
     broker.ask('fetch', fetch, version, request, { charge });
 
   describe('of many partitions', () => {
-    const all = (over: Partial<FetchRequestDraft> = {}) => requestFor('wide', Array(9).fill({}), over);
+    const nine = Array.from({ length: 9 }, () => ({}));
+    const all = (over: Partial<FetchRequestDraft> = {}) => requestFor('wide', nine, over);
     /** Ends one turn of the event loop. */
     const step = async (): Promise<void> => {
       for (const run of broker.turns.splice(0)) run();
@@ -83,7 +84,7 @@ describe('Fetch', () => {
       let pauses = 0;
       for (; !asked.settled; await step()) pauses += broker.partitions.unfinished.size;
       expect(pauses).to.equal(5);
-      expect(partsOf(asked.answer).map((part) => valuesOf(part).join())).to.deep.equal([...'aaaaaaa', '', '']);
+      expect(partsOf(asked.answer).map((part) => valuesOf(part).join())).to.deep.equal([...Array<string>(7).fill('a'), '', '']);
     });
 
     it('does not read on in a topic that has replaced its topic during a pause', async () => {
@@ -99,13 +100,13 @@ describe('Fetch', () => {
       broker.turns.push(...paused);
       await broker.turn();
       const errors = partsOf(asked.answer).map(({ errorCode }) => errorCode);
-      expect(errors).to.deep.equal([0, 0, 0, ...Array(6).fill(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)]);
+      expect(errors).to.deep.equal([0, 0, 0, ...Array<number>(6).fill(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)]);
     });
 
     for (const index of [0, 8]) {
       it(`returns a record that partition ${index} gets at any pause, without waiting`, async () => {
         for (let steps = 0; steps < 9; steps++) {
-          const asked = ask(requestFor('wide', Array(9).fill({}).with(index, { fetchOffset: steps })));
+          const asked = ask(requestFor('wide', nine.with(index, { fetchOffset: steps })));
           for (let done = 0; done < steps; done++) await step();
           await broker.append('wide', [`${steps}`], index);
           expect(partsOf(asked.answer).flatMap(valuesOf)).to.deep.equal([`${steps}`]);
