@@ -82,7 +82,19 @@ export function next(
   changes: Partial<Omit<Transaction, 'state' | 'previousProducerId'>>,
 ): Transaction {
   if (!PREVIOUS_STATES[state].has(from.state)) throw new Error(`a transaction does not go from ${from.state} to ${state}`);
-  const to = { ...from, ...changes, state, previousProducerId: from.producerId };
+  const to: Transaction = {
+    state,
+    producerId: changes.producerId ?? from.producerId,
+    previousProducerId: from.producerId,
+    nextProducerId: changes.nextProducerId ?? from.nextProducerId,
+    producerEpoch: changes.producerEpoch ?? from.producerEpoch,
+    lastProducerEpoch: changes.lastProducerEpoch ?? from.lastProducerEpoch,
+    timeoutMs: changes.timeoutMs ?? from.timeoutMs,
+    partitions: changes.partitions ?? from.partitions,
+    startMs: changes.startMs ?? from.startMs,
+    lastUpdateMs: changes.lastUpdateMs ?? from.lastUpdateMs,
+    clientVersion: changes.clientVersion ?? from.clientVersion,
+  };
   if (to.producerId < 0 || to.producerEpoch < 0 || to.producerEpoch > MAX_EPOCH)
     throw new Error(`${state} with producer ${to.producerId} and epoch ${to.producerEpoch}`);
   return to;
