@@ -55,17 +55,18 @@ interface Producing {
   onComplete: (() => void) | undefined;
 }
 
-/** A step returns a promise only if it has to wait. The connection starts no later request before `wait`. */
+/** A step returns a promise only if it has to wait. After the steps come `wait` and `answer`. */
 type Step = (producing: Producing) => Promise<void> | void;
 
-const STEPS: readonly Step[] = [restIfWide, readSchemas, check, verify, append, wait];
+const STEPS: readonly Step[] = [restIfWide, readSchemas, check, verify, append];
 
 export const produce: Handler<'produce'> = (request, context) => {
   const topics = mergedTopics(request.topicData, 'partitionData', indexOf);
-  const batches: Batch[] = [];
+  const batches = new Array<Batch>(topics.reduce(withPartitions, 0));
+  let next = 0;
   for (const topic of topics)
     for (const data of topic.partitionData)
-      batches.push({ topic, data, verified: undefined, prevalidated: undefined, answer: undefined });
+      batches[next++] = { topic, data, verified: undefined, prevalidated: undefined, answer: undefined };
   return runSteps(0, {
     request,
     context,
@@ -81,12 +82,11 @@ export const produce: Handler<'produce'> = (request, context) => {
 };
 
 function runSteps(first: number, producing: Producing): Reply<'produce'> | Promise<Reply<'produce'>> {
-  let next = first;
-  while (next < STEPS.length && producing.refusal === undefined) {
-    const waiting = STEPS[next++]?.(producing);
-    if (waiting !== undefined) return waiting.then(() => runSteps(next, producing));
+  for (let at = first; at < STEPS.length && producing.refusal === undefined; at++) {
+    const waiting = STEPS[at]?.(producing);
+    if (waiting !== undefined) return waiting.then(runSteps.bind(undefined, at + 1, producing));
   }
-  return answer(producing);
+  return producing.pending === 0 ? answer(producing) : wait(producing);
 }
 
 /** A topic that validates schema ids needs the latest schemas. Clients retry after NOT_ENOUGH_REPLICAS. */
@@ -199,17 +199,18 @@ function watch(partition: Partition, endOffset: number, stored: Answer, producin
   else partition.onWritten(endOffset, onReached);
 }
 
-/** Waits until all batches are written or committed. The next Produce request may append meanwhile, and share their write. */
-function wait(producing: Producing): Promise<void> | undefined {
-  if (producing.pending === 0) return undefined;
+/** Waits until all batches are written or committed. Only now does the next Produce request start, and it may share their write. */
+function wait(producing: Producing): Promise<Reply<'produce'>> {
   const { request, context } = producing;
   context.connection.startNextProduce?.();
   return new Promise((resolve) => {
-    const deadline = producing.waitsForReplicas ? context.partitions.deadlines.after(request.timeoutMs, resolve) : undefined;
-    producing.onComplete = () => {
+    const complete = (): void => {
+      producing.onComplete = undefined;
       deadline?.cancel();
-      resolve();
+      resolve(answer(producing));
     };
+    const deadline = producing.waitsForReplicas ? context.partitions.deadlines.after(request.timeoutMs, complete) : undefined;
+    producing.onComplete = complete;
   });
 }
 
@@ -234,6 +235,7 @@ function refuseAll(producing: Producing, error: ErrorCode, message: string | nul
 }
 
 const indexOf = ({ index }: Batch['data']): number => index;
+const withPartitions = (count: number, { partitionData }: Topic): number => count + partitionData.length;
 
 function nameOf(topic: Topic, context: Context): string {
   if (context.apiVersion < 13) return topic.name;

@@ -8,11 +8,10 @@ import type { StagedAppend } from './producer-state.ts';
 import { placed, validateRecords } from './record-validator.ts';
 import { roll, shouldRoll } from './segment-keeper.ts';
 import type { Prevalidated, Validated, ValidationOptions } from './validator-contract.ts';
-import { partitionName } from '../wire/topic-name.ts';
 
 const refuse = (error: ErrorCode, message: string | null): AppendResult => ({ ok: false, error, message, recordErrors: [] });
 
-const nameOf = ({ o }: LogParts): string => partitionName(o.topic, o.partition);
+const nameOf = (log: LogParts): string => log.producerState.where;
 
 const validationOf = (log: LogParts, o: AppendOptions): ValidationOptions => ({
   config: log.config,

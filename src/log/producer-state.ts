@@ -64,7 +64,8 @@ const namesIn = ({ files, directory }: ProducerStateOptions): string[] => files.
 
 export class ProducerState {
   readonly snapshots: ProducerSnapshots;
-  private readonly where: string;
+  /** `topic-partition`, for messages. */
+  readonly where: string;
   /** producer.id.expiration.ms; may change at any time. */
   expirationMs: number;
   verifiesTransactions: boolean;

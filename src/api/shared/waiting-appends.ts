@@ -51,7 +51,8 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function restIfWide({ batches, context }: Queue): Promise<void> | undefined {
-  return new Slices(context.clock).isDue(batches.length) ? context.partitions.track(giveWay(context.clock)) : undefined;
+  const isWide = batches.length > 1 && new Slices(context.clock).isDue(batches.length);
+  return isWide ? context.partitions.track(giveWay(context.clock)) : undefined;
 }
 
 /** Gives each batch its answer. */
@@ -63,10 +64,10 @@ export function appendInOrder<Q extends Queue>(queue: Q, append: Append<Q>): Pro
 function appendFrom<Q extends Queue>(first: number, queue: Q, append: Append<Q>): Promise<void> | undefined {
   const { batches, context } = queue;
   const { loopWork } = context.connection;
-  const pace = new Slices(context.clock);
+  let pace: Slices | undefined;
   for (let at = first; at < batches.length; at++) {
     const batch = batches[at] as QueuedBatch;
-    const isDue = loopWork?.isDue === true || (at > first && pace.isDue(ITEMS_PER_BATCH));
+    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock)).isDue(ITEMS_PER_BATCH));
     const attempt = isDue ? TURN : append(batch, queue);
     loopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfter(attempt, at, queue, append);
