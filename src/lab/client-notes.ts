@@ -99,7 +99,7 @@ function notingMember<N extends MemberApi>(handler: Handler<N> | null): Handler<
   return (request, context) => {
     const reply = handler(request, context);
     if (reply instanceof Promise || !INVALID.has((reply as Response<MemberApi>).errorCode))
-      noteMember(context.connection, (request as Request<MemberApi>).memberId);
+      noteMember(context.connection, request.memberId);
     return reply;
   };
 }

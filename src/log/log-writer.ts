@@ -40,13 +40,14 @@ function joined(buffers: readonly Buffer[]): readonly Buffer[] {
   const runs: Buffer[] = [];
   for (let i = 0; i < buffers.length; ) {
     const first = buffers[i] as Buffer;
+    const { buffer, byteOffset } = first;
     let size = first.length;
     for (i++; i < buffers.length; i++) {
       const next = buffers[i] as Buffer;
-      if (next.buffer !== first.buffer || next.byteOffset !== first.byteOffset + size) break;
+      if (next.buffer !== buffer || next.byteOffset !== byteOffset + size) break;
       size += next.length;
     }
-    runs.push(size === first.length ? first : Buffer.from(first.buffer, first.byteOffset, size));
+    runs.push(size === first.length ? first : Buffer.from(buffer, byteOffset, size));
   }
   return runs;
 }

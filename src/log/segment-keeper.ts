@@ -18,7 +18,7 @@ export function shouldRoll(log: LogParts, { records, lastOffset, maxTimestamp }:
   const segment = log.segments.active;
   if (segment.size > segmentBytes - records.length || !segment.holdsOffset(lastOffset)) return true;
   if (segment.size === 0) return false;
-  const waitedMs = segment.timeWaitedForRoll(log.o.clock.now(), maxTimestamp);
+  const waitedMs = segment.timeWaitedForRoll(maxTimestamp);
   return waitedMs > longestSegmentMs(log.config) - segment.rollJitterMs || segment.indexes.areFull(segmentIndexBytes);
 }
 

@@ -194,9 +194,9 @@ export class Segment {
   }
 
   /** What segment.ms limits: the time since the first timestamp, or if there is none, the age of the segment. */
-  timeWaitedForRoll(nowMs: number, timestamp: number): number {
+  timeWaitedForRoll(timestamp: number): number {
     const first = this.firstBatchTimestamp();
-    return first >= 0 ? timestamp - first : nowMs - this.createdMs;
+    return first >= 0 ? timestamp - first : this.clock.now() - this.createdMs;
   }
 
   modifiedMs(): number {

@@ -94,7 +94,8 @@ export class FrameReader {
 
   private isInPlace(chunk: Buffer): boolean {
     const { frame } = this;
-    return chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.filled;
+    // Reading `buffer` is a call into C++, which most small requests can do without.
+    return frame.length > 0 && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.filled;
   }
 
   /** The memory for the next read, so that the network can read most of a large frame directly into its place. */
