@@ -199,7 +199,7 @@ function watch(partition: Partition, endOffset: number, stored: Answer, producin
   else partition.onWritten(endOffset, onReached);
 }
 
-/** Waits until all batches are written or committed. Only now does the next Produce request start, and it may share their write. */
+/** Waits until all batches are written or committed. The next Produce request starts now, and may share their write. */
 function wait(producing: Producing): Promise<Reply<'produce'>> {
   const { request, context } = producing;
   context.connection.startNextProduce?.();

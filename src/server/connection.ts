@@ -367,6 +367,7 @@ export class ClientConnection implements SessionClient {
 
   /** A client with acks=0 may close its connection at once. Its requests that wait for an earlier append must still start. */
   get #mustOutlastClient(): boolean {
+    if (this.#next === undefined) return false;
     const latest = this.#inFlight.at(-1);
     return latest?.outlastsClient === true && latest.state === 'running';
   }

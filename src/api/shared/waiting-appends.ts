@@ -35,8 +35,10 @@ type Append<Q extends Queue> = (batch: Q['batches'][number], queue: Q) => Attemp
 
 const TURN: Wait = { kind: 'turn' };
 const THREAD_ENDED = 'The thread that validates large batches has ended';
-/** The write at the end of the turn takes several times as long as the append, so a batch counts as several items. */
-const ITEMS_PER_BATCH = 4;
+/** The write at the end of the turn takes about as long as the append. */
+const ITEMS_PER_BATCH = 2;
+/** Longer than usual, because consecutive requests share their writes only if they append in one turn. */
+const SLICE = { sliceMs: 10 };
 
 export const done = <T>(result: T): Attempt<T> => ({ kind: 'done', result });
 
@@ -67,7 +69,7 @@ function appendFrom<Q extends Queue>(first: number, queue: Q, append: Append<Q>)
   let pace: Slices | undefined;
   for (let at = first; at < batches.length; at++) {
     const batch = batches[at] as QueuedBatch;
-    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock)).isDue(ITEMS_PER_BATCH));
+    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock, SLICE)).isDue(ITEMS_PER_BATCH));
     const attempt = isDue ? TURN : append(batch, queue);
     loopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfter(attempt, at, queue, append);
