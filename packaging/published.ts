@@ -70,7 +70,16 @@ export type { Question } from '../src/inspect/explain/question.ts';
 // The option `world`
 export type { GivenWorld as World } from '../src/world/world.ts';
 export type { GivenClock as Clock, Timer } from '../src/world/clock.ts';
-export type { Chunk, FileRange, Files, FileStat, HeldFile, OpenFile, OpenMode, StorageFailure } from '../src/world/files.ts';
+export type {
+  Chunk,
+  FileRange,
+  FileStat,
+  GivenFile as OpenFile,
+  GivenFiles as Files,
+  HeldFile,
+  OpenMode,
+  StorageFailure,
+} from '../src/world/files.ts';
 export type {
   Connection,
   ConnectionEvents,

@@ -56,7 +56,7 @@ export function worldOf(options: BrokerSources): Omit<World, 'network'> {
   const clock = given ? clockOf(given) : givenClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
   // Nodes of a cluster in this process use the machine's files directly.
-  const files = world.files && time === undefined ? givenFiles(world.files) : world.files;
+  const files = world.files && time === undefined ? givenFiles(world.files) : (world.files as World['files'] | undefined);
   // Other threads cannot access files that exist only in this thread.
   const threads = files === undefined ? workerThreads() : inlineThreads(clock, (parent) => serveThread(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());

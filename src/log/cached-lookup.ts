@@ -10,7 +10,7 @@ import type { Place } from './segment-read.ts';
 
 /** Returns a promise only if the bytes have to be loaded. */
 function cache(file: OpenFile, position: number, size: number): Promise<unknown> | undefined {
-  return size <= 0 || file.isInMemory(position, size) ? undefined : file.cacheLater?.(position, size);
+  return size <= 0 || file.isInMemory(position, size) ? undefined : file.cacheLater(position, size);
 }
 
 /** Loads the headers at `position`. The segment has `size` written bytes. */

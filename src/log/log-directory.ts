@@ -191,7 +191,7 @@ export class LogDirectory {
 
   /** Returns a promise if the directory of the log cannot be renamed now. */
   private busy(log: Log): Promise<void> | undefined {
-    return log.leaderEpochs.isSaving ? log.leaderEpochs.saved() : this.o.files.busy?.(log.directory);
+    return log.leaderEpochs.isSaving ? log.leaderEpochs.saved() : this.o.files.busy(log.directory);
   }
 
   /** The log is no longer the partition's current or future log. Its files stay: see `retire`. */

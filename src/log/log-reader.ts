@@ -234,7 +234,7 @@ export class LogReader {
     const { segment, position } = place;
     return segment.handles.borrow(segment.path, async (file) => {
       await this.ahead?.passed(place, size);
-      return file.isInMemory(position, size) || (await file.cacheLater?.(position, size)) === true;
+      return file.isInMemory(position, size) || file.cacheLater(position, size);
     });
   }
 

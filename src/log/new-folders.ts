@@ -195,7 +195,7 @@ export class NewFolders implements Files {
     this.#with(path).writeFile(path, content);
   }
 
-  makeDirectory(path: string): boolean | void {
+  makeDirectory(path: string): boolean {
     return this.#files.makeDirectory(path);
   }
 
@@ -203,8 +203,12 @@ export class NewFolders implements Files {
     this.#with(from).rename(from, to);
   }
 
+  busy(directory: string): Promise<void> | undefined {
+    return this.#files.busy(directory);
+  }
+
   hardLink(from: string, to: string): boolean {
-    return this.#with(from).hardLink?.(from, to) ?? false;
+    return this.#with(from).hardLink(from, to);
   }
 
   setModified(path: string, modifiedMs: number): void {

@@ -31,7 +31,7 @@ export function copyNow(files: Files, from: string, to: string, size = files.sta
 
 /** Links or copies a file that no longer changes. The original may be removed as soon as the promise is returned. */
 export async function share(files: Files, from: string, to: string): Promise<void> {
-  if (files.hardLink?.(from, to) === true) return;
+  if (files.hardLink(from, to)) return;
   const source = files.open(from, 'read');
   try {
     await copyPart(files, source, 0, source.size(), to);

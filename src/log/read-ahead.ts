@@ -216,7 +216,7 @@ const isCached = ({ segment, position, size }: Piece): boolean => segment.handle
 let unused: Buffer | undefined;
 
 async function load(file: OpenFile, position: number, size: number): Promise<void> {
-  if ((await file.cacheLater?.(position, size)) === true) return;
+  if (await file.cacheLater(position, size)) return;
   unused ??= Buffer.allocUnsafeSlow(PIECE_BYTES);
   await file.readLater(unused.subarray(0, size), position);
 }

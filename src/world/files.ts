@@ -5,9 +5,9 @@
  * Every failure is a StorageFailure that names the path; nothing else is thrown. A failed sync is never retried, since the file's
  * content is unknown afterwards.
  */
-export interface Files {
+export interface GivenFiles {
   /** Only `create` creates a missing file; it never truncates. All modes can read. */
-  open(path: string, mode: OpenMode): OpenFile;
+  open(path: string, mode: OpenMode): GivenFile;
   /** Returns undefined if `path` does not exist. */
   stat(path: string): FileStat | undefined;
   /** The canonical path, with links resolved. The path must exist. */
@@ -48,6 +48,11 @@ export interface Files {
   lock(path: string): Promise<(() => void) | undefined>;
 }
 
+export interface Files extends Required<GivenFiles> {
+  open(path: string, mode: OpenMode): OpenFile;
+  makeDirectory(path: string): boolean;
+}
+
 export type OpenMode = 'read' | 'write' | 'create';
 
 export interface FileStat {
@@ -59,7 +64,7 @@ export interface FileStat {
   readonly links?: number;
 }
 
-export interface OpenFile {
+export interface GivenFile {
   readonly path: string;
   size(): number;
   /** Fills `target` from `position`. Returns the number of bytes read, which is less only at the end of the file. */
@@ -81,6 +86,10 @@ export interface OpenFile {
   close(): void;
 }
 
+export interface OpenFile extends GivenFile {
+  cacheLater(position: number, size: number): Promise<boolean>;
+}
+
 /** A range of a file that is sent without being read into the process. */
 export interface FileRange {
   readonly position: number;
@@ -93,7 +102,7 @@ export interface FileRange {
 }
 
 export interface HeldFile {
-  readonly file: OpenFile;
+  readonly file: GivenFile;
   giveBack(): void;
 }
 

@@ -1,5 +1,13 @@
-/** Converts the errors of a file system that a program passes to the library to StorageFailures with the same `code`. */
-import { type FileStat, type Files, type OpenFile, type OpenMode, StorageFailure } from './files.ts';
+/** Fills in the optional members of the files that a program passes, and converts their errors to StorageFailures. */
+import {
+  type FileStat,
+  type Files,
+  type GivenFile,
+  type GivenFiles,
+  type OpenFile,
+  type OpenMode,
+  StorageFailure,
+} from './files.ts';
 import { failure } from './node-failures.ts';
 
 const asFailure = (operation: string, path: string, error: unknown): StorageFailure =>
@@ -21,8 +29,7 @@ async function later<T>(operation: string, path: string, run: () => Promise<T>):
   }
 }
 
-export function givenFiles(files: Files): Files {
-  const { hardLink } = files;
+export function givenFiles(files: GivenFiles): Files {
   return {
     open: (path: string, mode: OpenMode): OpenFile => givenFile(now('open', path, () => files.open(path, mode))),
     stat: (path: string): FileStat | undefined => now('stat', path, () => files.stat(path)),
@@ -31,9 +38,10 @@ export function givenFiles(files: Files): Files {
     readFile: (path) => now('read', path, () => files.readFile(path)),
     writeFile: (path, content) => now('write', path, () => files.writeFile(path, content)),
     replaceFile: (path, content, readers) => later('replace', path, () => files.replaceFile(path, content, readers)),
-    makeDirectory: (path) => now('make directory', path, () => files.makeDirectory(path)),
+    makeDirectory: (path) => now('make directory', path, () => files.makeDirectory(path)) !== false,
     rename: (from, to) => now('rename', from, () => files.rename(from, to)),
-    ...(hardLink === undefined ? {} : { hardLink: (from, to) => now('link', from, () => hardLink.call(files, from, to)) }),
+    busy: (directory) => files.busy?.(directory),
+    hardLink: (from, to) => now('link', from, () => files.hardLink?.(from, to) ?? false),
     setModified: (path, modifiedMs) => now('set the time', path, () => files.setModified(path, modifiedMs)),
     remove: (path) => now('remove', path, () => files.remove(path)),
     removeLater: (path) => later('remove', path, () => files.removeLater(path)),
@@ -43,7 +51,7 @@ export function givenFiles(files: Files): Files {
   };
 }
 
-function givenFile(file: OpenFile): OpenFile {
+function givenFile(file: GivenFile): OpenFile {
   const { path } = file;
   return {
     path,
@@ -51,6 +59,7 @@ function givenFile(file: OpenFile): OpenFile {
     read: (target, position) => now('read', path, () => file.read(target, position)),
     readLater: (target, position) => later('read', path, () => file.readLater(target, position)),
     isInMemory: (position, size) => now('read', path, () => file.isInMemory(position, size)),
+    cacheLater: (position, size) => later('read', path, async () => (await file.cacheLater?.(position, size)) ?? false),
     write: (chunks, position) => now('write', path, () => file.write(chunks, position)),
     truncate: (size) => now('truncate', path, () => file.truncate(size)),
     sync: () => later('sync', path, () => file.sync()),

@@ -10,7 +10,7 @@
  *   as sent.
  */
 import type { Socket } from 'node:net';
-import { type Chunk, type FileRange, type HeldFile, type OpenFile, StorageFailure } from './files.ts';
+import { type Chunk, type FileRange, type HeldFile, type GivenFile, StorageFailure } from './files.ts';
 import { NodeFile } from './node-files.ts';
 import { systemCalls } from './node-system-calls.ts';
 
@@ -249,7 +249,7 @@ export class Outgoing {
   }
 
   /** Writes a few bytes of the file through the full socket. When the socket has sent them, it has room for more. */
-  private putReminder(part: Part, file: OpenFile, cachedBytes: number): void {
+  private putReminder(part: Part, file: GivenFile, cachedBytes: number): void {
     const bytes = Buffer.allocUnsafeSlow(Math.min(REMINDER_BYTES, cachedBytes));
     requireWhole(file, file.read(bytes, part.position), bytes.length);
     part.position += bytes.length;
@@ -335,13 +335,13 @@ const partOf = (range: FileRange): Part => ({
   kept: undefined,
 });
 
-async function readPiece(file: OpenFile, position: number, size: number): Promise<Piece> {
+async function readPiece(file: GivenFile, position: number, size: number): Promise<Piece> {
   const memory = spare.pop() ?? Buffer.allocUnsafeSlow(PIECE_BYTES);
   requireWhole(file, await file.readLater(memory.subarray(0, size), position), size);
   return { memory, size };
 }
 
-function withFile<T>({ kept, range }: Part, use: (file: OpenFile) => T): T {
+function withFile<T>({ kept, range }: Part, use: (file: GivenFile) => T): T {
   const { file, giveBack } = kept ?? range.hold();
   try {
     return use(file);
@@ -350,6 +350,6 @@ function withFile<T>({ kept, range }: Part, use: (file: OpenFile) => T): T {
   }
 }
 
-function requireWhole({ path }: OpenFile, read: number, wanted: number): void {
+function requireWhole({ path }: GivenFile, read: number, wanted: number): void {
   if (read < wanted) throw new StorageFailure('read', path, 'cut off');
 }

@@ -154,6 +154,7 @@ export class FakeFiles implements Files {
         return read(target, position);
       },
       isInMemory: () => true,
+      cacheLater: () => Promise.resolve(true),
       write: (chunks, position) => {
         use('write');
         this.write(node, position, Buffer.concat(chunks));
@@ -250,6 +251,8 @@ export class FakeFiles implements Files {
       [newName, node],
     ]);
   }
+
+  busy = (): undefined => undefined;
 
   hardLink(from: string, to: string): boolean {
     this.operate('link', from);

@@ -27,6 +27,7 @@ export class FilesInMemory implements Files {
       readLater: (target, position) =>
         Promise.resolve(entry.bytes.copy(target, 0, position, Math.min(entry.size, position + target.length))),
       isInMemory: () => false,
+      cacheLater: () => Promise.resolve(false),
       write: (chunks, position) => this.#write(path, entry, chunks, position),
       truncate: (size) => {
         entry.size = Math.min(entry.size, size);
@@ -101,6 +102,9 @@ export class FilesInMemory implements Files {
   }
 
   /** Does nothing, because these files have no modification time. */
+  busy = (): undefined => undefined;
+  hardLink = (): boolean => false;
+
   setModified(): void {}
 
   remove(path: string): void {

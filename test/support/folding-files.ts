@@ -50,7 +50,7 @@ export class FoldingFiles implements Files {
     return this.#files.replaceFile(this.#found(path), content);
   }
 
-  makeDirectory(path: string): boolean | void {
+  makeDirectory(path: string): boolean {
     return this.#files.makeDirectory(this.#found(path));
   }
 
@@ -59,6 +59,9 @@ export class FoldingFiles implements Files {
     const target = this.#found(to);
     this.#files.rename(this.#found(from), target === this.#found(from) ? to : target);
   }
+
+  busy = (): undefined => undefined;
+  hardLink = (): boolean => false;
 
   setModified(path: string, modifiedMs: number): void {
     this.#files.setModified(this.#found(path), modifiedMs);

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type FileRange, type OpenFile, StorageFailure } from '../../src/world/files.ts';
+import { type FileRange, type GivenFile, StorageFailure } from '../../src/world/files.ts';
 import type { Connection, ListeningSocket } from '../../src/world/network.ts';
 import { NodeFile, NodeFiles } from '../../src/world/node-files.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
@@ -13,7 +13,7 @@ const FILE_BYTES = 12_000_000;
 
 describe('A response with file ranges', () => {
   let directory: string;
-  let file: OpenFile;
+  let file: GivenFile;
   let content: Buffer;
   let listening: ListeningSocket;
   let connection: Connection;
@@ -53,7 +53,7 @@ describe('A response with file ranges', () => {
     rmSync(directory, { recursive: true });
   });
 
-  function part(position: number, length: number, of: OpenFile = file): FileRange {
+  function part(position: number, length: number, of: GivenFile = file): FileRange {
     const giveBack = (): void => void held--;
     return {
       position,
@@ -78,7 +78,7 @@ describe('A response with file ranges', () => {
   }
 
   /** The same file without its descriptor, so that it can only be read piece by piece. */
-  const plain = (): OpenFile => ({
+  const plain = (): GivenFile => ({
     path: file.path,
     size: () => file.size(),
     read: (target, position) => file.read(target, position),
@@ -91,7 +91,7 @@ describe('A response with file ranges', () => {
   });
 
   /** The same file, which is not in the page cache until it is loaded. The page cache loses every third load immediately. */
-  function uncached(): OpenFile {
+  function uncached(): GivenFile {
     const one = new NodeFile(file.path, (file as NodeFile).descriptor);
     let [from, to, loads] = [0, 0, 0];
     return Object.assign(one, {
@@ -159,7 +159,7 @@ describe('A response with file ranges', () => {
 
   it('reads only as much of a file as a slow reader takes, and never blocks on the disk', async () => {
     let readBytes = 0;
-    const slow: OpenFile = {
+    const slow: GivenFile = {
       ...plain(),
       read: () => {
         throw new Error('this blocks');
@@ -184,7 +184,7 @@ describe('A response with file ranges', () => {
   it('closes every file if the peer disconnects during a read', async () => {
     let read = (): void => undefined;
     const late = new Promise<void>((resolve) => (read = resolve));
-    const readLater: OpenFile['readLater'] = (target, position) => late.then(() => file.readLater(target, position));
+    const readLater: GivenFile['readLater'] = (target, position) => late.then(() => file.readLater(target, position));
     connection.write([Buffer.alloc(10), part(0, 100, { ...plain(), readLater }), part(0, 100)]);
     expect(held).to.equal(1);
     client.destroy();

@@ -8,7 +8,7 @@ import type { Environment } from '../../basics/environment.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { listOfText } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { type Files, StorageFailure } from '../../world/files.ts';
+import { type GivenFiles, StorageFailure } from '../../world/files.ts';
 import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
 
@@ -28,7 +28,7 @@ const VARIABLE = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
 export function withProvidedValues(
   sources: readonly SettingsSource[],
   environment: Environment,
-  files: Files,
+  files: GivenFiles,
 ): readonly SettingsSource[] {
   const given = new Map(sources.flatMap(({ values }) => [...values]));
   const names = listOfText(given.get(PROVIDERS) ?? '');
@@ -73,7 +73,12 @@ export function withProvidedValues(
 }
 
 /** Undefined for a third-party class, which releases without config providers ignored. */
-function providerOf(className: string, parameters: Parameters, environment: Environment, files: Files): Provider | undefined {
+function providerOf(
+  className: string,
+  parameters: Parameters,
+  environment: Environment,
+  files: GivenFiles,
+): Provider | undefined {
   switch (className.trim()) {
     case `${PACKAGE}FileConfigProvider`:
       return valuesOfFiles(files, allowedPaths(parameters, files));
@@ -86,7 +91,7 @@ function providerOf(className: string, parameters: Parameters, environment: Envi
   }
 }
 
-function valuesOfFiles(files: Files, isAllowed: (path: string) => boolean): Provider {
+function valuesOfFiles(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
   const read = new Map<string, ReadonlyMap<string, string>>();
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
@@ -98,7 +103,7 @@ function valuesOfFiles(files: Files, isAllowed: (path: string) => boolean): Prov
 }
 
 /** The value of a key is the whole content of a file, including a trailing newline, as in Apache Kafka. */
-function valuesOfDirectories(files: Files, isAllowed: (path: string) => boolean): Provider {
+function valuesOfDirectories(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
   return (path, key) => {
     if (path === '' || key.includes('/') || !isAllowed(path)) return undefined;
     const file = `${path}/${key}`;
@@ -115,7 +120,7 @@ function valuesOfVariables(environment: Environment, pattern = '.*'): Provider {
   };
 }
 
-function textOf(files: Files, path: string, failure: string): string {
+function textOf(files: GivenFiles, path: string, failure: string): string {
   try {
     return files.readFile(path).toString();
   } catch (error) {
@@ -123,7 +128,7 @@ function textOf(files: Files, path: string, failure: string): string {
   }
 }
 
-function allowedPaths(parameters: Parameters, files: Files): (path: string) => boolean {
+function allowedPaths(parameters: Parameters, files: GivenFiles): (path: string) => boolean {
   const text = parameters.get('allowed.paths');
   if (text === undefined || text === '') return () => true;
   const allowed = text.split(',').map((path) => normalize(path).replace(/(.)\/$/, '$1'));

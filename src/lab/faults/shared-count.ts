@@ -10,7 +10,7 @@ export const COUNTS_FOLDER = '.faults';
 export function sharedCount(files: Files, dataDir: string, name: string): SharedCount {
   const pathOf = (number: number): string => `${dirname(dataDir)}/${COUNTS_FOLDER}/${name}/${number}`;
   return {
-    take: (number) => files.makeDirectory(pathOf(number)) !== false,
+    take: (number) => files.makeDirectory(pathOf(number)),
     isTaken: (number) => files.stat(pathOf(number)) !== undefined,
   };
 }
