@@ -148,11 +148,13 @@ export class SimulatedGroup {
     if (!(error instanceof Refusal)) throw error;
     // Like Apache Kafka, a coordinator cannot upgrade a classic group during its first rebalance.
     const isNotUpgraded = this.protocols.length > 1 && error.error?.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
+    // It rejects the last commit of a classic member if the group has just become classic again.
+    const isDowngraded = this.protocols.length > 1 && error.error?.errorCode === ErrorCode.ILLEGAL_GENERATION;
     if (isNotUpgraded || (!hasJoined && isOutage(error))) {
       if (!this.running.has(one)) return;
       this.remove(one, false);
       this.join(isNotUpgraded ? 'classic' : undefined);
-    } else if (this.running.has(one) || this.isClean) throw error;
+    } else if (this.running.has(one) || (this.isClean && !isDowngraded)) throw error;
     else this.world.count('last commit failed');
   }
 
