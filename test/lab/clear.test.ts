@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import type { Kafka, Producer } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
+import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { controlOf } from '../support/control.ts';
 import { byValue, client, join } from '../support/kafkajs.ts';
@@ -57,7 +58,7 @@ describe('clear', () => {
 
   it('leaves out a topic that is deleted while it waits for the records to be committed', async () => {
     await send('prices', 'one');
-    const partition = broker.services.partitions.find('orders', 0)!;
+    const partition = broker.services.partitions.find('orders', 0) as Partition;
     const onCommitted = partition.onCommitted.bind(partition);
     partition.onCommitted = (offset, done) => {
       onCommitted(offset + 1, done);
