@@ -203,6 +203,8 @@ function read(
     const isLeftOut = isAborted(batch);
     for (const record of recordsOf(batch)) {
       if (record.offset < position) continue;
+      // A power failure may lose the end of a segment, and keep the next segment.
+      if (model.losses > 0) reading.position = Math.max(reading.position, record.offset);
       demand(record.offset === reading.position, () => `${where}: offset ${record.offset} comes at ${reading.position}`);
       demand(record.offset < bound, () => `${where}: offset ${record.offset} is not below ${bound}, up to where it may be shown`);
       reading.position++;
