@@ -263,7 +263,7 @@ const BOUNDED = new Set([
   // The index of the cache of the newest batches.
   'marks',
   // The last 1,000 members whose clients have disconnected. The id of a classic member begins with its client id.
-  '#disconnectedMembers',
+  '#leftMembers',
   // The registry's cache of parsed schemas.
   '#kept',
   // The time windows of rates.
