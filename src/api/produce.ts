@@ -215,14 +215,15 @@ function wait(producing: Producing): Promise<Reply<'produce'>> {
 }
 
 function answer({ request, context, topics, batches, refusal }: Producing): Reply<'produce'> {
-  const hints = context.apiVersion >= 10 ? new LeaderHints(context) : undefined;
+  let hints: LeaderHints | undefined;
   let next = 0;
   const responses = topics.map((topic) => ({
     name: topic.name,
     topicId: topic.topicId,
     partitionResponses: topic.partitionData.map(({ index }) => {
       const one = refusal === undefined ? (batches[next++]?.answer as Answer) : refused(index, refusal.error, refusal.message);
-      if (one.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || hints === undefined) return one;
+      if (one.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || context.apiVersion < 10) return one;
+      hints ??= new LeaderHints(context);
       return { ...one, currentLeader: hints.of(nameOf(topic, context), index) };
     }),
   }));

@@ -14,7 +14,7 @@
  */
 import type { Authentication } from '../api/context.ts';
 import { LoopWork } from '../log/loop-work.ts';
-import { FrameReader } from '../wire/frame.ts';
+import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
 import { acksOf } from '../wire/produced-records.ts';
@@ -471,7 +471,7 @@ export class ClientConnection implements SessionClient {
       this.#inFlightBytes -= first.frameBytes;
       this.#o.memory.give(first.frameBytes);
       // Only the Produce handler is known to copy all data that it keeps, so only its request buffer is recycled.
-      if (first.head.served.name === 'produce') release(first.head.body.buffer);
+      if (first.head.served.name === 'produce') releaseFrame(first.head.body.buffer);
       if (first.answer !== undefined) this.#add(first.answer);
       first = this.#inFlight[0];
     }

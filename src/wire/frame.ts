@@ -31,6 +31,11 @@ const LARGE_FRAME_BYTES = 128 * 1024;
 const BEGINNING_BYTES = 4096;
 let beginnings: Buffer | undefined;
 
+/** Spares a small frame the search for its memory, which is a call into C++. */
+export function releaseFrame(frame: Buffer): void {
+  if (frame.length >= POOLED_BELOW_BYTES) release(frame);
+}
+
 export class FrameReader {
   private readonly maxFrameBytes: number;
   private readonly admit: (frameBytes: number) => boolean;
