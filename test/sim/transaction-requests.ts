@@ -153,10 +153,9 @@ async function writePart(
       ?.partitionResponses.find((one) => one.index === index);
     if (answer !== undefined && found === undefined) throw new Violation(`${client.name}: no answer for ${topic.name}-${index}`);
     // A replica that starts after deleted records may know only a producer's marker. As in Apache Kafka, it expects sequence 0.
-    const mayBeForgotten = !client.world.isSingle && modelOf(batch.target).deletedTo > 0;
-    const isForgotten = mayBeForgotten && found?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    const isForgotten = found?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && modelOf(batch.target).deletedTo > 0;
     const what = `${client.name}: Produce of sequence ${batch.baseSequence} to ${topic.name}-${index}`;
-    const outcome = isForgotten ? 'unknown' : outcomeOf(found?.errorCode, what);
+    const outcome = isForgotten && !client.world.isSingle ? 'unknown' : outcomeOf(found?.errorCode, what);
     return { batch, outcome, baseOffset: Number(found?.baseOffset ?? -1) };
   });
 }
