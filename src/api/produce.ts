@@ -24,8 +24,10 @@ import { type Answer, appended, refused, refusedByLog, unverified, withoutAnswer
 import { supportOf, transactionalBatchOf } from './shared/transactional-produce.ts';
 import { type Attempt, appendInOrder, done, type QueuedBatch, restIfWide, tryAppend } from './shared/waiting-appends.ts';
 
+/** Only a client with this id may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client';
 const SEVERAL_PRODUCERS = 'Transactional records contained more than one producer ID';
+/** The errors of malformed records. */
 const DAMAGED: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
 
 type Topic = Request<'produce'>['topicData'][number];
@@ -45,7 +47,7 @@ interface Producing {
   readonly batches: readonly Batch[];
   /** An error for the whole request, which skips the remaining steps. */
   refusal: { readonly error: ErrorCode; readonly message: string | null } | undefined;
-  /** The errors of record sets that are invalid in any partition. */
+  /** The errors that `check` found in single record sets. */
   rejections: Map<Batch['data'], ErrorCode> | undefined;
   /** The producer whose transaction contains the batches. */
   producer: ProducerIdentity | undefined;
@@ -97,7 +99,7 @@ function readSchemas(producing: Producing): Promise<void> | undefined {
   });
 }
 
-/** Checks what does not depend on the state of a partition. A repeated partition can also fail the whole request. */
+/** Checks the record sets without the state of their logs. Even a batch that a later one replaces can fail the request. */
 function check(producing: Producing): void {
   const { request, context } = producing;
   for (const topic of request.topicData) {
@@ -184,7 +186,7 @@ function appendBatch(batch: Batch, producing: Producing): Attempt<Answer> {
   return done(refusedByLog(index, partition, result));
 }
 
-/** Begins in the turn of the append, so that no loss of the leadership goes unnoticed. Until it ends, the answer is a timeout. */
+/** Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout until `onReached` runs. */
 function watch(partition: Partition, endOffset: number, stored: Answer, producing: Producing): void {
   const needsAll = producing.request.acks === ALL_REPLICAS;
   stored.errorCode = ErrorCode.REQUEST_TIMED_OUT;
@@ -256,7 +258,7 @@ function errorOfAbsent(topic: Topic, index: number, context: Context): ErrorCode
   return exists(topic, index, context) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-/** The response has no message, so only the log tells why the batch was refused. */
+/** The response has no message, so the broker logs why it refused the batch. */
 function logDamage(topic: Topic, index: number, reason: string | undefined, context: Context): void {
   warn(`refused records of client ${context.clientId} for ${partitionName(nameOf(topic, context), index)}: ${reason}`, context);
 }
