@@ -3,7 +3,7 @@
  * it is large. It waits for its turn if earlier batches have used up the slice. Most requests never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { giveWay, Slices } from '../../world/slices.ts';
+import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
 import type { AppendResult, Context, Partition, PartitionAppend, Prevalidated, Request } from '../context.ts';
 import { type Answer, refused } from './produce-answers.ts';
 
@@ -38,7 +38,8 @@ const THREAD_ENDED = 'The thread that validates large batches has ended';
 /** The write at the end of the turn takes about as long as the append. */
 const ITEMS_PER_BATCH = 2;
 /** Longer than usual, because consecutive requests share their writes only if they append in one turn. */
-const SLICE = { sliceMs: 10 };
+const SLICE = { sliceMs: 50 };
+const WIDE_SLICE = { sliceMs: 10 };
 
 export const done = <T>(result: T): Attempt<T> => ({ kind: 'done', result });
 
@@ -53,8 +54,7 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function restIfWide({ batches, context }: Queue): Promise<void> | undefined {
-  const isWide = batches.length > 1 && new Slices(context.clock).isDue(batches.length);
-  return isWide ? context.partitions.track(giveWay(context.clock)) : undefined;
+  return fillsSlice(context.clock, batches.length) ? context.partitions.track(giveWay(context.clock)) : undefined;
 }
 
 /** Gives each batch its answer. */
@@ -66,10 +66,11 @@ export function appendInOrder<Q extends Queue>(queue: Q, append: Append<Q>): Pro
 function appendFrom<Q extends Queue>(first: number, queue: Q, append: Append<Q>): Promise<void> | undefined {
   const { batches, context } = queue;
   const { loopWork } = context.connection;
+  const slice = fillsSlice(context.clock, batches.length) ? WIDE_SLICE : SLICE;
   let pace: Slices | undefined;
   for (let at = first; at < batches.length; at++) {
     const batch = batches[at] as QueuedBatch;
-    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock, SLICE)).isDue(ITEMS_PER_BATCH));
+    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock, slice)).isDue(ITEMS_PER_BATCH));
     const attempt = isDue ? TURN : append(batch, queue);
     loopWork?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfter(attempt, at, queue, append);
