@@ -88,7 +88,10 @@ function runSteps(first: number, producing: Producing): Reply<'produce'> | Promi
     const waiting = STEPS[at]?.(producing);
     if (waiting !== undefined) return waiting.then(runSteps.bind(undefined, at + 1, producing));
   }
-  return producing.pending === 0 ? answer(producing) : wait(producing);
+  const reply = producing.pending === 0 ? answer(producing) : wait(producing);
+  // The next request may share the write. It also need not wait for a response that a fault holds back.
+  producing.context.connection.startNextProduce?.();
+  return reply;
 }
 
 /** A topic that validates schema ids needs the latest schemas. Clients retry after NOT_ENOUGH_REPLICAS. */
@@ -201,10 +204,9 @@ function watch(partition: Partition, endOffset: number, stored: Answer, producin
   else partition.onWritten(endOffset, onReached);
 }
 
-/** Waits until all batches are written or committed. The next Produce request starts now, and may share their write. */
+/** Waits until all batches are written or committed. */
 function wait(producing: Producing): Promise<Reply<'produce'>> {
   const { request, context } = producing;
-  context.connection.startNextProduce?.();
   return new Promise((resolve) => {
     const complete = (): void => {
       producing.onComplete = undefined;

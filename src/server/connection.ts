@@ -367,9 +367,10 @@ export class ClientConnection implements SessionClient {
 
   /** A client with acks=0 may close its connection at once. Its requests that wait for an earlier append must still start. */
   get #mustOutlastClient(): boolean {
-    if (this.#next === undefined) return false;
+    if (this.#next === undefined && this.#reader.waitingBytes === 0) return false;
     const latest = this.#inFlight.at(-1);
-    return latest?.outlastsClient === true && latest.state === 'running';
+    if (latest?.state !== 'running' || latest.head.served.name !== 'produce') return false;
+    return (latest.outlastsClient ??= acksOf(readHead(latest.head.body.buffer, this.#o.apis)) === 0);
   }
 
   #gone(): void {
@@ -429,7 +430,6 @@ export class ClientConnection implements SessionClient {
     const latest = this.#inFlight.at(-1);
     if (latest === undefined) return true;
     if (latest.head.served.name !== 'produce') return false;
-    if (latest.state === 'running') latest.outlastsClient ??= acksOf(readHead(latest.head.body.buffer, this.#o.apis)) === 0;
     if (latest.state === 'running' || head.served.name !== 'produce' || this.#o.quotas.areSet) return false;
     return this.#inFlight.length < MAX_OVERLAPPING && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
   }

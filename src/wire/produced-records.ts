@@ -55,9 +55,15 @@ function rejection(apiVersion: number, error: ErrorCode, what: string): ProduceR
   return { error, message: null, ofWholeRequest: false, reason: `Produce requests with version ${apiVersion} ${what}` };
 }
 
-/** Reads only the beginning of a Produce request. From version 3 on, the transactional id comes first. */
-export function acksOf({ served, apiVersion, body }: RequestHead): number {
-  if (apiVersion >= served.api.flexibleFrom) body.compactNullableString();
-  else if (apiVersion >= 3) body.nullableString();
-  return body.int16();
+/** Reads only the beginning of a Produce request. Undefined if that is unreadable, which the request's handler reports. */
+export function acksOf({ served, apiVersion, body }: RequestHead): number | undefined {
+  try {
+    // From version 3 on, the transactional id comes first.
+    if (apiVersion >= served.api.flexibleFrom) body.compactNullableString();
+    else if (apiVersion >= 3) body.nullableString();
+    return body.int16();
+  } catch (e) {
+    if (!(e instanceof DecodeError)) throw e;
+    return undefined;
+  }
 }

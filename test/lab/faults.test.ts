@@ -425,6 +425,14 @@ describe('faults', () => {
     });
   });
 
+  for (const effect of ['silence', 'hold'] as const)
+    it(`store the later requests of a client with acks=0 after the first one gets the effect ${effect}`, async () => {
+      broker.faults.on('Produce').after()[effect]().once();
+      const client = connected();
+      client.send(Buffer.concat([1, 2, 3].map((id) => requestFrame('produce', 9, id, produced([['bills', 0]], 0)))));
+      expect(await broker.waitFor({ topic: 'bills', messages: 3 })).to.have.length(3);
+    });
+
   it('select topics and clients by pattern, and exclude clients', async () => {
     const hitsOf = async (scope: FaultScope): Promise<number> => {
       const fault = broker.faults.on('Produce', scope).delay(0).everyTime();

@@ -153,6 +153,20 @@ describe('Connections', () => {
     });
   }
 
+  it('start a request with acks=0 that had no memory when its client left', async () => {
+    const { network, port, requests, serve } = await started({ 'queued.max.request.bytes': '500' });
+    serve();
+    const client = network.connect(port);
+    client.connection.write([1, 2].map((id) => requestFrame('produce', 9, id, { acks: 0, timeoutMs: 1, topicData: [] }, 1000)));
+    await turns();
+    client.connection.end();
+    await turns();
+    expect(requests).to.have.length(1);
+    requests[0]?.send(undefined);
+    await turns();
+    expect(requests).to.have.length(2);
+  });
+
   it('process Produce requests one at a time while quotas are set', async () => {
     const { network, port, requests, serve } = await started({}, { areSet: true });
     serve();
