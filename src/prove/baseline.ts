@@ -1,14 +1,16 @@
 /** Runs the application twice without an event, to learn what it writes and what varies. */
-import { canStrike, EVENTS } from './events.ts';
 import { differenceOf, type Expected, expectedOf, recordsOf } from './expected.ts';
 import { placesIn } from './lag.ts';
 import { notesOn } from './notes.ts';
 import { reasonNotToJudge } from './nothing-compared.ts';
+import type { Plan } from './plan.ts';
+import { COMMITS } from './requests.ts';
 import { risksIn } from './risks.ts';
 import { countsIn, NOT_CONNECTED, type Quiet, quietOf, type Run } from './run.ts';
-import { runOnce } from './run-once.ts';
+import { runService } from './service.ts';
 import type { Setup } from './setup.ts';
 import { explanationIn, isReported, reasonIn } from './test-output.ts';
+import { runTests } from './tests.ts';
 import { learn } from './varying.ts';
 
 export interface Baseline {
@@ -19,6 +21,10 @@ export interface Baseline {
   /** Why there is nothing to compare, so that no event has to happen. */
   readonly notJudged: string | undefined;
 }
+
+/** Throws an Error if the run shows nothing about the application, for example because the time ran out. */
+export const runOnce = (setup: Setup, name: string, quiet?: Quiet, plan?: Plan): Promise<Run> =>
+  (setup.input.length > 0 ? runService : runTests)(setup, name, quiet, plan);
 
 /** Throws an Error if the application fails without an event. */
 export async function baselineOf(setup: Setup, isExactlyOnce: boolean | undefined): Promise<Baseline> {
@@ -57,7 +63,7 @@ export function reasonToStopTests({ exits: [status], printed, requests }: Run): 
   }
   if (!isConnected) return `the command succeeds, but no event can strike it. ${NOT_CONNECTED}`;
   const counts = countsIn(requests);
-  return EVENTS.some((event) => canStrike(event, { counts }))
+  return ['Produce', ...COMMITS].some((api) => counts.has(api))
     ? undefined
     : 'the command neither writes records nor commits offsets, so that no event can strike it';
 }

@@ -1,11 +1,11 @@
-/** The catalogue of events. Each one strikes while the application writes. */
+/** The catalogue of events, and the places at which each one strikes. */
 import { addPartitions } from '../admin/topic-changes.ts';
 import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
-import type { FaultFrequency, FaultPoint } from '../lab/faults.ts';
-import { COMMITS, OF_MEMBERS } from './requests.ts';
+import { COMMITS } from './requests.ts';
 import type { Quiet } from './run.ts';
 import type { InputRecord } from './setup.ts';
+import type { Place } from './strike.ts';
 import type { Trial } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
@@ -15,158 +15,190 @@ const AUTO_COMMIT_MS = 5000;
 const SLOW_MS = 1000;
 const RESTART_MS = 500;
 const REFRESH_MS = 60_000;
-export const WHILE_WRITING = 'while a write was under way';
+const ABORTED_RECORDS = 3;
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
 const BAD_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
 export interface Moment {
   readonly trial: Trial;
-  /** The records that a service got before the event. */
+  readonly quiet: Quiet;
+  readonly place: Place;
+  /** The records that a service got before the strike. */
   readonly before: readonly InputRecord[];
   /** The records that it gets afterwards. */
   readonly after: readonly InputRecord[];
-  /** The time for which a held request waits before the process is killed. */
-  readonly holdMs: number;
   /** Lets the held request continue. */
   release(): void;
-}
-
-/** What happens to the request that marks the moment. */
-export interface Strike {
-  /** The first of these APIs that the application uses. */
-  readonly apis: readonly string[];
-  /** What happens, for people, if the event has several faults. */
-  readonly about?: string;
-  /** `isAckedByAll`: whether producers wait until the leader's followers have the record, too. */
-  fault(point: FaultPoint, isAckedByAll: boolean): FaultFrequency;
 }
 
 export interface Event {
   readonly name: string;
   /** What happens, for people. */
   readonly about: string;
+  /** The default number of strikes. 1 for an event that cannot be repeated. */
+  readonly count: number;
+  readonly places: readonly Place[];
   /** Whether the event only happens to services. */
   readonly needsInput?: true;
   /** The signal with which the event ends the process. Such events do not happen to tests. */
   readonly stop?: NodeJS.Signals;
-  /** Whether each topic gets a run, because each may have its own producer and its own handling of errors. */
+  /** Whether each written topic has to be struck, because each may have its own producer and its own handling of errors. */
   readonly strikesEachTopic?: true;
-  /** Whether Kafka Streams refuses to go on after the event if it has internal topics, whatever the application does. */
-  readonly breaksState?: true;
-  /** Whether the event happens to members of groups. */
-  readonly needsMembers?: true;
-  /** Several faults share a run. They are taken apart only if the application does not survive them. */
-  readonly strikes: readonly Strike[];
-  /** Runs when the request has been hit. */
+  /** Says why the event cannot happen to this application, if it cannot. */
+  obstacle?(quiet: Quiet): string | undefined;
+  /** Runs before a service gets its input. */
+  begin?(trial: Trial, quiet: Quiet, input: readonly InputRecord[]): Promise<void>;
+  /** Runs at each strike. */
   happen?(moment: Moment): Promise<void>;
-  /** Runs between the two parts of the input, after the application has finished the first. Returns the records that follow. */
+  /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   pass?(moment: Moment): Promise<readonly InputRecord[]>;
   /** Whether the application has to report the event, so that tests may fail. */
   readonly isVisible?: true;
-  /** Whether the input has one more record than without the event, which may have results of its own. */
+  /** Whether each strike adds an input record, which may have results of its own. */
   readonly hasMoreInput?: true;
-  /** Whether this record cannot be read, so that its result may be an error. */
+  /** Whether this record has no readable value, so that its results may be errors or deletions. */
   readonly isUnreadable?: true;
 }
 
+const hold: Place['fault'] = (point) => point.hold();
 /** An application that writes no records commits offsets while it works. */
-const WORK: readonly Strike[] = [{ apis: ['Produce', ...COMMITS], fault: (point) => point.hold() }];
-const onWrite = (fault: Strike['fault']): readonly Strike[] => [{ apis: ['Produce'], fault }];
+const WORK: readonly Place[] = [{ apis: ['Produce', ...COMMITS], fault: hold }];
+const WRITE: Place = { apis: ['Produce'], about: 'while a write was under way', fault: hold };
+const COMMIT: Place = { apis: COMMITS, about: 'while a commit was under way', fault: hold };
+const ANYWHERE: readonly Place[] = [
+  WRITE,
+  COMMIT,
+  { ...WRITE, isStored: true, about: 'right after the broker had stored a write' },
+  { ...COMMIT, isStored: true, about: 'right after the broker had stored a commit' },
+  { apis: [], about: 'between requests, while input was in work', fault: hold },
+];
+const onWrite = (fault: Place['fault']): readonly Place[] => [{ apis: ['Produce'], fault }];
 
 export const EVENTS: readonly Event[] = [
   {
     name: 'killed',
-    about: `the process ended ${WHILE_WRITING}, and was started again`,
+    about: 'the process ended, and was started again',
+    count: 8,
+    places: ANYWHERE,
     stop: 'SIGKILL',
     strikesEachTopic: true,
-    strikes: WORK,
     happen: (moment) => replace(moment, 'SIGKILL'),
   },
   {
     name: 'deployed',
-    about: `the process got SIGTERM ${WHILE_WRITING}, and was started again`,
+    about: 'the process got SIGTERM, and was started again',
+    count: 5,
+    places: ANYWHERE,
     stop: 'SIGTERM',
-    strikes: WORK,
     happen: (moment) => replace(moment, 'SIGTERM'),
   },
   {
     name: 'session-ends',
-    about: 'the group removed its members while they worked, as after a long pause',
+    about: 'the group removed its members, as after a long pause',
+    count: 2,
+    places: [WRITE, COMMIT],
     needsInput: true,
-    needsMembers: true,
-    strikes: WORK,
-    async happen({ trial }) {
-      await trial.expelAll();
-    },
+    obstacle: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
+    happen: ({ trial }) => trial.expelAll(),
   },
   {
     name: 'lost-answer',
     about: 'a write was stored, but its connection broke before the answer',
+    count: 4,
+    places: onWrite((point) => point.after().disconnect()),
     strikesEachTopic: true,
-    strikes: onWrite((point) => point.after().disconnect()),
   },
   {
     name: 'record-twice',
     about: 'an input record arrived a second time',
+    count: 3,
+    places: WORK,
     needsInput: true,
     hasMoreInput: true,
-    strikes: WORK,
-    async happen({ trial, before }) {
-      await trial.feed(before.slice(0, 1));
-    },
+    // An older record would also replace the latest value of its key.
+    happen: ({ trial, before }) => trial.feed(before.slice(-1)),
+  },
+  {
+    name: 'aborted-input',
+    about: 'input records arrived in an aborted transaction, and then again',
+    count: 2,
+    places: WORK,
+    needsInput: true,
+    happen: ({ trial, after }) => trial.feedAborted(after.slice(0, ABORTED_RECORDS)),
   },
   {
     name: 'bad-record',
     about: 'an input record arrived that cannot be decoded',
+    count: 2,
+    places: WORK,
     needsInput: true,
     hasMoreInput: true,
     isUnreadable: true,
-    strikes: WORK,
-    async happen({ trial, after }) {
-      // Records with this key follow, so that a partition that stays blocked is noticed.
-      for (const one of after.slice(0, 1))
-        await trial.feed([{ ...one, value: BAD_VALUE, decoded: { ...one.decoded, value: undefined } }]);
-    },
+    // Records with this key follow in the same batch, so that a blocked partition or a dropped batch is noticed.
+    pass: ({ after }) => Promise.resolve([...after.slice(0, 1).map((one) => withValue(one, BAD_VALUE)), ...after]),
+  },
+  {
+    name: 'tombstone',
+    about: 'a record without a value arrived in a compacted input topic',
+    count: 1,
+    places: WORK,
+    needsInput: true,
+    hasMoreInput: true,
+    isUnreadable: true,
+    obstacle: ({ compactedInputs }) =>
+      compactedInputs.length > 0 ? undefined : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
+    // Later on, a tombstone would rightly change the results of its key.
+    begin: (trial, { compactedInputs }, input) =>
+      trial.feed(
+        compactedInputs.flatMap((name) => input.find(({ topic }) => topic === name) ?? []).map((one) => withValue(one, null)),
+      ),
   },
   {
     name: 'refused-write',
-    about: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED, once',
+    about: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED',
+    count: 3,
+    places: onWrite((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
     isVisible: true,
     strikesEachTopic: true,
-    strikes: onWrite((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
   },
   {
     name: 'more-partitions',
     about: 'the input topic got one more partition, with records in it',
+    count: 1,
+    places: WORK,
     needsInput: true,
-    breaksState: true,
-    strikes: WORK,
+    obstacle: ({ hasState }) =>
+      hasState ? 'the application has internal topics for its partitions, which need a reset after it' : undefined,
     pass: ({ trial, after }) => widen(trial, after),
   },
   {
     name: 'leader-dies',
     about: 'the leader died after a write, before its followers had the records',
+    count: 4,
+    places: onWrite((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
     strikesEachTopic: true,
-    strikes: onWrite((point, isAckedByAll) => (isAckedByAll ? point.disconnect() : point.pretend())),
   },
   {
     name: 'broker-restarts',
     about: 'the connection of a write broke, and the broker was away for half a second',
-    strikes: [{ apis: ['Produce', ...COMMITS], fault: (point) => point.disconnect() }],
+    count: 2,
+    places: [{ apis: ['Produce', ...COMMITS], fault: (point) => point.disconnect() }],
     happen: ({ trial }) => trial.restartBroker(RESTART_MS),
   },
   {
     name: 'second-instance',
     about: 'a second process of the application joined while the first one worked',
+    count: 1,
+    places: WORK,
     needsInput: true,
-    strikes: WORK,
     happen: ({ trial, release }) => trial.startSecond(release),
   },
   {
     name: 'idle-week',
     about: 'nothing arrived for eight days, so that transactional ids expired',
+    count: 1,
+    places: WORK,
     needsInput: true,
-    strikes: WORK,
     async pass({ trial, after }) {
       await trial.broker.time.advance('8d', { keepMembers: true });
       return after;
@@ -175,19 +207,22 @@ export const EVENTS: readonly Event[] = [
   {
     name: 'rough-weather',
     about: 'leaders and coordinators moved, and answers were late or lost',
-    strikes: [
-      {
-        apis: ['Produce'],
-        about: 'the leader of a partition moved during a write',
-        fault: (point) => point.error('NOT_LEADER_OR_FOLLOWER'),
-      },
-      { apis: COMMITS, about: 'the coordinator moved during a commit', fault: (point) => point.error('NOT_COORDINATOR') },
-      { apis: ['Produce'], about: 'a disk failed during a write', fault: (point) => point.error('KAFKA_STORAGE_ERROR') },
-      { apis: COMMITS, about: 'the answer to a commit was lost', fault: (point) => point.after().disconnect() },
-      { apis: ['Produce'], about: 'a write took a second', fault: (point) => point.after().delay(SLOW_MS) },
+    count: 5,
+    places: [
+      { apis: ['Produce'], about: 'when a leader moved during a write', fault: (point) => point.error('NOT_LEADER_OR_FOLLOWER') },
+      { apis: COMMITS, about: 'when the coordinator moved during a commit', fault: (point) => point.error('NOT_COORDINATOR') },
+      { apis: ['Produce'], about: 'when a disk failed during a write', fault: (point) => point.error('KAFKA_STORAGE_ERROR') },
+      { apis: COMMITS, about: 'when the answer to a commit was lost', fault: (point) => point.after().disconnect() },
+      { apis: ['Produce'], about: 'when a write took a second', fault: (point) => point.after().delay(SLOW_MS) },
     ],
   },
 ];
+
+const withValue = (one: InputRecord, value: Buffer | null): InputRecord => ({
+  ...one,
+  value,
+  decoded: { ...one.decoded, value: undefined },
+});
 
 /**
  * Clients look for new partitions only every few minutes, or after this error. They may ignore the error during a rebalance, and
@@ -220,21 +255,22 @@ async function widen(trial: Trial, after: readonly InputRecord[]): Promise<reado
     const [count, example] = [counts.get(topic) ?? 1, last.get(topic)];
     // All records of a key move, as in clients that know the new partition.
     const moves = key === null ? one === example : partitionOf(key, count + 1) === count || example?.key?.equals(key) === true;
-    return { ...one, partition: moves ? count : (partition ?? (key === null ? 0 : partitionOf(key, count))) };
+    return { ...one, partition: moves ? count : (partition ?? (key === null ? 0 : partitionOf(key, count))) % count };
   });
 }
 
-/** Returns the API whose request marks the moment; undefined if the application uses none of them. */
-export const apiOf = ({ apis }: Pick<Strike, 'apis'>, counts: Quiet['counts']): string | undefined =>
-  apis.find((api) => (counts.get(api) ?? 0) > 0);
+/** Returns the API whose request is struck; undefined if the application uses none of them. */
+export const apiOf = ({ apis }: Place, counts: Quiet['counts']): string | undefined => apis.find((api) => counts.has(api));
 
-export const canStrike = ({ strikes, needsMembers }: Event, { counts }: Pick<Quiet, 'counts'>): boolean =>
-  strikes.some((strike) => apiOf(strike, counts) !== undefined) &&
-  (needsMembers !== true || OF_MEMBERS.some((api) => counts.has(api)));
+/** The places that the application reaches. Only the input of a service shows that work is under way between requests. */
+export const placesOf = ({ places }: Event, { counts, kind }: Pick<Quiet, 'counts' | 'kind'>): readonly Place[] =>
+  places.filter((place) => (place.apis.length === 0 ? kind === 'service' : apiOf(place, counts) !== undefined));
 
-/** Ends the process while its request is held, and starts another one. */
-async function replace({ trial, release, holdMs }: Moment, signal: NodeJS.Signals): Promise<void> {
-  if (signal === 'SIGKILL') await trial.pause(holdMs);
+/** Ends the process, and starts another one. */
+async function replace({ trial, quiet, place, release }: Moment, signal: NodeJS.Signals): Promise<void> {
+  // An early commit on a timer may take a whole interval.
+  if (signal === 'SIGKILL' && place === WRITE)
+    await trial.pause(EARLY_COMMIT_MS + Math.min(quiet.commitIntervalMs, AUTO_COMMIT_MS));
   const isEnding = trial.kill(signal);
   // An application that ends at once leaves the write behind. Others wait for its answer.
   const hasEnded =
@@ -244,9 +280,4 @@ async function replace({ trial, release, holdMs }: Moment, signal: NodeJS.Signal
   // The broker may not have noticed yet that the connection is closed.
   for (const fault of trial.broker.faults.list()) fault.drop();
   await trial.startAgain();
-}
-
-/** Returns how long a write is held before a kill. An early commit on a timer may take a whole interval. */
-export function holdMsOf({ commitDelayMs }: Quiet): number {
-  return EARLY_COMMIT_MS + (commitDelayMs > EARLY_COMMIT_MS ? AUTO_COMMIT_MS : 0);
 }

@@ -1,6 +1,6 @@
 /** Describes the recorded requests around an event: the write that was hit, and the writes and commits near it. */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
-import type { Aim } from './aims.ts';
+import type { FaultHit } from '../lab/faults/fault.ts';
 import { COMMITS, commitIn } from './requests.ts';
 import type { Run } from './run.ts';
 
@@ -8,21 +8,23 @@ const SHOWN = new Set(['Produce', 'OffsetCommit', 'TxnOffsetCommit', 'EndTxn', '
 const [BEFORE, AFTER] = [2, 6];
 const isCommit = ({ api }: RecordedRequest): boolean => COMMITS.includes(api);
 
-export function evidenceOf({ requests, hit }: Run, { isStored }: Aim = {}): string[] {
+/** Shows the last strike of a run. */
+export function evidenceOf({ requests, struck }: Run): string[] {
+  const { hit, timeMs = 0, strike } = struck.at(-1) ?? {};
   const shown = requests.filter(({ api }) => SHOWN.has(api));
-  const at = shown.indexOf(hitIn(shown, hit) as RecordedRequest);
-  if (at < 0) return [];
+  const here = hitIn(shown, hit);
+  const at = here === undefined ? shown.filter((one) => one.timeMs <= timeMs).length : shown.indexOf(here);
   const from = Math.max(0, at - BEFORE);
   // An offset that was committed long before its write explains a lost record.
-  const lastCommit = shown.slice(from, at).some(isCommit) ? undefined : shown.slice(0, from).findLast(isCommit);
-  return [...(lastCommit === undefined ? [] : [lastCommit]), ...shown.slice(from, at + AFTER)].map(
-    (one) =>
-      `${timeOf(one.timeMs)}  ${described(one, one === shown[at] && isStored === true)}${one === shown[at] ? '   <- here' : ''}`,
-  );
+  const lastCommit = shown.slice(from, at).some(isCommit) ? [] : shown.slice(0, from).filter(isCommit).slice(-1);
+  const lineOf = (one: RecordedRequest): string =>
+    `${timeOf(one.timeMs)}  ${described(one, one === here && strike?.place.isStored === true)}${one === here ? '   <- here' : ''}`;
+  const between = here === undefined ? [`${timeOf(timeMs)}  <- here`] : [];
+  return [...[...lastCommit, ...shown.slice(from, at)].map(lineOf), ...between, ...shown.slice(at, at + AFTER).map(lineOf)];
 }
 
 /** Clients with the same id may use the same correlation id, so the time decides. */
-export function hitIn(requests: readonly RecordedRequest[], hit: Run['hit']): RecordedRequest | undefined {
+export function hitIn(requests: readonly RecordedRequest[], hit: FaultHit | undefined): RecordedRequest | undefined {
   if (hit === undefined) return undefined;
   const distanceOf = ({ timeMs }: RecordedRequest): number => Math.abs(timeMs - hit.timeMs);
   return requests

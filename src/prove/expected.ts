@@ -2,20 +2,17 @@
 import { groupedBy } from '../basics/grouped-by.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { counted } from '../basics/plural.ts';
-import { firstNames } from '../basics/shortened.ts';
 import { compare, type Difference, type OutputRecord } from './comparison.ts';
 import { distinctIn, incidentalIn } from './incidental.ts';
-import { textOf } from './outputs.ts';
 import { changedRows, ROWS, withoutWidth } from './rows.ts';
 import type { Run } from './run.ts';
 import type { Setup } from './setup.ts';
-import { type Detours, detoursIn } from './side-topics.ts';
-import { lastIn, tablesIn } from './tables.ts';
+import { type Detours, detoursIn, readBackIn } from './side-topics.ts';
 import { isReported } from './test-output.ts';
 import { type NameOf, stableNames } from './topic-names.ts';
+import { type Comparison, comparedRecords, comparisonsOf } from './topics.ts';
 import { joined, learn, leavesIn, MASK, masked, type Varying, valuesByPath } from './varying.ts';
 
-const SHOWN_TOPICS = 5;
 /** The name of the rows in `--ignore`. */
 export const CHECK = 'check';
 
@@ -36,18 +33,16 @@ export interface Expected {
   readonly onlyCounted: ReadonlySet<string>;
   /** The topics of `--ignore-order`. */
   readonly unordered: ReadonlySet<string>;
-  /** Topics whose records have other keys than the input, so that several partitions contribute to a key in any order. */
-  readonly merged: ReadonlySet<string>;
   readonly detours: Detours;
-  /** Topics of which only the last value of each key counts. */
-  readonly tables: ReadonlySet<string>;
+  /** How each topic is compared. */
+  readonly comparisons: ReadonlyMap<string, Comparison>;
   /** Whether the command prints the results of tests. */
   readonly hasTests: boolean;
   readonly isExactlyOnce: boolean;
 }
 
 type Written = Pick<Run, 'outputs' | 'rows'>;
-export type Choices = Pick<Setup, 'input' | 'ignored' | 'unordered'>;
+export type Choices = Pick<Setup, 'input' | 'ignored' | 'unordered' | 'chosen'>;
 
 export const recordsOf = ({ outputs, rows }: Written): OutputRecord[] => [...outputs, ...changedRows(rows)];
 
@@ -55,27 +50,30 @@ export function expectedOf(first: Run, second: Run, choices: Choices, isExactlyO
   const inputs = countedByTopic(choices.input);
   const nameOf = stableNames(topicsIn(first), topicsIn(second));
   const detours = detoursIn({ ...first, outputs: [...first.outputs, ...second.outputs] }, inputs);
-  const tables = tablesIn(first, second, choices.input.length);
-  const before = lastIn(tables, resultsOf(first, nameOf, detours.retries));
-  const after = lastIn(tables, resultsOf(second, nameOf, detours.retries));
+  const named = (topics: Iterable<string>): Set<string> => new Set([...topics].map(nameOf));
+  const comparisons = comparisonsOf(resultsOf(first, nameOf), resultsOf(second, nameOf), {
+    compacted: named(first.compacted),
+    readBack: named(readBackIn(first)),
+    retries: detours.retries,
+    inputCount: choices.input.length,
+    chosen: choices.chosen,
+  });
+  const before = comparedRecords(comparisons, resultsOf(first, nameOf));
+  const after = comparedRecords(comparisons, resultsOf(second, nameOf));
   const learned = learn(before, after, joined(choices.ignored, ignoredInRows(choices.ignored, before))).varying;
   const varying = joined(learned, incidentalIn(masked(before, learned), masked(after, learned)));
   const outputs = masked(before, varying);
   return {
     outputs,
     inputs,
-    written: new Map([
-      ...(first.rows === undefined ? [] : [[ROWS, 0] as const]),
-      ...countedByTopic(resultsOf(first, nameOf, [])),
-    ]),
+    written: new Map([...(first.rows === undefined ? [] : [[ROWS, 0] as const]), ...countedByTopic(resultsOf(first, nameOf))]),
     varying: new Map([...varying].filter(([topic]) => outputs.some((one) => one.topic === topic) || topic !== CHECK)),
     nameOf,
     unchecked: uncheckedIn(compare(outputs, masked(after, varying))),
     onlyCounted: onlyCountedIn(outputs, varying),
     unordered: choices.unordered,
-    merged: mergedIn(outputs, first, choices),
     detours,
-    tables,
+    comparisons,
     hasTests: first.isTest && isReported(first.printed),
     isExactlyOnce: isExactlyOnce ?? first.requests.some(({ api }) => api === 'EndTxn'),
   };
@@ -89,13 +87,23 @@ export interface Compared {
 
 /** `retries`: further topics that are not compared, because only this run has tried records again. */
 export function differenceOf(expected: Expected, run: Written, retries: readonly string[] = []): Compared {
-  const { outputs, varying, nameOf, detours, tables } = expected;
-  const found = masked(lastIn(tables, resultsOf(run, nameOf, [...detours.retries, ...retries])), varying);
+  const { outputs, varying, nameOf, comparisons } = expected;
+  const found = masked(
+    comparedRecords(
+      comparisons,
+      resultsOf(
+        run,
+        nameOf,
+        retries.filter((topic) => !comparisons.has(topic)),
+      ),
+    ),
+    varying,
+  );
   const incidental = incidentalIn(outputs, found);
   return { difference: compare(masked(outputs, incidental), masked(found, incidental)), incidental };
 }
 
-const resultsOf = (run: Written, nameOf: NameOf, retries: readonly string[]): OutputRecord[] =>
+const resultsOf = (run: Written, nameOf: NameOf, retries: readonly string[] = []): OutputRecord[] =>
   recordsOf(run)
     .filter(({ topic }) => !retries.includes(topic))
     .map((one) => ({ ...one, topic: nameOf(one.topic) }));
@@ -145,27 +153,6 @@ function onlyCountedIn(outputs: readonly OutputRecord[], varying: Varying): Read
   return topics;
 }
 
-function mergedIn(outputs: readonly OutputRecord[], { partitions }: Run, { input }: Choices): ReadonlySet<string> {
-  if ([...partitions.values()].reduce((sum, count) => sum + count, 0) <= 1) return new Set();
-  const sources = new Map<string, Set<string>>();
-  for (const { topic, key, decoded } of input)
-    for (const text of key === null ? [] : [textOf(key), ...(decoded?.key === undefined ? [] : [decoded.key])])
-      getOrAdd(sources, plain(text), () => new Set()).add(topic);
-  const isMerged = (key: string | null): boolean => key !== null && sources.get(plain(key))?.size !== 1;
-  const merged = groupedBy(
-    outputs.filter(({ key }) => isMerged(key)),
-    ({ topic, key }) => JSON.stringify([topic, key]),
-  );
-  return new Set([...merged.values()].flatMap((some) => some.slice(1, 2).map(({ topic }) => topic)));
-}
-
-/** The same text for a key in any of its forms. */
-const plain = (key: string): string =>
-  leavesIn({ topic: '', key, value: null })
-    .flatMap(([path, leaf]) => (path === 'value' ? [] : [String(leaf).replaceAll('"', '')]))
-    .sort()
-    .join();
-
 export const nameIn = (topic: string): string => (topic === ROWS ? '--check' : topic);
 
 /** The topics in which a lost record shows. */
@@ -175,10 +162,11 @@ export const checkedTopics = ({ outputs, unchecked }: Expected): [topic: string,
 /** Names all that a verdict rests on. */
 export function comparedIn(expected: Expected): string {
   const parts = checkedTopics(expected).map(([topic, count]) => {
-    const what = `${counted(count, topic === ROWS ? 'row' : 'record')} of ${nameIn(topic)}`;
+    const unit = expected.comparisons.get(topic)?.way === 'last' ? 'last value' : 'record';
+    const what = `${counted(count, topic === ROWS ? 'row' : unit)} of ${nameIn(topic)}`;
     return expected.onlyCounted.has(topic) ? `${what} (without values)` : what;
   });
-  return firstNames([...(expected.hasTests ? ['the result of the tests'] : []), ...parts], SHOWN_TOPICS);
+  return [...(expected.hasTests ? ['the result of the tests'] : []), ...parts].join(', ');
 }
 
 /** Names fields as `--ignore` takes them. */

@@ -14,21 +14,23 @@ const NAMES: Readonly<Record<Kind, string>> = {
   misplaced: 'the order of records',
 };
 
+const COMPARED = { all: 'all records are compared', last: 'only the last value of each key is compared', none: 'not compared' };
+
 export function notesOn(expected: Expected, run: Run, choices: Choices): string[] {
-  const { unchecked, merged, detours, unordered } = expected;
+  const { unchecked, inputs, detours, unordered } = expected;
   return [
     ...[...unchecked].map(([topic, kinds]) => {
       const names = [...kinds].map((kind) => NAMES[kind]);
       return `${nameIn(topic)} differs between two runs without an event. Not checked there: ${names.join(', ')}`;
     }),
     ...wholeParts(expected, run, choices),
-    ...note(
-      [...expected.tables],
-      'only the last value of each key is compared, because updates are combined before they are written',
-    ),
-    ...note(detours.retries, 'not compared, because the application reads these records again. Only their results count'),
+    ...[...expected.comparisons].flatMap(([topic, { way, reason }]) => {
+      if (!expected.written.has(topic) && choices.chosen.has(topic))
+        return note([topic], '--compare names it, but the application does not write to it');
+      return reason === undefined ? [] : note([topic], `${COMPARED[way]}, because ${reason}`);
+    }),
     ...note(detours.slower, 'other records overtake those that pass through here, so that order is not checked in any topic'),
-    ...note([...merged], 'order is not checked, because records with the same key may come from several partitions'),
+    ...note(inputs.size > 1 ? [...inputs.keys()] : [], 'order is not checked, because Kafka has no order between topics'),
     ...note(
       [...unordered].filter((topic) => expected.written.has(topic)),
       'order is not checked, because of --ignore-order',

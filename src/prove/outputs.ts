@@ -17,7 +17,7 @@ function partOf(bytes: Buffer | null, decoded: unknown): string | null {
 }
 
 /** Text stays readable. Other bytes are written in Base64, which no text contains after this prefix. */
-export function textOf(bytes: Buffer): string {
+function textOf(bytes: Buffer): string {
   const text = bytes.toString();
   return Buffer.from(text).equals(bytes) && !text.includes('\0') ? text : `${BINARY}${bytes.toString('base64')}`;
 }

@@ -1,21 +1,27 @@
 /** Runs the application with one event, and reports what this event has cost. */
 import type { FaultHit } from '../lab/faults/fault.ts';
+import { counted } from '../basics/plural.ts';
 import { messageOf } from '../basics/thrown.ts';
-import { aboutOf, type Aim, aimsOf } from './aims.ts';
-import type { Baseline } from './baseline.ts';
+import { type Baseline, runOnce } from './baseline.ts';
 import { evidenceOf } from './evidence.ts';
-import { canStrike, type Event } from './events.ts';
+import { type Event, placesOf } from './events.ts';
+import type { Expected } from './expected.ts';
+import { type Plan, planFor, plansOf } from './plan.ts';
 import { remedyOf } from './remedy.ts';
+import { ROWS } from './rows.ts';
 import type { Run } from './run.ts';
-import { runOnce } from './run-once.ts';
 import { explanationIn } from './test-output.ts';
 import type { Setup } from './setup.ts';
+import { isNamed } from './topic-names.ts';
+import type { Struck } from './strike.ts';
 import { judge, type Judged, MISSED, type Verdict } from './verdict.ts';
 
 export interface Outcome extends Judged {
   readonly event: string;
   readonly about: string;
   readonly struck: FaultHit | undefined;
+  /** `hit`: while work was under way. */
+  readonly strikes: { readonly tried: number; readonly hit: number };
   readonly stuck: Run['stuckAt'];
   readonly exits: readonly number[];
   /** The requests around the event, one on a line. */
@@ -34,6 +40,7 @@ const WORST_FIRST: readonly Verdict[] = ['failed', 'not-judged', 'twice', 'survi
 const WITHOUT_RUN = {
   ...MISSED,
   struck: undefined,
+  strikes: { tried: 0, hit: 0 },
   stuck: undefined,
   exits: [],
   evidence: [],
@@ -42,97 +49,106 @@ const WITHOUT_RUN = {
   durationMs: 0,
 };
 
+type Attempt = readonly [Run, Judged];
+
 /** Only throws if the proof is interrupted. Any other failure of the proof itself leaves the event not judged. */
 export async function strike(setup: Setup, event: Event, baseline: Baseline): Promise<Outcome> {
   const { quiet, notJudged } = baseline;
   const withoutRun = { event: event.name, about: event.about, ...WITHOUT_RUN };
   if (notJudged !== undefined) return { ...withoutRun, verdict: 'not-judged', note: notJudged };
-  if (!canStrike(event, quiet)) return withoutRun;
-  if (event.breaksState === true && quiet.hasState)
-    return { ...withoutRun, note: 'left out, because Kafka Streams needs a reset of its internal topics after it' };
+  const obstacle = event.obstacle?.(quiet);
+  if (obstacle !== undefined || placesOf(event, quiet).length === 0) return { ...withoutRun, note: obstacle };
   const startedMs = setup.clock.monotonic();
-  const outcomes: Outcome[] = [];
-  const aims = aimsOf(event, quiet, setup);
-  const missed = new Set(aims);
-  for (const aim of aims) {
-    const outcome = await strikeApart(setup, event, aim, baseline);
-    outcomes.push(outcome);
-    if (outcome.verdict === 'failed') break;
-    if (outcome.verdict !== 'missed') missed.delete(aim);
-  }
-  const [worst = withoutRun] = outcomes.toSorted((a, b) => WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict));
-  return { ...worst, ...withMissed(worst, [...missed]), durationMs: setup.clock.monotonic() - startedMs };
-}
-
-/** A topic may be written only at the start. Any other aim that is missed leaves open what the event would have cost. */
-function withMissed({ verdict, note }: Judged, missed: readonly Aim[]): Pick<Judged, 'verdict' | 'note'> {
-  if (missed.length === 0 || verdict === 'failed' || verdict === 'not-judged') return { verdict, note };
-  const topics = missed.flatMap(({ topic }) => topic ?? []);
-  if (verdict === 'missed' || topics.length < missed.length)
-    return {
-      verdict: 'not-judged',
-      note: 'the request at which the event strikes did not come. Try an earlier one with --at 0.1, or pass --without',
-    };
-  const notes = [...(note === undefined ? [] : [note]), `it never struck a write to ${topics.join(', ')}`];
-  return { verdict, note: notes.join('; ') };
-}
-
-/** If the faults of an event cost something together, looks for one that costs the same alone. */
-async function strikeApart(setup: Setup, event: Event, aim: Aim, baseline: Baseline): Promise<Outcome> {
-  const outcome = await strikeOnce(setup, event, aim, baseline);
-  if (event.strikes.length === 1 || !hasCost(outcome)) return outcome;
-  for (const one of event.strikes) {
-    const alone = await strikeOnce(setup, { ...event, about: one.about ?? event.about, strikes: [one] }, aim, baseline);
-    if (alone.verdict === outcome.verdict) return alone;
-  }
-  return outcome;
-}
-
-const hasCost = ({ verdict }: Judged): boolean => verdict === 'failed' || verdict === 'twice';
-
-async function strikeOnce(setup: Setup, event: Event, aim: Aim, baseline: Baseline): Promise<Outcome> {
-  const named = { event: event.name, about: aboutOf(event, aim) };
-  if (!canStrike(event, baseline.quiet)) return { ...named, ...WITHOUT_RUN };
-  try {
-    const [run, judged] = await judgedRun(setup, event, aim, baseline);
-    return {
-      ...named,
-      ...judged,
-      struck: run.hit,
-      stuck: run.stuckAt,
-      exits: run.exits,
-      evidence: hasCost(judged) ? evidenceOf(run, aim) : [],
-      remedy: hasCost(judged) ? remedyOf(event, judged, run, aim) : undefined,
-      printed: run.exits.length === 0 ? [] : explanationIn(run.endings.at(-1)?.printed ?? run.printed),
-      durationMs: 0,
-    };
-  } catch (error) {
+  const outcome = await strikeAll(setup, event, baseline).catch((error: unknown) => {
     setup.signal.throwIfAborted();
-    return { ...named, ...WITHOUT_RUN, verdict: 'not-judged', note: messageOf(error) };
-  }
+    return { verdict: 'not-judged', note: messageOf(error) } as const;
+  });
+  return { ...withoutRun, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
 }
 
-async function judgedRun(setup: Setup, event: Event, aim: Aim, { expected, quiet }: Baseline): Promise<readonly [Run, Judged]> {
-  let { at } = setup;
-  const attempt = async (name: string): Promise<readonly [Run, Judged]> => {
-    const run = await runOnce({ ...setup, at }, name, quiet, { event, aim });
-    return [run, judge(run, event, expected)];
+async function strikeAll(setup: Setup, event: Event, baseline: Baseline): Promise<Partial<Outcome>> {
+  const { quiet, expected } = baseline;
+  const attempts: Attempt[] = [];
+  const attempt = async (plan: Plan): Promise<void> => {
+    if (attempts.every(([, { verdict }]) => verdict !== 'failed')) attempts.push(await judgedRun(setup, plan, baseline));
   };
-  let [run, judged] = await attempt(event.name);
-  if (judged.verdict === 'missed' && quiet.kind !== 'service') {
+  for (const plan of plansOf(event, quiet, setup)) await attempt(plan);
+  const total = (countOf: (run: Run) => number): number => attempts.reduce((sum, [run]) => sum + countOf(run), 0);
+  const planned = total(({ tried }) => tried);
+  const isStruck = (name: string): boolean => attempts.some(([run]) => run.struck.some((one) => isWriteTo(name, one)));
+  const topics = event.strikesEachTopic === true || quiet.kind === 'tests' ? resultTopicsIn(expected) : [];
+  for (const topic of topics) if (!isStruck(topic)) await attempt(planFor(topic, event));
+  const strikes = { tried: total(({ tried }) => tried), hit: total(({ struck }) => struck.length) };
+  const worst = attempts.reduce((a, b) => (WORST_FIRST.indexOf(b[1].verdict) < WORST_FIRST.indexOf(a[1].verdict) ? b : a));
+  const [run, judged] = worst[1].verdict === 'failed' ? await narrowed(setup, event, worst, baseline) : worst;
+  const last = run.struck.at(-1);
+  const hasCost = judged.verdict === 'failed' || judged.verdict === 'twice';
+  const place = run.struck.length === 1 ? last?.strike.place.about : undefined;
+  const outcome = {
+    ...judged,
+    about: place === undefined ? event.about : `${event.about}; this strike hit ${place}`,
+    strikes,
+    struck: last?.hit,
+    stuck: run.stuckAt,
+    exits: run.exits,
+    evidence: hasCost ? evidenceOf(run) : [],
+    remedy: hasCost ? remedyOf(event, judged, run) : undefined,
+    printed: run.exits.length === 0 ? [] : explanationIn(run.endings.at(-1)?.printed ?? run.printed),
+  };
+  if (judged.verdict === 'failed' || judged.verdict === 'not-judged') return outcome;
+  // A command without input may do all its work in one request.
+  if (strikes.hit < (quiet.kind === 'service' ? planned / 2 : 1)) {
+    const note = `only ${strikes.hit} of ${counted(strikes.tried, 'strike')} hit while work was under way. Give it more work, or pass --without`;
+    return { ...outcome, verdict: 'not-judged', note };
+  }
+  // A topic may be written only at the start.
+  const spared = topics.filter((topic) => !isStruck(topic));
+  if (spared.length === 0) return outcome;
+  return { ...outcome, note: [judged.note ?? [], `it never struck a write to ${spared.join(', ')}`].flat().join('; ') };
+}
+
+const isWriteTo = (name: string, { hit, strike: { place } }: Struck): boolean =>
+  place.isStored !== true && hit?.api === 'Produce' && hit.partitions.some(({ topic }) => isNamed(topic, name));
+
+const resultTopicsIn = ({ comparisons, detours }: Expected): string[] =>
+  [...comparisons].flatMap(([topic, { way }]) =>
+    topic !== ROWS && (way !== 'none' || detours.retries.includes(topic)) ? [topic] : [],
+  );
+
+/** Repeats the strikes of a failed run one at a time, until one of them fails alone. */
+async function narrowed(setup: Setup, event: Event, [run, judged]: Attempt, baseline: Baseline): Promise<Attempt> {
+  if (run.struck.length === 1) return [run, judged];
+  // No further strike hits a service that has stopped, so the last one is the likeliest cause.
+  for (const { strike: one } of judged.halt === undefined ? run.struck : run.struck.toReversed()) {
+    if (setup.signal.aborted) return [run, judged];
+    const alone = await judgedRun(setup, { event, strikes: [one] }, baseline, `${event.name}-alone`).catch(() => undefined);
+    if (alone?.[1].verdict === 'failed') return alone;
+  }
+  const note = `none of the ${run.struck.length} strikes had this effect when it was repeated alone; the last one is shown`;
+  return [run, { ...judged, note: [judged.note ?? [], note].flat().join('; ') }];
+}
+
+async function judgedRun(setup: Setup, given: Plan, { expected, quiet }: Baseline, name = given.event.name): Promise<Attempt> {
+  let plan = given;
+  const attempt = async (folder: string): Promise<Attempt> => {
+    const run = await runOnce(setup, folder, quiet, plan);
+    return [run, judge(run, plan.event, expected)];
+  };
+  let [run, judged] = await attempt(name);
+  if (judged.verdict === 'missed' && quiet.kind !== 'service' && plan.strikes.some(({ from }) => from > 0)) {
     // The command sent fewer, larger requests than before. Its first one is certain to come.
-    at = 0;
-    [run, judged] = await attempt(event.name);
+    plan = { ...plan, strikes: plan.strikes.map((one) => ({ ...one, from: 0, chance: 0 })) };
+    [run, judged] = await attempt(name);
   }
   if (judged.verdict !== 'failed' || quiet.kind !== 'tests') return [run, judged];
   // A failed test is weak evidence, because it may only be in a hurry. So the event strikes again, at the same request.
   const notJudged = (reason: string): Judged => ({ ...judged, verdict: 'not-judged', note: `${costIn(judged)}, but ${reason}` });
   let isRepeated = false;
   for (let repeat = 0; repeat < REPEATS && !isRepeated; repeat++)
-    isRepeated = (await attempt(`${event.name}-again`))[1].verdict === 'failed';
+    isRepeated = (await attempt(`${name}-again`))[1].verdict === 'failed';
   if (!isRepeated) return [run, notJudged(`not in ${REPEATS} more runs with the event at the same request`)];
   if (run.exits[0] === 0) return [run, judged];
-  const { exits } = await runOnce(setup, `${event.name}-without`, quiet);
+  const { exits } = await runOnce(setup, `${name}-without`, quiet);
   return [run, exits[0] === 0 ? judged : notJudged('the tests now also fail without any event')];
 }
 

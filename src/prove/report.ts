@@ -17,6 +17,7 @@ export interface Proof {
   readonly baseline: Baseline;
   readonly outcomes: readonly Outcome[];
   readonly totalMs: number;
+  readonly seed: number;
   /** Whether the user has accepted this fault. */
   isKnown(outcome: Outcome): boolean;
   /** The command that repeats only this event. */
@@ -32,7 +33,7 @@ export function exitCodeOf({ outcomes, isKnown }: Pick<Proof, 'outcomes' | 'isKn
   return isOpen ? EXIT.unusable : EXIT.survived;
 }
 
-export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof): string {
+export function reportOf({ baseline, outcomes, totalMs, seed, isKnown, again }: Proof): string {
   const { expected, notes, notJudged } = baseline;
   const those = (verdict: Outcome['verdict']): readonly Outcome[] => outcomes.filter((one) => one.verdict === verdict);
   const namesOf = (some: readonly Outcome[]): string => some.map(({ event }) => event).join('  ');
@@ -45,6 +46,7 @@ export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof)
     ...(notJudged === undefined
       ? [...row('compared', comparedIn(expected)), ...row('ignored', ignoredIn(expected.varying) || 'no field')]
       : []),
+    ...row('strikes', strikesIn(outcomes, seed)),
     ...row('survived', namesOf(those('survived'))),
     ...those('twice').flatMap((one) => row('twice', `${summaryOf(one)}   fine for at-least-once`)),
     ...row('no effect', namesOf(those('missed')), 'they cannot happen to this application'),
@@ -64,6 +66,11 @@ export function reportOf({ baseline, outcomes, totalMs, isKnown, again }: Proof)
 const row = (name: string, text: string, remark?: string): string[] =>
   text === '' ? [] : [`  ${name.padEnd(11)}${text}${remark === undefined ? '' : `   ${remark}`}`];
 
+function strikesIn(outcomes: readonly Outcome[], seed: number): string {
+  const total = (kind: 'tried' | 'hit'): number => outcomes.reduce((sum, { strikes }) => sum + strikes[kind], 0);
+  return total('tried') === 0 ? '' : `${total('hit')} of ${total('tried')} hit while work was under way, with --seed ${seed}`;
+}
+
 function writtenIn({ inputs, written }: Expected): string {
   const topics = [...written].filter(([topic]) => topic !== ROWS);
   const records = topics.reduce((sum, [, count]) => sum + count, 0);
@@ -78,7 +85,8 @@ function writtenIn({ inputs, written }: Expected): string {
 }
 
 /** One line while the proof runs. */
-export const lineOf = (one: Outcome): string => `${(one.durationMs / MS_PER_SECOND).toFixed(1).padStart(5)} s  ${summaryOf(one)}`;
+export const lineOf = (one: Outcome): string =>
+  `${(one.durationMs / MS_PER_SECOND).toFixed(1).padStart(5)} s  ${`${one.strikes.hit}/${one.strikes.tried}`.padStart(5)} strikes  ${summaryOf(one)}`;
 
 /** The event and what it has cost. */
 const summaryOf = (one: Outcome): string => `${one.event.padEnd(NAME_WIDTH)}${costOf(one)}`;

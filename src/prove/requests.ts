@@ -69,6 +69,3 @@ export function advancing(): (one: Seen) => boolean {
     return isHigher;
   };
 }
-
-/** Whether Kafka Streams keeps the state of an application in this topic. */
-export const isOfStreams = (topic: string): boolean => /-(?:changelog|repartition)$/.test(topic);

@@ -1,17 +1,20 @@
 /** The result of one run of the application. */
-import type { FaultHit } from '../lab/faults/fault.ts';
-import type { Fault } from '../lab/faults.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Reader } from './lag.ts';
-import { advancing, COMMITS, isOfStreams, OF_MEMBERS, writeIn } from './requests.ts';
+import { advancing, COMMITS, OF_MEMBERS, writeIn } from './requests.ts';
 import type { Rows } from './setup.ts';
-import { stableNames } from './topic-names.ts';
+import { readBackIn } from './side-topics.ts';
+import type { Struck } from './strike.ts';
 import type { Exit, Trial } from './trial.ts';
 import { ALL_REPLICAS } from '../wire/special-values.ts';
 
 export const NOT_CONNECTED =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
+
+/** A service that commits later than this after its input probably commits on a timer. */
+const PROMPT_COMMIT_MS = 550;
+const MS_PER_SECOND = 1000;
 
 /** A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a relay runs for ever. */
 export type Kind = 'service' | 'tests' | 'job' | 'relay';
@@ -21,18 +24,19 @@ export interface Quiet {
   readonly kind: Kind;
   /** The number of requests by API. Commits only count if they advance. */
   readonly counts: ReadonlyMap<string, number>;
-  /** The number of writes by topic. `*` stands for the random part of a name. */
-  readonly writes: ReadonlyMap<string, number>;
   readonly isAckedByAll: boolean;
   readonly hasMembers: boolean;
-  /** Whether the application has internal topics of Kafka Streams. */
+  /** Whether the application keeps state in topics, as Kafka Streams does. */
   readonly hasState: boolean;
+  readonly compactedInputs: readonly string[];
   /** Whether `--check` prints rows before the application has worked. */
   readonly hasRowsBefore: boolean;
   /** The number of records and rows at the end. */
   readonly resultCount: number;
-  /** The longest time between a commit and the last write before it. */
-  readonly commitDelayMs: number;
+  /** 0 for a service that commits promptly, and without input. */
+  readonly commitIntervalMs: number;
+  /** The time from input to its commit, for each record. */
+  readonly recordMs: number;
   readonly readers: readonly Reader[];
   readonly longestPauseMs: number;
   readonly durationMs: number;
@@ -52,8 +56,11 @@ export interface Run {
   readonly longestPauseMs: number;
   readonly durationMs: number;
   readonly readers: readonly Reader[];
-  /** The request that marked the moment; undefined if the event never struck. */
-  readonly hit: FaultHit | undefined;
+  readonly compacted: ReadonlySet<string>;
+  readonly portions: Trial['portions'];
+  readonly struck: readonly Struck[];
+  /** The number of strikes that were tried. */
+  readonly tried: number;
   /** The exit codes of the application when it ended by itself. */
   readonly exits: readonly number[];
   /** When and why it ended, for each of these exit codes. */
@@ -70,7 +77,7 @@ export interface Run {
   readonly isProducer?: boolean;
 }
 
-export async function runOf(trial: Trial, durationMs: number, faults: readonly Fault[], stuckAt: Run['stuckAt']): Promise<Run> {
+export async function runOf(trial: Trial, durationMs: number, stuckAt: Run['stuckAt']): Promise<Run> {
   const { traffic, exits, output } = trial;
   const outputs = await trial.outputs();
   const requests = traffic.requests;
@@ -83,7 +90,10 @@ export async function runOf(trial: Trial, durationMs: number, faults: readonly F
     readers: (await trial.backlog()).readers,
     longestPauseMs: traffic.longestPauseMs,
     durationMs,
-    hit: faults.find(({ hits }) => hits.length > 0)?.hits[0],
+    compacted: await trial.compactedTopics(),
+    portions: trial.portions,
+    struck: trial.struck,
+    tried: trial.tried,
     exits: exits.map(({ status }) => status),
     endings: [...exits],
     hasGivenUp: trial.hasGivenUp,
@@ -104,14 +114,18 @@ export function quietOf(runs: readonly Run[], isComplete: Quiet['isComplete']): 
   return {
     kind: kindOf(runs),
     counts: fewest(runs.map(({ requests }) => countsIn(requests))),
-    writes: writesIn(runs),
     isAckedByAll: all.some(isAckedByAll),
     hasMembers: all.some(({ api }) => OF_MEMBERS.includes(api)),
-    hasState: all.some(({ topics }) => topics.some(isOfStreams)),
+    hasState: runs.some((run) =>
+      [...readBackIn(run)].some((topic) => run.compacted.has(topic) || topic.endsWith('-repartition')),
+    ),
+    compactedInputs: runs
+      .slice(0, 1)
+      .flatMap(({ compacted, partitions }) => [...partitions.keys()].filter((topic) => compacted.has(topic))),
     readers: runs[0]?.readers ?? [],
     hasRowsBefore: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
     resultCount: most(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
-    commitDelayMs: most(commitDelayIn),
+    ...paceIn(runs[0]),
     longestPauseMs: most(({ longestPauseMs }) => longestPauseMs),
     durationMs: most(({ durationMs }) => durationMs),
     isComplete,
@@ -137,27 +151,21 @@ function fewest(tallies: readonly ReadonlyMap<string, number>[]): ReadonlyMap<st
   return counts;
 }
 
-function writesIn(runs: readonly Run[]): Quiet['writes'] {
-  const written = runs.map(({ requests }) => requests.flatMap(({ api, topics }) => (api === 'Produce' ? topics : [])));
-  const first = new Set(written[0]);
-  const last = new Set(written.at(-1));
-  const stableName = stableNames(first, last);
-  const nameOf = (topic: string): string => {
-    const name = stableName(topic);
-    return name.endsWith('*') || (first.has(topic) && last.has(topic)) ? name : '*';
+/** The first run gets its second portion right after a commit, when the application is warm. Timers take whole seconds. */
+function paceIn(run: Run | undefined): Pick<Quiet, 'commitIntervalMs' | 'recordMs'> {
+  const [first, portion = first, next] = run?.portions ?? [];
+  if (run === undefined || portion === undefined) return { commitIntervalMs: 0, recordMs: 0 };
+  const delaysOf = (requests: Run['requests']): number[] =>
+    requests.flatMap(({ timeMs }) =>
+      timeMs >= portion.timeMs && timeMs < (next?.timeMs ?? Infinity) ? [timeMs - portion.timeMs] : [],
+    );
+  const commits = delaysOf(run.requests.filter(advancing()));
+  const [delayMs = 0] = commits;
+  const workMs = commits.at(-1) ?? delaysOf(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ?? 0;
+  return {
+    commitIntervalMs: delayMs > PROMPT_COMMIT_MS ? Math.ceil(delayMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
+    recordMs: workMs / portion.count,
   };
-  return fewest(written.map((topics) => tally(topics.filter((topic) => !isOfStreams(topic)).map(nameOf))));
-}
-
-function commitDelayIn({ requests }: Run): number {
-  const isAdvancing = advancing();
-  let writtenMs: number | undefined;
-  let longestMs = 0;
-  for (const one of requests) {
-    if (one.api === 'Produce') writtenMs = one.timeMs;
-    if (isAdvancing(one)) longestMs = Math.max(longestMs, one.timeMs - (writtenMs ?? one.timeMs));
-  }
-  return longestMs;
 }
 
 const isAckedByAll = (one: RecordedRequest): boolean => one.api === 'Produce' && writeIn(one).acks === ALL_REPLICAS;

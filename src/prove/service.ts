@@ -1,12 +1,16 @@
-/** Runs a service once. It gets two thirds of its input, in which the event strikes, and then the rest. */
+/** Runs a service once. It gets its input in portions, and each strike of the plan hits while one of them is in work. */
 import type { Fault } from '../lab/faults.ts';
-import { type Aimed, arm, isHit } from './aims.ts';
-import { holdMsOf } from './events.ts';
+import { placesOf } from './events.ts';
+import type { Batch } from './input.ts';
+import { totalOf } from './lag.ts';
+import { arm, type Plan } from './plan.ts';
+import { COMMITS } from './requests.ts';
 import { NOT_CONNECTED, type Quiet, type Run, runOf } from './run.ts';
 import type { InputRecord, Setup } from './setup.ts';
+import type { Strike } from './strike.ts';
 import { explanationIn } from './test-output.ts';
 import { Trial } from './trial.ts';
-import { catchUp, finish } from './waiting.ts';
+import { catchUp, finish, UNTIL_COMMITTED } from './waiting.ts';
 
 const TICK_MS = 50;
 /** The time for a service to do something towards its start, such as joining its group, and the time for the whole start. */
@@ -14,16 +18,15 @@ const STARTUP_MS = 90_000;
 const MOST_STARTUP_MS = 300_000;
 /** The same for an application that already reads other partitions of the input. */
 const READS_OTHERS_MS = 30_000;
-const MS_PER_SECOND = 1000;
-const BEFORE_EVENT = 2 / 3;
-/** Records arrive at most this long before a commit that is due, and the last one this shortly before it. */
-const LONGEST_LEAD_MS = 1000;
-const SHORTEST_LEAD_MS = 4;
-/** The share of the records that arrive after that time, in case the commit is late. */
-const AFTER_DUE = 1 / 4;
+/** In multiples of `stuckMs`: after this time, only places that no strike has tried yet get one. */
+const STRIKING = 1 / 4;
+/** The last record of a portion arrives this long before a commit that is due. */
+const SHORTEST_LEAD_MS = 20;
 
-export async function runService(setup: Setup, name: string, quiet?: Quiet, aimed?: Aimed): Promise<Run> {
-  const { clock, input } = setup;
+export async function runService(setup: Setup, name: string, quiet?: Quiet, plan?: Plan): Promise<Run> {
+  const { clock } = setup;
+  // Records without a key go to the partitions in turn, however the input is divided.
+  const input = setup.input.map((one, index) => (one.key === null ? { ...one, partition: one.partition ?? index } : one));
   const trial = await Trial.open(setup, name);
   try {
     if (quiet !== undefined) await trial.commitStart(quiet.readers.filter(({ topic }) => trial.isInput(topic)));
@@ -31,119 +34,111 @@ export async function runService(setup: Setup, name: string, quiet?: Quiet, aime
     await reads(trial, setup);
     await trial.noteStart(quiet?.hasRowsBefore);
     const startedMs = clock.monotonic();
-    const cut = Math.ceil(input.length * BEFORE_EVENT);
-    let faults: readonly Fault[] = [];
-    if (aimed !== undefined && quiet !== undefined) faults = await feedWithEvent(trial, setup, quiet, aimed, cut);
-    else {
-      await trial.feed(input.slice(0, cut));
-      await catchUp(trial, setup, quiet);
-      await trial.feed(input.slice(cut));
-    }
+    if (plan === undefined || quiet === undefined) await feedQuietly(trial, setup, quiet, input);
+    else await feedWithStrikes(trial, setup, quiet, plan, input);
     const stuckAt = await finish(trial, setup, quiet);
-    return await runOf(trial, clock.monotonic() - startedMs, faults, stuckAt);
+    return await runOf(trial, clock.monotonic() - startedMs, stuckAt);
   } finally {
     await trial.close();
   }
 }
 
-/** Feeds all input, and lets the event happen. Returns its faults. */
-async function feedWithEvent(trial: Trial, setup: Setup, quiet: Quiet, aimed: Aimed, cut: number): Promise<readonly Fault[]> {
-  const { input } = setup;
-  const { event, aim } = aimed;
-  let faults: readonly Fault[] = [];
-  const armAt = (share: number): void => {
-    for (const fault of faults) fault.remove();
-    faults = arm(trial, event, aim, quiet, share);
-    // Work that a commit has overtaken may be done a few milliseconds later.
-    if (aim.isStored === true) for (const fault of faults) fault.onHit(() => void trial.kill(event.stop));
-  };
-  const hasStruck = (): boolean => faults.some(isHit);
-  const strikes = (): Promise<void> => catchUp(trial, setup, quiet, () => faults.every(isHit));
-  if (aim.isStored === true) await feedBeforeCommit(trial, setup, quiet, input.slice(0, cut), () => armAt(0), hasStruck);
-  else {
-    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
-    const committed = event.stop !== undefined && quiet.readers.length > 0 ? Math.floor((cut * setup.at) / 2) : 0;
-    if (committed > 0) {
-      await trial.feed(input.slice(0, committed));
-      await catchUp(trial, setup, quiet, () => false);
-    }
-    armAt(BEFORE_EVENT * setup.at - committed / input.length);
-    await trial.feed(input.slice(committed, cut));
+/**
+ * The two runs differ in their portions, and in the partitions that come last. So results vary that depend on batches or on
+ * the order among partitions. Only the last topic is divided by partition, because it may refer to the others.
+ */
+async function feedQuietly(trial: Trial, setup: Setup, quiet: Quiet | undefined, input: readonly InputRecord[]): Promise<void> {
+  const isFirst = quiet === undefined;
+  const isLate = ({ topic, partition }: Batch): boolean => topic === input.at(-1)?.topic && partition % 2 === Number(isFirst);
+  const rest = input.slice(isFirst ? Math.floor(input.length / 2) : 0);
+  const steps = [
+    () => trial.feed(input.slice(0, input.length - rest.length)),
+    () => trial.feed(rest, (batch) => !isLate(batch)),
+    () => trial.feed(rest, isLate),
+  ];
+  for (const [index, feed] of steps.entries()) {
+    const before = trial.portions.length;
+    await feed();
+    // The first run waits for two commits, to learn their interval.
+    if (trial.portions.length > before && index < 2) await catchUp(trial, setup, quiet, isFirst ? UNTIL_COMMITTED : undefined);
   }
-  await strikes();
-  let fed = cut;
-  // The application sent fewer, larger requests than before, or writes to this topic later. Its next ones mark the moment.
-  for (const end of [Math.ceil((cut + input.length) / 2), ...(aim.topic === undefined ? [] : [input.length])]) {
-    if (hasStruck()) break;
-    armAt(0);
-    await trial.feed(input.slice(fed, end));
-    fed = end;
-    await strikes();
-  }
-  // A request that is hit from now on would wait for an event that never happens.
-  if (!hasStruck()) for (const fault of faults) fault.remove();
-  const release = (): void => {
-    for (const fault of faults) fault.release();
-  };
-  const holdMs = aim.isCommit === true ? 0 : holdMsOf(quiet);
-  const moment = { trial, before: input.slice(0, fed), after: input.slice(fed), holdMs, release };
-  trial.isAfterEvent = hasStruck();
-  if (hasStruck()) await event.happen?.(moment);
-  release();
-  // Records that move to a new partition would overtake those that a slow service has not processed yet.
-  await catchUp(trial, setup, quiet, event.pass === undefined ? undefined : () => false);
-  await trial.feed((await event.pass?.(moment)) ?? moment.after);
-  return faults;
 }
 
-/**
- * Feeds records so that some of them have just arrived when the service commits. A service that commits on a timer would
- * otherwise have finished them long before, even if it does not wait for its work.
- */
-async function feedBeforeCommit(
+async function feedWithStrikes(
   trial: Trial,
   setup: Setup,
   quiet: Quiet,
-  records: readonly InputRecord[],
-  armNow: () => void,
-  hasStruck: () => boolean,
+  { event, strikes }: Plan,
+  input: readonly InputRecord[],
 ): Promise<void> {
-  const { clock, at } = setup;
-  const { traffic } = trial;
-  const left = [...records];
-  const commitAfter = async (count: number): Promise<number> => {
-    const before = traffic.commits.length;
-    await trial.feed(left.splice(0, Math.min(count, left.length - 1)));
-    await catchUp(trial, setup, quiet, () => traffic.commits.length > before);
-    return traffic.commits.at(-1)?.timeMs ?? clock.now();
+  const { clock, stuckMs } = setup;
+  let after = input;
+  const takeUpTo = (share: number): readonly InputRecord[] => {
+    const taken = after.slice(0, Math.max(0, after.length - Math.floor(input.length * (1 - share))));
+    after = after.slice(taken.length);
+    return taken;
   };
-  await trial.feed(left.splice(0, Math.floor(records.length * at * BEFORE_EVENT)));
-  await catchUp(trial, setup, quiet, () => false);
-  const firstMs = await commitAfter(1);
-  const secondMs = await commitAfter(1);
-  // A commit may be late, but never early, and long intervals are whole seconds.
-  const measuredMs = secondMs - firstMs;
-  const intervalMs = Math.round(measuredMs / MS_PER_SECOND) * MS_PER_SECOND || measuredMs;
-  const dueMs = Math.min(secondMs, firstMs + intervalMs) + intervalMs;
-  armNow();
-  // A service that commits after each batch does so at once, and the work for a single record would be over before the kill.
-  await trial.feed(left.splice(0, Math.ceil(left.length / 2)));
-  for (const leadMs of leadsOf(left.length, intervalMs)) {
-    if (hasStruck()) break;
-    const waitMs = dueMs - leadMs - clock.now();
-    if (waitMs > 0) await trial.pause(waitMs);
-    await trial.feed(left.splice(0, 1));
+  const startedMs = clock.monotonic();
+  for (const [index, strike] of strikes.entries()) {
+    const isLate = setup.strikes === undefined && clock.monotonic() - startedMs > STRIKING * stuckMs;
+    if (isLate && index >= placesOf(event, quiet).length) break;
+    if (event.begin === undefined) await trial.feed(takeUpTo(strike.from));
+    // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
+    const needsCommit = index === 0 && event.stop !== undefined && quiet.readers.length > 0;
+    if (trial.portions.length > 0 && !(await catchUp(trial, setup, quiet, needsCommit ? UNTIL_COMMITTED : undefined))) break;
+    const before = takeUpTo(strike.to);
+    trial.tried++;
+    await event.begin?.(trial, quiet, input);
+    const { isHit, fault } = await feedUntilHit(trial, setup, quiet, strike, before, () => arm(trial, event, strike, quiet));
+    const release = (): void => fault?.release();
+    const moment = { trial, quiet, place: strike.place, before, after, release };
+    // A record that stops a service before its first request has struck, too.
+    if (isHit || event.begin !== undefined) trial.struck.push({ strike, timeMs: clock.now(), hit: fault?.hits[0] });
+    if (isHit) await event.happen?.(moment);
+    fault?.remove();
+    if (!isHit || event.pass === undefined) continue;
+    // Records that move to a new partition would overtake those that a slow service has not processed yet.
+    await catchUp(trial, setup, quiet, event.count === 1 ? UNTIL_COMMITTED : undefined);
+    after = await event.pass(moment);
   }
-  await trial.feed(left);
+  if (event.pass === undefined) await catchUp(trial, setup, quiet);
+  await trial.feed(after);
 }
 
-/** Nobody knows how long the work for a record takes. So the times before the commit shrink by a constant factor. */
-function leadsOf(count: number, intervalMs: number): number[] {
-  const longestMs = Math.max(SHORTEST_LEAD_MS, Math.min(LONGEST_LEAD_MS, intervalMs / 2));
-  const rising = (length: number): number[] =>
-    Array.from({ length }, (_unused, index) => SHORTEST_LEAD_MS * (longestMs / SHORTEST_LEAD_MS) ** ((index + 1) / length));
-  const late = Math.floor(count * AFTER_DUE);
-  return [...rising(count - late).reverse(), ...rising(late).map((ms) => -ms)];
+/** Feeds the portion of a strike, and waits for its moment. */
+async function feedUntilHit(
+  trial: Trial,
+  setup: Setup,
+  quiet: Quiet,
+  { place, chance }: Strike,
+  portion: readonly InputRecord[],
+  armNow: () => Fault | undefined,
+): Promise<{ readonly isHit: boolean; readonly fault?: Fault | undefined }> {
+  const { clock } = setup;
+  const { commitIntervalMs, recordMs } = quiet;
+  if (place.apis.length === 0) {
+    await trial.feed(portion);
+    // Nothing shows when a service that commits rarely has finished its work, so early moments are more likely.
+    await trial.pause(recordMs * portion.length * (0.05 + chance ** 2 / 2));
+    return { isHit: quiet.readers.length === 0 || totalOf(await trial.lag()) > 0 };
+  }
+  const left = [...portion];
+  // Rows cannot be held like writes. A commit on a timer only overtakes the work for records that arrive just before it.
+  const isTimed = place.apis === COMMITS && place.isStored === true && setup.check !== undefined && commitIntervalMs > 0;
+  if (isTimed && left.length > 1) {
+    await trial.feed(left.splice(0, 1));
+    await catchUp(trial, setup, quiet, UNTIL_COMMITTED);
+  }
+  const fault = armNow();
+  const isHit = (): boolean => fault?.hits[0] !== undefined;
+  const dueMs = (trial.traffic.commits.at(-1)?.timeMs ?? 0) + commitIntervalMs;
+  for (const count = left.length; isTimed && left.length > 0 && !isHit(); await trial.feed(left.splice(0, 1)))
+    await trial.pause(
+      Math.max(0, dueMs - clock.now() - SHORTEST_LEAD_MS * (commitIntervalMs / SHORTEST_LEAD_MS) ** ((left.length - 1) / count)),
+    );
+  await trial.feed(left);
+  await catchUp(trial, setup, quiet, isHit);
+  return { isHit: isHit(), fault };
 }
 
 /** Waits until the application reads all partitions, because it may start at their end. */

@@ -24,6 +24,10 @@ export interface InputSchemas {
   readonly notes: ReadonlySet<string>;
 }
 
+/** All records, the last value of each key, or nothing. */
+export const WAYS = ['all', 'last', 'none'] as const;
+export type Way = (typeof WAYS)[number];
+
 /** All records stay, so that they can be compared later, even if a week passes for the broker. */
 export const BROKER_SETTINGS = { 'log.retention.ms': '-1', 'log.cleaner.enable': 'false' };
 
@@ -49,8 +53,14 @@ export interface Setup {
   readonly ignored: Varying;
   /** Topics in which the order of records never counts. */
   readonly unordered: ReadonlySet<string>;
-  /** The place of the events, as a share of the writes. */
-  readonly at: number;
+  /** The topics of `--compare`. */
+  readonly chosen: ReadonlyMap<string, Way>;
+  /** Determines the plan of strikes. */
+  readonly seed: number;
+  /** The number of strikes of each event that can be repeated. Undefined: that of the event, or fewer if they are slow. */
+  readonly strikes: number | undefined;
+  /** The place of a single strike, as a share of the work. */
+  readonly at: number | undefined;
   /** A service without writes and commits for this time is done, if it has read everything. */
   readonly settledMs: number;
   /** An application that has input left and commits nothing for this time is stuck. The other limits are multiples of it. */

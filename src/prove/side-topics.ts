@@ -1,5 +1,6 @@
 /** Recognizes the topics in which an application puts records aside: to try them again, or as dead letters. */
-import type { Run } from './run.ts';
+import type { OutputRecord } from './comparison.ts';
+import type { Seen } from './requests.ts';
 
 const words = (pattern: string): RegExp => new RegExp(`(?:^|[-._])(?:${pattern})(?:$|[-._\\d])`);
 const RETRY = words('retry|retries|delay|delayed|backoff');
@@ -20,11 +21,22 @@ export interface Detours {
   readonly slower: readonly string[];
 }
 
-export function detoursIn(run: Pick<Run, 'outputs' | 'requests' | 'isTest'>, input: ReadonlyMap<string, number>): Detours {
+interface Shown {
+  readonly outputs: readonly OutputRecord[];
+  readonly requests: readonly Seen[];
+  readonly compacted: ReadonlySet<string>;
+  readonly isTest: boolean;
+}
+
+/** The topics that the application writes and reads. One that finds no state to restore only asks for the offsets. */
+export function readBackIn(run: Shown, apis = ['Fetch', 'ShareFetch', 'ListOffsets']): ReadonlySet<string> {
   // Tests read all that they write.
-  if (run.isTest) return { retries: [], slower: [] };
-  const read = new Set(run.requests.filter(({ api }) => api === 'Fetch' || api === 'ShareFetch').flatMap(({ topics }) => topics));
-  const own = [...new Set(run.outputs.map(({ topic }) => topic))].filter((topic) => read.has(topic));
+  const read = new Set(run.requests.filter(({ api }) => !run.isTest && apis.includes(api)).flatMap(({ topics }) => topics));
+  return new Set(run.outputs.map(({ topic }) => topic).filter((topic) => read.has(topic)));
+}
+
+export function detoursIn(run: Shown, input: ReadonlyMap<string, number>): Detours {
+  const own = [...readBackIn(run, ['Fetch', 'ShareFetch'])].filter((topic) => !run.compacted.has(topic) || input.has(topic));
   const retries = own.filter((topic) => RETRY.test(inWords(topic)) || input.has(topic));
   const isPartial = (name: string): boolean =>
     run.outputs.filter(({ topic }) => topic === name).length < Math.min(...input.values());

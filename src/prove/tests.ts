@@ -1,7 +1,5 @@
 /** Runs a command without input while an event strikes: tests, or a producer, which may run for ever. */
-import type { Fault } from '../lab/faults.ts';
-import { type Aimed, arm, isHit } from './aims.ts';
-import { holdMsOf } from './events.ts';
+import { arm, type Plan } from './plan.ts';
 import { OF_MEMBERS } from './requests.ts';
 import { Results } from './results.ts';
 import { type Quiet, type Run, runOf } from './run.ts';
@@ -26,13 +24,13 @@ const MOST_SILENT = 10;
 /** `done`: a producer has written everything, but stays. */
 type End = 'exited' | 'done' | 'stuck';
 
-export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?: Aimed): Promise<Run> {
-  const { clock, at } = setup;
+export async function runTests(setup: Setup, name: string, quiet?: Quiet, plan?: Plan): Promise<Run> {
+  const { clock } = setup;
   const trial = await Trial.open(setup, name);
   try {
     trial.endsByItself = quiet?.kind !== 'relay';
     await trial.noteStart(quiet?.hasRowsBefore);
-    const faults = aimed === undefined || quiet === undefined ? [] : arm(trial, aimed.event, aimed.aim, quiet, at);
+    const strikeIfHit = plan === undefined || quiet === undefined ? undefined : striking(trial, setup, quiet, plan);
     const results = new Results(trial, setup, quiet);
     let startedMs = clock.monotonic();
     const endOf = async (): Promise<End | undefined> => {
@@ -46,10 +44,7 @@ export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?
     while (end === undefined) {
       await trial.pause(TICK_MS);
       setup.progress(trial.endsByItself ? 'waiting until the command ends' : 'waiting until the application stops writing');
-      if (!trial.isAfterEvent && aimed !== undefined && quiet !== undefined && faults.some(isHit)) {
-        await happen(trial, aimed, quiet, faults);
-        startedMs = clock.monotonic();
-      }
+      if ((await strikeIfHit?.()) === true) startedMs = clock.monotonic();
       // Whatever runs a job starts it again after an error. Only then does it show whether records are lost.
       if (quiet?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.status !== 0 && !trial.hasGivenUp) {
         await trial.startAgain();
@@ -60,20 +55,32 @@ export async function runTests(setup: Setup, name: string, quiet?: Quiet, aimed?
     if (end === 'done') trial.endsByItself = false;
     const isProducer =
       quiet?.kind === 'relay' || end === 'done' || ((end === 'exited' || quiet?.kind === 'job') && isJob(trial, setup));
-    const run = await runOf(trial, clock.monotonic() - startedMs, faults, end === 'stuck' ? new Map() : undefined);
+    const run = await runOf(trial, clock.monotonic() - startedMs, end === 'stuck' ? new Map() : undefined);
     return { ...run, isProducer };
   } finally {
     await trial.close();
   }
 }
 
-async function happen(trial: Trial, { event }: Aimed, quiet: Quiet, faults: readonly Fault[]): Promise<void> {
-  const release = (): void => {
-    for (const fault of faults) fault.release();
+/**
+ * Sets the faults of a plan. Returns a function that carries out the strikes that have hit, and says whether there were any.
+ * The command chooses its own pace, so all faults are set at once.
+ */
+function striking(trial: Trial, { clock }: Setup, quiet: Quiet, { event, strikes }: Plan): () => Promise<boolean> {
+  const waiting = new Map(strikes.map((strike) => [strike, arm(trial, event, strike, quiet, strike.from)]));
+  trial.tried = strikes.length;
+  return async () => {
+    const count = waiting.size;
+    for (const [strike, fault] of waiting) {
+      const hit = fault?.hits[0];
+      if (fault === undefined || hit === undefined) continue;
+      waiting.delete(strike);
+      trial.struck.push({ strike, timeMs: clock.now(), hit });
+      await event.happen?.({ trial, quiet, place: strike.place, before: [], after: [], release: () => fault.release() });
+      fault.remove();
+    }
+    return waiting.size < count;
   };
-  trial.isAfterEvent = true;
-  await event.happen?.({ trial, before: [], after: [], holdMs: holdMsOf(quiet), release });
-  release();
 }
 
 /** Whether the command writes records, and nothing shows that it is a test or a consumer. */

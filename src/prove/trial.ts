@@ -1,9 +1,9 @@
 /** One run of the application, with a broker of its own. A service that exits is started again, as Kubernetes does. */
+import { describedConfigs } from '../admin/configs.ts';
 import { moveOffsets } from '../admin/group-changes.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
-import { partitionOf } from '../client/partitioner.ts';
 import { topicsOf } from '../client/metadata.ts';
 import { placeOf } from '../client/partition-offsets.ts';
 import { Refusal } from '../wire/refusal.ts';
@@ -11,11 +11,13 @@ import type { Broker } from '../broker/broker.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
-import { isOfStreams } from './requests.ts';
+import { type Batch, batchesOf, writeAborted } from './input.ts';
 import { type Lag, lagOf, type Reader } from './lag.ts';
 import { outputOf } from './outputs.ts';
 import type { InputRecord, Launched, Rows, Setup } from './setup.ts';
+import type { Struck } from './strike.ts';
 import { Traffic } from './traffic.ts';
+import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupedBy } from '../basics/grouped-by.ts';
 import { GROUP_KEY } from '../wire/special-values.ts';
@@ -38,8 +40,6 @@ const LONGEST_TRANSACTION = '16m';
 
 export interface Exit {
   readonly status: number;
-  readonly timeMs: number;
-  readonly isAfterEvent: boolean;
   /** The last lines that the application had printed by then. */
   readonly printed: string;
 }
@@ -53,11 +53,12 @@ export class Trial {
   /** When the application ended by itself. */
   readonly exits: Exit[] = [];
   readonly #fed = new Set<string>();
-  /** Whether the event has happened. */
-  isAfterEvent = false;
+  /** When a service got input, and how many records. */
+  readonly portions: { readonly timeMs: number; readonly count: number }[] = [];
+  readonly struck: Struck[] = [];
+  /** The number of strikes that were tried. */
+  tried = 0;
   outputsBefore = 0;
-  /** The number of faults of the event. A right application may exit at each of them. */
-  faultCount = 1;
   #rowsBefore: readonly string[] = [];
   #program: Launched | undefined;
   #ended: Promise<void> = Promise.resolve();
@@ -120,9 +121,9 @@ export class Trial {
     return this.traffic.writes > this.#writesBeforeInput;
   }
 
-  /** Whether the application has ended so often that it is not started again. */
+  /** Whether the application has ended so often that it is not started again. A right one may end at each strike. */
   get hasGivenUp(): boolean {
-    return this.exits.length >= MOST_RESTARTS + this.faultCount;
+    return this.exits.length >= MOST_RESTARTS + Math.max(1, this.struck.length);
   }
 
   /** Returns the partitions of these topics that the application has not read since it started. */
@@ -173,7 +174,7 @@ export class Trial {
   async #onExit(program: Launched, status: number): Promise<void> {
     if (this.#program !== program) return;
     this.#program = undefined;
-    this.exits.push({ status, timeMs: this.#setup.clock.now(), isAfterEvent: this.isAfterEvent, printed: this.output });
+    this.exits.push({ status, printed: this.output });
     if (this.endsByItself || this.hasGivenUp) return;
     await sleep(this.#setup.clock, RESTART_MS);
     await this.startAgain();
@@ -250,25 +251,25 @@ export class Trial {
     for (const group of (await this.lag()).groups) await this.broker.expel(group);
   }
 
-  /** Writes records in their order within each partition. */
-  async feed(records: readonly InputRecord[]): Promise<void> {
+  /** `isWanted` selects partitions. */
+  async feed(records: readonly InputRecord[], isWanted = (_batch: Batch): boolean => true): Promise<void> {
+    const batches = (await this.#batchesOf(records)).filter(isWanted);
+    if (batches.length === 0) return;
     this.#writesBeforeInput = this.traffic.writes;
-    const mapped = (await this.#setup.schemas?.mapped(records, this.broker)) ?? records;
-    for (const [name, ofTopic] of groupedBy(mapped, ({ topic }) => topic)) {
-      const [topic] = await topicsOf(this.kafka, [name]);
-      const count = topic?.partitions.length ?? 1;
-      let turn = 0;
-      const places = groupedBy(ofTopic, ({ partition, key }) => {
-        if (partition !== undefined && partition < count) return partition;
-        return key === null ? turn++ % count : partitionOf(key, count);
-      });
-      for (const [partition, batch] of places) {
-        const leader = topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
-        const first = await produceBatch({ topic: name, partition, leader }, batch, this.kafka);
-        for (const index of batch.keys()) this.#fed.add(`${partitionName(name, partition)}@${first + index}`);
-      }
+    this.portions.push({ timeMs: this.#setup.clock.now(), count: batches.reduce((sum, one) => sum + one.records.length, 0) });
+    for (const batch of batches) {
+      const first = await produceBatch(batch, batch.records, this.kafka);
+      for (const index of batch.records.keys()) this.#fed.add(`${placeOf(batch)}@${first + index}`);
     }
     this.traffic.worked();
+  }
+
+  async feedAborted(records: readonly InputRecord[]): Promise<void> {
+    await writeAborted(await this.#batchesOf(records), this.kafka, (step) => this.#onceLoaded(step));
+  }
+
+  async #batchesOf(records: readonly InputRecord[]): Promise<Batch[]> {
+    return batchesOf((await this.#setup.schemas?.mapped(records, this.broker)) ?? records, this.kafka);
   }
 
   lag(): Promise<Lag> {
@@ -293,12 +294,24 @@ export class Trial {
 
   /** What the application has written, in the order of time. */
   async outputs(): Promise<OutputRecord[]> {
-    const names = (await topicsOf(this.kafka)).filter(({ name, isInternal }) => !isInternal && !isOwn(name));
     const all: OutputRecord[] = [];
-    for (const { name: topic } of names)
+    for (const topic of await this.#topics())
       for (const message of await this.broker.messages(topic, { decoded: true }))
         if (!this.#fed.has(`${partitionName(topic, message.partition)}@${message.offset}`)) all.push(outputOf(topic, message));
     return all;
+  }
+
+  async #topics(): Promise<string[]> {
+    return (await topicsOf(this.kafka)).flatMap(({ name, isInternal }) => (isInternal || name === SCHEMAS_TOPIC ? [] : [name]));
+  }
+
+  async compactedTopics(): Promise<ReadonlySet<string>> {
+    const compacted = new Set<string>();
+    for (const name of await this.#topics()) {
+      const { configs } = await describedConfigs({ type: ConfigResourceType.TOPIC, name }, this.kafka, ['cleanup.policy']);
+      if (configs.some(({ value }) => value?.includes('compact'))) compacted.add(name);
+    }
+    return compacted;
   }
 
   /** For each input topic, the number of partitions that got records. */
@@ -372,5 +385,3 @@ export class Trial {
     await this.#setup.clear(this.#folder);
   }
 }
-
-const isOwn = (topic: string): boolean => topic === SCHEMAS_TOPIC || isOfStreams(topic);

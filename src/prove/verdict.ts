@@ -47,14 +47,14 @@ export interface Judged extends Faults {
 export const MISSED: Judged = { verdict: 'missed', note: undefined, lost: [], doubled: [], wrong: [], order: [] };
 
 export function judge(run: Run, event: Event, expected: Expected): Judged {
-  if (run.hit === undefined) return MISSED;
+  if (run.struck.length === 0) return MISSED;
   const { retries, slower } = detoursIn(run, expected.inputs);
   // A run that loses records writes fewer of them to any topic, so that only its retries count.
   const isOvertaken = expected.detours.slower.length > 0 || slower.some((topic) => retries.includes(topic));
   const { difference, incidental } = differenceOf(expected, run, retries);
   const notes = incidental.size === 0 ? [] : [`also ignored, because an event may change them: ${ignoredIn(incidental)}`];
   const halt = haltOf(run, event);
-  let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, notes);
+  let faults = faultsIn(checked(difference, expected, isOvertaken), event, expected, run.struck.length, notes);
   if (halt !== undefined) faults = withoutUnprocessed(faults, run, expected, notes);
   else if (restartsIn(run).length > 0) notes.push(exitsOf(run, event));
   if (hasStayed(run)) notes.push('the tests passed, but the process stayed: a client is probably still open');
@@ -80,9 +80,9 @@ function verdictOf({ lost, doubled, wrong, order }: Faults, { isExactlyOnce }: E
 
 /** Leaves out the differences that also occur without an event. */
 function checked({ lost, doubled, wrong, misplaced, added }: Difference, expected: Expected, isOvertaken: boolean): Difference {
-  const { unchecked, unordered, merged } = expected;
+  const { unchecked, unordered, inputs } = expected;
   const isChecked = (kind: Kind, { topic }: OutputRecord): boolean => unchecked.get(topic)?.has(kind) !== true;
-  const isOrdered = ({ topic }: OutputRecord): boolean => !isOvertaken && !unordered.has(topic) && !merged.has(topic);
+  const isOrdered = ({ topic }: OutputRecord): boolean => !isOvertaken && !unordered.has(topic) && inputs.size <= 1;
   return {
     lost: lost.filter((one) => isChecked('lost', one)),
     doubled: doubled.filter((one) => isChecked('doubled', one)),
@@ -93,9 +93,9 @@ function checked({ lost, doubled, wrong, misplaced, added }: Difference, expecte
 }
 
 /** Leaves out what follows from the event in a right application, and adds a note for it. */
-function faultsIn(difference: Difference, event: Event, expected: Expected, notes: string[]): Faults {
+function faultsIn(difference: Difference, event: Event, expected: Expected, strikes: number, notes: string[]): Faults {
   const { added, misplaced } = difference;
-  const doubled = event.hasMoreInput === true ? withoutShare(difference.doubled, expected) : difference.doubled;
+  const doubled = event.hasMoreInput === true ? withoutShare(difference.doubled, expected, strikes) : difference.doubled;
   if (doubled.length < difference.doubled.length && event.isUnreadable !== true)
     notes.push('the record that arrived twice has its result twice');
   const newRows = added.filter(isRow);
@@ -112,7 +112,8 @@ function faultsIn(difference: Difference, event: Event, expected: Expected, note
     notes.push(`the refused write became a dead letter, in place of ${counted(lost.length, 'result')}`);
     lost = [];
   }
-  const extra = event.isUnreadable === true ? withoutShare([...surplus, ...newRows], expected) : [...newRows, ...surplus];
+  const extra =
+    event.isUnreadable === true ? withoutShare([...surplus, ...newRows], expected, strikes) : [...newRows, ...surplus];
   const wrong = [...difference.wrong, ...extra.map((found, index) => ({ expected: replaced[index], found }))];
   return { lost, doubled, wrong, order: misplaced };
 }
@@ -132,13 +133,18 @@ function haltOf({ isTest, stuckAt, hasGivenUp }: Run, { isUnreadable }: Event): 
   return isUnreadable === true ? 'exits at a bad record' : 'exits again and again';
 }
 
-/** Input that is not committed is read again later. So its results are late, and rows or tables that sum it up are not final. */
-function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, { tables }: Expected, notes: string[]): Faults {
-  if (stuckAt.size > 0 && totalOf({ behind: stuckAt }) === 0) return faults;
-  const wrong = faults.wrong.filter(({ found }) => !isRow(found) && !tables.has(found.topic));
-  const missing = faults.lost.length + faults.wrong.length - wrong.length;
+/**
+ * Input that is not committed is read again later. So its results are late, and rows or last values that sum it up are not
+ * final. Only the earliest missing results beyond its share are lost.
+ */
+function withoutUnprocessed(faults: Faults, { stuckAt = new Map() }: Run, expected: Expected, notes: string[]): Faults {
+  const left = stuckAt.size === 0 ? Infinity : totalOf({ behind: stuckAt });
+  if (left === 0) return faults;
+  const wrong = faults.wrong.filter(({ found }) => !isRow(found) && expected.comparisons.get(found.topic)?.way !== 'last');
+  const lost = withoutShare(faults.lost.toReversed(), expected, left).reverse();
+  const missing = faults.lost.length - lost.length + faults.wrong.length - wrong.length;
   if (missing > 0) notes.push(`${counted(missing, 'result is', 'results are')} missing, but not known to be lost: input is left`);
-  return { ...faults, lost: [], wrong };
+  return { ...faults, lost, wrong };
 }
 
 /** The exit codes after which the application was started again. */
@@ -164,10 +170,12 @@ function judgeEnd(run: Run, event: Event): Pick<Judged, 'verdict' | 'note' | 'co
   return { verdict: 'survived', note: `${what}, so the error was noticed`, compared: 'only how the command ended' };
 }
 
-/** One more input record may have as many results in each topic as the others have on average. */
-function withoutShare(records: readonly OutputRecord[], { inputs, written }: Expected): OutputRecord[] {
+/** Leaves out the results of `count` input records: as many in each topic as the other records have on average. */
+function withoutShare(records: readonly OutputRecord[], { inputs, written }: Expected, count: number): OutputRecord[] {
   const shareOf = (topic: string): number => Math.ceil((written.get(topic) ?? 1) / Math.min(...inputs.values()));
-  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, some]) => some.slice(Math.max(1, shareOf(topic))));
+  return [...groupedBy(records, ({ topic }) => topic)].flatMap(([topic, some]) =>
+    some.slice(count * Math.max(1, shareOf(topic))),
+  );
 }
 
 /** A new record with a known key is a result too many, such as a sum that counts a record twice. Others are dead letters. */

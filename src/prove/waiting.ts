@@ -4,7 +4,6 @@
  */
 import { type Backlog, includesReader } from './backlog.ts';
 import { totalOf } from './lag.ts';
-import { isOfStreams } from './requests.ts';
 import { Results } from './results.ts';
 import type { Quiet, Run } from './run.ts';
 import type { Setup } from './setup.ts';
@@ -56,10 +55,17 @@ async function* looksAt(
   let stalledMs = 0;
   let blockedMs = 0;
   let lookedMs = clock.monotonic();
+  let askedMs = 0;
+  let backlog: Backlog | undefined;
   for (;;) {
     await trial.pause(TICK_MS);
     if (isOver() || trial.hasGivenUp) return;
-    const backlog = await trial.backlog();
+    // The backlog takes many requests, and seldom changes while the service does nothing.
+    const ageMs = clock.monotonic() - askedMs;
+    if (backlog === undefined || ageMs > CAUGHT_UP_MS || traffic.idleMs() < ageMs + TICK_MS) {
+      askedMs = clock.monotonic();
+      backlog = await trial.backlog();
+    }
     const elapsedMs = clock.monotonic() - lookedMs;
     lookedMs += elapsedMs;
     const idleMs = traffic.idleMs();
@@ -89,20 +95,22 @@ function obstacleOf(trial: Trial, { isRebalancing }: Backlog): string | undefine
   return isRebalancing ? 'the group is still rebalancing' : undefined;
 }
 
-/** Waits until the service has processed the input that it has got so far, or until `isOver`. */
-export async function catchUp(trial: Trial, setup: Setup, quiet: Quiet | undefined, isOver?: () => boolean): Promise<void> {
-  const { traffic } = trial;
+export const UNTIL_COMMITTED = (): boolean => false;
+
+/** Waits until the service has processed the input that it has got so far, or until `isOver`. Returns false if it has stalled. */
+export async function catchUp(trial: Trial, setup: Setup, quiet: Quiet | undefined, isOver?: () => boolean): Promise<boolean> {
   const { settledMs, stuckMs } = setup;
   const mostMs = quiet === undefined ? stuckMs : Math.max(SHORT * stuckMs, quiet.durationMs);
-  // Rows do not show at the broker, Kafka Streams keeps results until it commits, and a fault may wait for a commit.
-  const needsCommit = (): boolean =>
-    setup.check !== undefined || isOver !== undefined || traffic.requests.some(({ topics }) => topics.some(isOfStreams));
+  // Rows do not show at the broker, a state store may keep results until a commit, and a fault may wait for a commit.
+  const needsCommit = setup.check !== undefined || isOver !== undefined || quiet?.hasState === true;
   for await (const { backlog, idleMs, stalledMs, isDrained, isAtRest } of looksAt(trial, setup, quiet, isOver)) {
-    if (stalledMs > mostMs || (isDrained && idleMs > CAUGHT_UP_MS)) return;
+    if (isDrained && idleMs > CAUGHT_UP_MS) return true;
+    if (stalledMs > mostMs) return !backlog.isCommitting;
     if (idleMs < Math.max(settledMs, 2 * (quiet?.longestPauseMs ?? 0)) || !isAtRest) continue;
-    if (trial.hasWrittenSinceInput && !needsCommit()) return;
-    if (!mayCommit(backlog, quiet) && idleMs > SHORT * stuckMs) return;
+    if (trial.hasWrittenSinceInput && !needsCommit) return true;
+    if (!mayCommit(backlog, quiet) && idleMs > SHORT * stuckMs) return true;
   }
+  return !trial.hasGivenUp;
 }
 
 /** Members may commit rarely. Whether they ever do is only known after the first run. */

@@ -1,7 +1,7 @@
 /** Why a proof stops before the first event. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
 import { reasonToStopTests } from '../../src/prove/baseline.ts';
-import { canStrike, EVENTS } from '../../src/prove/events.ts';
+import { EVENTS, placesOf } from '../../src/prove/events.ts';
 import type { Run } from '../../src/prove/run.ts';
 
 const COMMIT = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }] };
@@ -30,9 +30,11 @@ describe('A command without any event', () => {
 
   it('is struck only by events that can happen to it', () => {
     const namesFor = (...apis: readonly string[]): readonly string[] =>
-      EVENTS.filter((event) => canStrike(event, { counts: new Map(apis.map((api) => [api, 1])) })).map(({ name }) => name);
-    expect(namesFor('Produce', 'OffsetCommit', 'JoinGroup')).to.deep.equal(EVENTS.map(({ name }) => name));
-    expect(namesFor('Produce')).to.include('killed').and.not.to.include('session-ends');
+      EVENTS.filter((event) => placesOf(event, { kind: 'job', counts: new Map(apis.map((api) => [api, 1])) }).length > 0).map(
+        ({ name }) => name,
+      );
+    expect(namesFor('Produce', 'OffsetCommit')).to.deep.equal(EVENTS.map(({ name }) => name));
+    expect(namesFor('OffsetCommit')).to.include('killed').and.not.to.include('lost-answer');
     expect(namesFor('JoinGroup')).to.deep.equal([]);
   });
 

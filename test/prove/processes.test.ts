@@ -61,19 +61,29 @@ describe('Proving a process', () => {
     expect(costsOf(await outcomesOf(sink('inserts-twice'), 'deployed'))).to.deep.equal(['doubled']);
   });
 
+  thorough(
+    'finds a sink that marks an id as seen before it stores the row, and shows the strike between its requests',
+    async () => {
+      const [outcome] = await outcomesOf({ ...sink('marks-first'), strikes: 3 }, 'killed');
+      expect([outcome?.verdict, outcome?.lost.length]).to.deep.equal(['failed', 1]);
+      expect(outcome?.about).to.include('between requests');
+      expect(outcome?.remedy).to.include('marked as seen');
+    },
+  );
+
   it('starts a job again after each error, and compares its records then', async () => {
     const [right, wrong] = await Promise.all([
       outcomesOf(job(), 'broker-restarts', 'rough-weather'),
       outcomesOf(job('MISTAKE=marks-first'), 'refused-write'),
     ]);
     expect(costsOf([...right, ...wrong])).to.deep.equal(['survived', 'survived', 'lost']);
-    expect(right[0]?.note).to.equal('the application exited with exit code 1, and was started again');
+    expect(right[0]?.note).to.equal('the application exited with exit code 1, then 1, and was started again');
   });
 
   thorough('starts a sink again that exits at each fault of an event', async () => {
     const commit = { apis: ['OffsetCommit'], fault: (point: FaultPoint) => point.error('GROUP_AUTHORIZATION_FAILED') };
-    const event = { name: 'errors', about: 'four commits failed', strikes: [commit, commit, commit, commit] };
-    const setup = { ...sink('exits-at-errors'), at: 1 };
+    const event = { name: 'errors', about: 'four commits failed', count: 4, places: [commit] };
+    const setup = sink('exits-at-errors');
     const { verdict, exits } = await strike(setup, event, await baselineOf(setup, undefined));
     expect([verdict, exits.length]).to.deep.equal(['survived', 4]);
   });
@@ -104,7 +114,7 @@ describe('Proving a process', () => {
       errorOf(relay('MISTAKE=never-quiet')),
     ]);
     expect(costsOf([...right, ...wrong, ...ending])).to.deep.equal(['doubled', 'survived', 'lost', 'lost']);
-    expect(right[1]?.exits).to.deep.equal([1]);
+    expect(right[1]?.exits).to.deep.equal([1, 1]);
     expect(endless).to.match(/^the application still writes after/);
   });
 

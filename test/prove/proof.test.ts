@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { type Consumer, type EachMessagePayload, Kafka, logLevel, type Producer } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
-import { EVENTS, type Event } from '../../src/prove/events.ts';
+import { EVENTS, type Event, type Moment } from '../../src/prove/events.ts';
 import { baselineOf } from '../../src/prove/baseline.ts';
 import { type Outcome, strike } from '../../src/prove/proof.ts';
 import { totalOf } from '../../src/prove/lag.ts';
@@ -28,11 +28,19 @@ const bill: Handle = async ({ message }, producer) => {
   await producer.send({ topic: 'invoices', messages: [{ key: message.key, value: `${message.value?.toString()} paid` }] });
 };
 
-function setupFor(handle: Handle, options: { readonly idempotent: boolean }, fromBeginning = true): Setup {
+function setupFor(
+  handle: Handle,
+  options: { readonly idempotent: boolean },
+  fromBeginning = true,
+  readUncommitted = false,
+): Setup {
   return {
     input: INPUT,
     ignored: new Map(),
     unordered: new Set(),
+    chosen: new Map(),
+    seed: 1,
+    strikes: undefined,
     at: 0.5,
     settledMs: 100,
     stuckMs: 30_000,
@@ -48,7 +56,7 @@ function setupFor(handle: Handle, options: { readonly idempotent: boolean }, fro
     launch({ bootstrapServers }) {
       const kafka = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
       const producer = kafka.producer({ ...options, maxInFlightRequests: 1 });
-      const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });
+      const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100, readUncommitted });
       void run(consumer, producer, handle, fromBeginning);
       let end: (status: number) => void = () => undefined;
       const status = new Promise<number>((resolve) => (end = resolve));
@@ -92,6 +100,41 @@ describe('Proving an application', () => {
     expect(evidence.join('\n')).to.match(/Produce invoices: TOPIC_AUTHORIZATION_FAILED {3}<- here/);
   });
 
+  it('strikes often, and narrows a failure down to the strike that causes it', async () => {
+    const input = [...INPUT, ...INPUT].map((one, n) => ({ ...one, value: Buffer.from(String(n)) }));
+    const careless: Handle = (payload, producer) =>
+      bill(payload, producer).catch(() =>
+        Number(payload.message.value) < input.length / 2 ? bill(payload, producer) : undefined,
+      );
+    const often = (handle: Handle): Setup => ({ ...setupFor(handle, { idempotent: false }), input, at: undefined, strikes: 3 });
+    const [right, wrong] = await Promise.all([
+      outcomeOf('lost-answer', often(bill)),
+      outcomeOf('refused-write', often(careless)),
+    ]);
+    expect([right.verdict, right.doubled.length, right.strikes]).to.deep.equal(['twice', 3, { tried: 3, hit: 3 }]);
+    expect([wrong.verdict, wrong.lost.length, wrong.strikes.hit]).to.deep.equal(['failed', 1, 3]);
+    expect(Number.parseInt(wrong.lost[0]?.value ?? '', 10)).to.be.at.least(input.length / 2);
+  });
+
+  it('does not judge a service if too few strikes hit', async () => {
+    const setup = { ...setupFor(bill, { idempotent: true }), at: undefined, strikes: 1 };
+    const baseline = await baselineOf(setup, false);
+    const quiet = { ...baseline.quiet, counts: new Map([['OffsetCommit', 1_000_000]]) };
+    const { verdict, note } = await strike(setup, eventNamed('record-twice'), { ...baseline, quiet });
+    expect([verdict, note]).to.deep.equal([
+      'not-judged',
+      'only 0 of 1 strike hit while work was under way. Give it more work, or pass --without',
+    ]);
+  });
+
+  it('finds that an exactly-once application reads aborted input', async () => {
+    const outcomes = await Promise.all(
+      [false, true].map((reads) => outcomeOf('aborted-input', setupFor(bill, { idempotent: true }, true, reads), true)),
+    );
+    expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['survived', 'failed']);
+    expect(outcomes[1]?.remedy).to.include('read_committed');
+  });
+
   it('finds counts in memory, even if a single commit would cover all input before the kill', async () => {
     const launch: Setup['launch'] = (broker, folder) => {
       let count = 0;
@@ -132,9 +175,7 @@ describe('Proving an application', () => {
       trial,
       before: [],
       after: INPUT,
-      holdMs: 0,
-      release: () => undefined,
-    });
+    } as unknown as Moment);
     expect(input?.some(({ partition }) => partition === 2)).to.equal(true);
     const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const fetch = { maxWaitMs: 10, minBytes: 1, topics: [{ topic: 'orders', partitions }] };

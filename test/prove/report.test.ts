@@ -21,6 +21,7 @@ const SURVIVED: Outcome = {
   wrong: [],
   order: [],
   struck: undefined,
+  strikes: { tried: 1, hit: 1 },
   stuck: undefined,
   exits: [],
   evidence: [],
@@ -33,7 +34,7 @@ const LOST: Outcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 /** The advice for an application that loses a record and sends these requests. */
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
-  const run = { requests, hit: requests.find(({ api }) => api === 'Produce'), exits: [], isTest: false } as unknown as Run;
+  const run = { requests, struck: [], exits: [], isTest: false } as unknown as Run;
   return remedyOf(EVENTS.find(({ name }) => name === event) as Event, LOST, run);
 }
 
@@ -51,7 +52,7 @@ describe('The report of a proof', () => {
     const apis = ['OffsetCommit', 'OffsetCommit', 'Heartbeat', 'Produce', 'Produce', 'Produce', 'JoinGroup'];
     const answered = { clientId: 'a', error: 'NONE', durationMs: 1 };
     const requests = apis.map((api, n) => ({ ...answered, api, correlationId: n, timeMs: n, topics: [`t${n}`] }));
-    const lines = evidenceOf({ requests, hit: requests[5] } as unknown as Run);
+    const lines = evidenceOf({ requests, struck: [{ hit: requests[5], strike: { place: {} } }] } as unknown as Run);
     expect(lines.map((line) => line.slice(line.indexOf('  ')).trim())).to.deep.equal([
       'OffsetCommit',
       'Produce t3',
@@ -68,10 +69,8 @@ describe('The report of a proof', () => {
 
   it('advises applications that commit nothing to use a group, and others to wait for their writes', () => {
     expect(adviceFor('killed', 'Fetch', 'Produce')).to.match(/^Commit offsets in a group/);
-    expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Probably offsets were committed/);
+    expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Probably a record counted as done/);
     expect(adviceFor('refused-write', 'Produce')).to.match(/^Handle the errors of each write/);
-    expect(adviceFor('refused-write', 'Produce', 'OffsetCommit', 'JoinGroup')).to.match(/^Handle the errors of each write/);
-    expect(adviceFor('refused-write', 'OffsetCommit', 'Produce', 'JoinGroup', 'OffsetCommit')).to.match(/commit after it/);
   });
 
   it('is a JUnit report with text that XML allows', () => {

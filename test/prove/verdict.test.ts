@@ -1,6 +1,5 @@
 /** Judges made-up runs. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
-import type { Aim } from '../../src/prove/aims.ts';
 import type { OutputRecord } from '../../src/prove/comparison.ts';
 import { type Event, EVENTS } from '../../src/prove/events.ts';
 import { type Choices, expectedOf } from '../../src/prove/expected.ts';
@@ -18,6 +17,7 @@ const CHOICES: Choices = {
   input: ORDERS.map((order) => ({ topic: 'orders', key: Buffer.from(keyOf(order)), value: Buffer.from(String(order)) })),
   ignored: new Map(),
   unordered: new Set(),
+  chosen: new Map(),
 };
 
 const runOf = (parts: Partial<Run>): Run =>
@@ -26,7 +26,8 @@ const runOf = (parts: Partial<Run>): Run =>
     outputsBefore: 0,
     partitions: new Map([['orders', 3]]),
     requests: [],
-    hit: { api: 'Produce' },
+    compacted: new Set(),
+    struck: [{ hit: { api: 'Produce' } }],
     exits: [],
     hasGivenUp: false,
     stuckAt: undefined,
@@ -52,23 +53,24 @@ function proofOf(first: Partial<Run>, second = first, choices: Partial<Choices> 
     quiet: quietOf([], () => false),
     notJudged: reasonNotToJudge(runs, expected),
   };
-  const after = (name: string, parts: Partial<Run>, aim?: Aim): Outcome => {
+  const after = (name: string, parts: Partial<Run>): Outcome => {
     const event = EVENTS.find((one) => one.name === name) as Event;
     const run = runOf(parts);
     const judged = judge(run, event, expected);
-    const remedy = remedyOf(event, judged, run, aim);
+    const remedy = remedyOf(event, judged, run);
     return {
       ...judged,
       event: name,
       stuck: run.stuckAt,
       exits: run.exits,
+      strikes: { tried: 1, hit: 1 },
       evidence: [],
       printed: [],
       remedy,
     } as unknown as Outcome;
   };
   const report = (...outcomes: readonly Outcome[]): string =>
-    reportOf({ baseline, outcomes, totalMs: 0, isKnown: () => false, again: () => '' });
+    reportOf({ baseline, outcomes, totalMs: 0, seed: 1, isKnown: () => false, again: () => '' });
   return { ...baseline, after, report };
 }
 
@@ -149,12 +151,6 @@ describe('The rows of --check', () => {
     expect([wrong?.expected?.value, wrong?.found.value]).to.deep.equal(['bob | 2', 'bob | 4']);
   });
 
-  it('that are wrong after a stored commit lead to the advice to commit later', () => {
-    const { after } = proofOf(printed(['ann|1', 'bob|2', 'eve|3']));
-    const { remedy } = after('killed', printed(['ann|1', 'bob|1', 'eve|3']), { isCommit: true, isStored: true });
-    expect(remedy).to.include('commit afterwards');
-  });
-
   it('count only if they are new, so that a log may grow', () => {
     const { after } = proofOf(printed(['a', 'b']), printed(['a', 'b', 'a', 'b'], ['a', 'b']));
     expect(costOf(after('killed', printed(['a', 'b', 'a', 'b', 'a'], ['a', 'b', 'a', 'b'])))).to.equal('1 lost');
@@ -195,9 +191,9 @@ describe('The order of records', () => {
     );
   });
 
-  it('does not count for a key whose records come from several partitions', () => {
-    const run = (orders: readonly number[]) => written(records(orders).map((one) => ({ ...one, key: 'europe' })));
-    expect(proofOf(run(ORDERS)).after('killed', run(ORDERS.toReversed())).verdict).to.equal('survived');
+  it('does not count if the input has several topics', () => {
+    const input = CHOICES.input.map((one, index) => ({ ...one, topic: `orders-${index % 2}` }));
+    expect(proofOf(written(records(ORDERS)), undefined, { input }).after('killed', written(late)).verdict).to.equal('survived');
   });
 });
 
@@ -233,7 +229,9 @@ describe('A verdict', () => {
   it('names the input, what was compared, and the ignored fields', () => {
     expect(report(after('killed', written(some(ORDERS)))))
       .to.include('12 records from orders, 12 records to invoices, 1 event')
-      .and.to.include('compared   12 records of invoices\n  ignored    invoices.value.at\n  survived   killed');
+      .and.to.include(
+        'compared   12 records of invoices\n  ignored    invoices.value.at\n  strikes    1 of 1 hit while work was under way, with --seed 1\n  survived   killed',
+      );
   });
 
   it('calls a consumer with uncommitted records stuck, and advises by that', () => {
@@ -247,7 +245,7 @@ describe('A verdict', () => {
   it('blames results in memory if counts begin again, but not for any loss beside a copy', () => {
     const counts = (...all: readonly number[]) => written(all.map((count) => ({ topic: 'counts', key: 'a', value: `${count}` })));
     const proof = proofOf(counts(1, 2, 3, 4, 5));
-    expect(proof.after('second-instance', counts(1, 2, 3, 1, 2)).remedy).to.match(/^Probably results in memory/);
+    expect(proof.after('second-instance', counts(1, 2, 3, 1, 2)).remedy).to.match(/a result in memory was lost/);
     expect(proof.after('idle-week', counts(1, 1, 2, 5)).remedy).to.match(/^Handle the errors/);
   });
 
@@ -268,12 +266,44 @@ describe('A verdict', () => {
   it('rests on the last values if updates are combined', () => {
     const counts = (...all: readonly number[]) =>
       written(all.map((count) => ({ topic: 'counts', key: 'a', value: String(count) })));
-    const ofStreams = { ...counts(8, 12), requests: [{ api: 'Produce', topics: ['app-store-changelog'] }] } as unknown as Run;
-    for (const proof of [proofOf(ofStreams), proofOf(counts(8, 12), counts(3, 8, 12))]) {
+    const compacted = { ...counts(8, 12), compacted: new Set(['counts']) };
+    const chosen = new Map([['counts', 'last' as const]]);
+    for (const proof of [
+      proofOf(compacted),
+      proofOf(counts(8, 12), counts(3, 8, 12)),
+      proofOf(counts(8, 12), undefined, { chosen }),
+    ]) {
       expect(proof.after('killed', counts(5, 12)).verdict).to.equal('survived');
       expect(costOf(proof.after('killed', counts(8, 14)))).to.equal('1 wrong');
     }
     expect(proofOf(counts(8, 12)).after('killed', counts(12)).verdict).to.equal('failed');
+  });
+
+  it('compares a running total whose earlier values vary, and ignores only fields whose last values vary', () => {
+    const totals = (at: number, ...all: readonly number[]) =>
+      written(all.map((total) => ({ topic: 'totals', key: 'tea', value: JSON.stringify({ total, at }) })));
+    const proof = proofOf(totals(1, 2, 5, 9), totals(2, 4, 7, 9));
+    expect(proof.after('killed', totals(3, 3, 5, 9))).to.deep.include({
+      verdict: 'survived',
+      compared: '1 last value of totals',
+      ignored: ['totals.value.at'],
+    });
+    expect(costOf(proof.after('killed', totals(3, 2, 3, 7)))).to.equal('1 wrong');
+  });
+
+  it('leaves out a topic that the application reads back, whatever its name, unless it is the only result', () => {
+    const state = { compacted: new Set(['state']), requests: [{ api: 'ListOffsets', topics: ['state'] }] } as unknown as Run;
+    const proof = proofOf({ ...state, ...written(records(ORDERS), records([1, 2], 'state')) });
+    expect(proof.after('killed', written(records(ORDERS), records([4], 'state'))).verdict).to.equal('survived');
+    expect(proof.notes.join()).to.include('state: not compared, because the application reads it back');
+    const alone = proofOf({ ...state, ...written(records([1, 2], 'state')) });
+    expect(costOf(alone.after('killed', written(records([4, 2], 'state'))))).to.equal('1 wrong');
+  });
+
+  it('calls committed input without a result lost, even if the application is also stuck', () => {
+    const outcome = after('refused-write', { ...stopped, ...written(some([2, 3])) });
+    expect(costOf(outcome)).to.equal('stuck, 9 input records not committed, 1 lost');
+    expect(outcome.lost[0]?.value).to.include('"order":1}');
   });
 
   it('allows a record that arrives twice as many results as other records have', () => {

@@ -1,5 +1,5 @@
 // Stores each order as a line of a file, in place of a database. MISTAKE selects one of the mistakes of sinks in ../README.md.
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
@@ -10,8 +10,12 @@ const consumer = new Kafka({ brokers: servers.split(','), logLevel: logLevel.ERR
 appendFileSync(table, '');
 
 async function insert({ value }) {
-  await sleep(mistake === 'commits-on-timer' ? 400 : 5);
   const { id } = JSON.parse(value.toString());
+  if (mistake === 'marks-first') {
+    if (existsSync(`${table}.${id}`)) return;
+    appendFileSync(`${table}.${id}`, '');
+  }
+  await sleep(mistake === 'commits-on-timer' || mistake === 'marks-first' ? 400 : 5);
   const row = `order ${id}`;
   if (mistake === 'inserts-twice' || !readFileSync(table, 'utf8').split('\n').includes(row)) appendFileSync(table, `${row}\n`);
 }

@@ -2,7 +2,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import { type Accepted, acceptedIn } from '../../prove/accepted.ts';
 import { EVENTS, type Event } from '../../prove/events.ts';
-import type { InputRecord, InputSchemas } from '../../prove/setup.ts';
+import { type InputRecord, type InputSchemas, WAYS, type Way } from '../../prove/setup.ts';
 import type { Varying } from '../../prove/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import { fileText } from '../../basics/file-text.ts';
@@ -10,7 +10,7 @@ import { nearestName } from '../../basics/nearest-name.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
 import type { Arguments } from '../arguments.ts';
-import { portOf, repeated, single, toggle } from '../flags.ts';
+import { portOf, repeated, single, toggle, wholeNumber } from '../flags.ts';
 import { warn } from '../client/output.ts';
 import { lineWarnings, recordOfJson } from '../client/record-json.ts';
 import { lineText, TextLines } from '../client/record-lines.ts';
@@ -42,7 +42,17 @@ export const PROVE_FLAGS = {
   only: repeated('EVENT', 'runs only this event, or several that are separated by commas', { otherwise: 'all events' }),
   without: repeated('EVENT', 'leaves out this event, or several'),
   list: toggle('lists the events'),
-  at: single('SHARE', 'when the event strikes, as a share of the writes: 0.1 is early, 0.9 late', { default: '0.5' }),
+  strikes: single('N', 'how often each event strikes, if it can be repeated', {
+    parse: wholeNumber(1, 1000),
+    otherwise: '2 to 8 times',
+  }),
+  seed: single('N', 'selects the moments of the strikes', { parse: wholeNumber(0), default: '1' }),
+  at: single('SHARE', 'strikes only once in each run, at this share of the work: 0.1 is early, 0.9 late', {
+    otherwise: 'many strikes',
+  }),
+  compare: repeated('TOPIC=all|last|none', 'compares all records of this topic, the last value of each key, or nothing', {
+    otherwise: '[chosen for each topic](prove.md#what-is-compared)',
+  }),
   ignore: repeated('TOPIC.FIELD', 'does not compare this field', { otherwise: 'fields that differ between two runs' }),
   'ignore-order': repeated('TOPIC', 'does not compare the order of the records in this topic'),
   json: toggle('prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report'),
@@ -67,7 +77,10 @@ export interface ProveOptions extends RunOptions {
   readonly check: string | undefined;
   /** Undefined: exactly-once if the application writes in transactions. */
   readonly isExactlyOnce: boolean | undefined;
-  readonly at: number;
+  readonly at: number | undefined;
+  readonly strikes: number | undefined;
+  readonly seed: number;
+  readonly chosen: ReadonlyMap<string, Way>;
   readonly ignored: Varying;
   readonly unordered: ReadonlySet<string>;
   readonly json: boolean;
@@ -88,8 +101,11 @@ export function proveOptions(
   const { promise } = values;
   if (promise !== undefined && !PROMISES.includes(promise))
     throw new Error(`--promise ${promise} is neither exactly-once nor at-least-once`);
-  const at = Number(values.at);
-  if (!(at > 0 && at <= 1)) throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
+  const at = values.at === undefined ? undefined : Number(values.at);
+  if (at !== undefined && !(at > 0 && at <= 1))
+    throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
+  if (at !== undefined && values.strikes !== undefined)
+    throw new Error('--at makes a single strike; leave out --at or --strikes');
   const events = eventsOf(values.only, values.without);
   const input = values.input.flatMap((text) => inputOf(text, files));
   const options = optionsFor('prove', values, command, environment);
@@ -109,6 +125,9 @@ export function proveOptions(
     check: values.check,
     isExactlyOnce: promise === undefined ? undefined : promise === 'exactly-once',
     at,
+    strikes: values.strikes,
+    seed: values.seed,
+    chosen: new Map(values.compare.map(choiceOf)),
     ignored: ignoredOf(values.ignore),
     unordered: new Set(values['ignore-order'].flatMap((text) => text.split(','))),
     json: values.json,
@@ -196,6 +215,12 @@ function ignoredOf(texts: readonly string[]): Varying {
     ignored.set(topic, (ignored.get(topic) ?? new Set()).add(path));
   }
   return ignored;
+}
+
+function choiceOf(text: string): readonly [string, Way] {
+  const way = WAYS.find((one) => text.endsWith(`=${one}`));
+  if (way === undefined) throw new Error(`--compare ${text} has another form than TOPIC=all, TOPIC=last or TOPIC=none`);
+  return [text.slice(0, -way.length - 1), way];
 }
 
 function acceptedOf(path: string, files: Files): Accepted {

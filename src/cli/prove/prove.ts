@@ -73,17 +73,19 @@ async function proveAll(options: ProveOptions, setup: Setup, files: Files, progr
   const outcomes: Outcome[] = [];
   for (const event of baseline.quiet.kind === 'tests' ? eventsForTests(options) : options.events) {
     progress.begin(event.name);
-    const outcome = await strike(setup, event, baseline);
+    // `strike` only throws at an interruption, after which the finished events are still reported.
+    const outcome = await strike(setup, event, baseline).catch(() => undefined);
+    if (outcome === undefined) break;
     outcomes.push(outcome);
     if (json) process.stdout.write(`${jsonOf(outcome, baseline.notes)}\n`);
     else progress.show(lineOf(outcome));
   }
-  setup.signal.throwIfAborted();
   const totalMs = setup.clock.monotonic() - startedMs;
   const isKnown = (outcome: Outcome): boolean => isAccepted(outcome, accepted);
-  const proof = { baseline, outcomes, totalMs, isKnown, again };
+  const proof = { baseline, outcomes, totalMs, seed: setup.seed, isKnown, again };
   if (!json) process.stdout.write(shownLines(reportOf(proof)));
   if (junit !== undefined) files.writeFile(junit, junitOf(command.join(' '), proof));
+  setup.signal.throwIfAborted();
   return exitCodeOf(proof);
 }
 

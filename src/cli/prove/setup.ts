@@ -32,7 +32,7 @@ export function setupOf(
   { clock, files, interruption, progress }: Machine,
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): Setup {
-  const { command, input, ignored, unordered, at, keep, between, check } = options;
+  const { command, input, ignored, unordered, chosen, seed, strikes, at, keep, between, check } = options;
   const machine = { clock, files, signal: interruption.signal };
   const variables = (folder: string) => ({ ...process.env, BLUMFELD_RUN_DIR: folder });
   return {
@@ -40,6 +40,9 @@ export function setupOf(
     schemas: options.schemas,
     ignored,
     unordered,
+    chosen,
+    seed,
+    strikes,
     at,
     settledMs: SETTLED_MS,
     stuckMs: STUCK_MS,

@@ -20,6 +20,7 @@ export interface ProducerState {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  readonly transactionalId?: string | undefined;
 }
 
 export interface ProduceTarget {
@@ -29,6 +30,7 @@ export interface ProduceTarget {
   readonly acks?: number | undefined;
   /** How long the leader waits for its followers. */
   readonly requestTimeoutMs?: number | undefined;
+  readonly transactionalId?: string | null | undefined;
 }
 
 export interface PartitionAnswer {
@@ -48,10 +50,10 @@ const OMITTED: PartitionAnswer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, ba
 /** Sends one batch for each partition. The result returns the answer for a partition. */
 export async function sendBatches(
   kafka: Kafka,
-  { topic, leader, acks = ALL_REPLICAS, requestTimeoutMs = REQUEST_TIMEOUT_MS }: ProduceTarget,
+  { topic, leader, acks = ALL_REPLICAS, requestTimeoutMs = REQUEST_TIMEOUT_MS, transactionalId = null }: ProduceTarget,
   partitionData: readonly { readonly index: number; readonly records: Buffer }[],
 ): Promise<(partition: number) => PartitionAnswer> {
-  const request = { transactionalId: null, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };
+  const request = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [{ name: topic, partitionData }] };
   const response = await (leader < 0 ? kafka.any('produce', request) : kafka.broker(leader, 'produce', request));
   if (acks === 0) return () => UNACKNOWLEDGED;
   const answers = new Map(response.responses[0]?.partitionResponses.map((answer) => [answer.index, answer]));
@@ -67,8 +69,10 @@ export async function produceBatch(
 ): Promise<number> {
   const now = kafka.clock.now();
   const drafts = records.map(({ timestamp = now, ...content }) => ({ ...content, timestamp }));
-  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: drafts, ...state });
-  const answerFor = await sendBatches(kafka, { topic, leader }, [{ index: partition, records: batch }]);
+  const transactionalId = state?.transactionalId;
+  const transactional = transactionalId !== undefined;
+  const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: drafts, ...state, transactional });
+  const answerFor = await sendBatches(kafka, { topic, leader, transactionalId }, [{ index: partition, records: batch }]);
   const { errorCode, errorMessage, baseOffset } = answerFor(partition);
   if (records.length === 1) refuse('the record', 'was not written', errorCode, errorMessage);
   else refuse('the records', 'were not written', errorCode, errorMessage);

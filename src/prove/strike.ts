@@ -1,0 +1,33 @@
+/** One strike of an event: its place, its plan, and the request that it has hit. */
+import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.ts';
+
+/** Where an event strikes, and what happens to the request there. */
+export interface Place {
+  /** The first of these APIs that the application uses. Empty for a moment between requests, while input is in work. */
+  readonly apis: readonly string[];
+  /** Whether the broker stores the request first. */
+  readonly isStored?: true;
+  /** Describes the place, if the event has several. */
+  readonly about?: string;
+  /** `isAckedByAll`: whether producers wait until the leader's followers have the record, too. */
+  fault(point: FaultPoint, isAckedByAll: boolean): FaultFrequency;
+}
+
+export interface Strike {
+  readonly place: Place;
+  /** Only writes to this topic count. */
+  readonly topic?: string | undefined;
+  /** The portion of the work in which it strikes, as shares of all work. */
+  readonly from: number;
+  readonly to: number;
+  /** From 0 to 1. Selects the request or the time within the portion. */
+  readonly chance: number;
+}
+
+/** A strike that has hit while work was under way. */
+export interface Struck {
+  readonly strike: Strike;
+  readonly timeMs: number;
+  /** Undefined between requests. */
+  readonly hit: FaultHit | undefined;
+}
