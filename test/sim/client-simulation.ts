@@ -88,7 +88,9 @@ async function scenario(world: ClientWorld, random: SeededRandom, { faults, clea
   if (faults === 'restarts') changing.push(restartInTurn(world, random.fork(), isOver));
   if (faults === 'all') changing.push(disturbClients(world, random.fork(), isOver));
   if (cleanup === 'delete') changing.push(deleteAtRandom(new Client(world, 'deleter'), topic, isOver));
-  const writing = Array.from({ length: random.between(1, 2) }, (_, i) => writers.run(`writer-${i}`, faults === 'all', isOver));
+  // As in Apache Kafka, a batch that exceeds the quota's windows is never fetched, because a throttled response is empty.
+  const write = (name: string) => writers.run(name, faults === 'all', isOver, isThrottled ? QUOTA_BYTES_PER_SECOND : undefined);
+  const writing = Array.from({ length: random.between(1, 2) }, (_, i) => write(`writer-${i}`));
   const written = Promise.all([...writing, ...transact(world, random, topic)].map((work) => world.supervise(work)));
   await underFaults(world, random, changing);
   await settled(world, 'the producers have not ended', written);
@@ -111,12 +113,9 @@ export async function settled(world: ClientWorld, what: string, work: Promise<un
 }
 
 function transact(world: ClientWorld, random: SeededRandom, topic: TopicModel): Promise<void>[] {
-  const model = new TransactionModel(world);
-  const targets = targetsOf([topic]);
+  const all = plansFor(random, new TransactionModel(world), targetsOf([topic]), NEWEST_LEVEL, [1000, 3000]);
   // One producer for each id: producers that fence each other have their own simulation.
-  const plans = [
-    ...new Map(plansFor(random, model, targets, NEWEST_LEVEL, [1000, 3000]).map((plan) => [plan.id, plan])).values(),
-  ];
+  const plans = [...new Map(all.map((plan) => [plan.id, plan])).values()];
   return plans.map((plan, i) => new TransactionalProducer(new Client(world, `tx-${i}`), plan).run());
 }
 

@@ -44,13 +44,12 @@ export class Writers {
   }
 
   /** Writes records until `isOver`, and then waits for their outcomes. `mayGiveUp` allows a deadline that faults can exceed. */
-  async run(name: string, mayGiveUp: boolean, isOver: () => boolean): Promise<void> {
-    const { world } = this;
-    const process = new ClientProcess(world, name);
+  async run(name: string, mayGiveUp: boolean, isOver: () => boolean, mostBatchBytes = 16_384): Promise<void> {
+    const process = new ClientProcess(this.world, name);
     const { random } = process;
     const isImpatient = mayGiveUp && random.oneIn(3);
     const options = {
-      batchBytes: random.pick([200, 1000, 16_384]),
+      batchBytes: random.pick([200, 1000, mostBatchBytes]),
       lingerMs: random.pick([0, 5, 100]),
       requestsAtOnce: random.pick([1, 2, 5, 5]),
       ...(random.oneIn(3) && { bufferBytes: 20_000 }),
