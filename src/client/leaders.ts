@@ -20,6 +20,20 @@ export interface Leader {
   readonly topicId: string;
 }
 
+export type KnownLeader = Omit<Leader, 'nodeId'>;
+
+const seenByClient = new WeakMap<Kafka, Map<string, KnownLeader>>();
+
+/**
+ * The last leaders that this client has read from, by `placeOf`. They outlast a seek and a reader, because an offset from one
+ * leader may be out of range at a former one. Source: `lastSeenLeaderEpochs` in Java's Metadata.
+ */
+export function seenLeaders(kafka: Kafka): Map<string, KnownLeader> {
+  const seen = seenByClient.get(kafka) ?? new Map<string, KnownLeader>();
+  seenByClient.set(kafka, seen);
+  return seen;
+}
+
 /** Returns the leader of each partition, by its index. */
 export async function leadersIn(kafka: Kafka, { topicId, partitions }: Answer<'metadata'>['topics'][number]): Promise<Leader[]> {
   const hasEpochs =
@@ -39,8 +53,11 @@ export const isSameTopic = (id: string, other: string): boolean => id === other 
 export const isBefore = ({ epoch }: Leader, laterEpoch: number): boolean => epoch >= 0 && epoch < laterEpoch;
 
 /** Whether `told` cannot be a later state of the same partition. */
-export const contradicts = (told: Leader, known: Omit<Leader, 'nodeId'>): boolean =>
-  !mayBeSameTopic(told.topicId, known.topicId) || isBefore(told, known.epoch);
+export const contradicts = (told: Leader, known: KnownLeader | undefined): boolean =>
+  known !== undefined && (!mayBeSameTopic(told.topicId, known.topicId) || isBefore(told, known.epoch));
+
+export const isStale = (told: Leader, known: KnownLeader | undefined): boolean =>
+  known !== undefined && isSameTopic(told.topicId, known.topicId) && isBefore(told, known.epoch);
 
 /** Asks the brokers that the last metadata names. False as soon as one of them disagrees, or cannot be reached. */
 export async function allBrokersConfirm(kafka: Kafka, confirms: (ask: Ask) => Promise<boolean>): Promise<boolean> {

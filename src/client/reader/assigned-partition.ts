@@ -6,9 +6,10 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { contradicts, isBefore, isSameTopic, type Leader } from '../leaders.ts';
+import type { Kafka } from '../kafka.ts';
+import { contradicts, isBefore, isSameTopic, isStale, type KnownLeader, type Leader, seenLeaders } from '../leaders.ts';
 import { placeOf, type TopicPartition } from '../partition-offsets.ts';
-import { isTransient, Retries, type Timing } from '../retries.ts';
+import { isTransient, Retries } from '../retries.ts';
 import { type FetchOptions, subjectOf, unreadable } from './fetch.ts';
 import type { OffsetAndEpoch } from './fetched-records.ts';
 import type { FoundOffset } from './leader-offsets.ts';
@@ -71,7 +72,7 @@ export class AssignedPartition implements TopicPartition {
   outage: Outage | undefined;
   /** The topic to which the position belongs; ZERO_UUID until a broker tells an id. */
   topicId: string;
-  readonly #kafka: Timing;
+  readonly #kafka: Kafka;
   readonly #options: ReaderOptions;
   /** The epoch of the last leader. Undefined before the first one. */
   #lastEpoch: number | undefined;
@@ -82,7 +83,7 @@ export class AssignedPartition implements TopicPartition {
   #isResetDue = false;
   #isLeaderOutdated = false;
 
-  constructor(kafka: Timing, { topic, topicId, partition, start, endOffset }: Assignment, o: ReaderOptions) {
+  constructor(kafka: Kafka, { topic, topicId, partition, start, endOffset }: Assignment, o: ReaderOptions) {
     this.#kafka = kafka;
     this.#options = o;
     this.topic = topic;
@@ -137,10 +138,11 @@ export class AssignedPartition implements TopicPartition {
     this.fail(unreadable(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`));
   }
 
-  /** Whether this metadata would cost the position or its epoch, so that all brokers have to confirm it. */
+  /** Whether this metadata could cost the position or its epoch, so that all brokers have to confirm it. */
   isDoubtful(told: Leader | number): boolean {
-    if (typeof told !== 'number') return !this.#isStale(told) && (this.#isNewTopic(told) || this.#isBeforePosition(told));
-    return told === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
+    if (typeof told === 'number') return told === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined;
+    const isUnexpected = !isSameTopic(told.topicId, this.topicId) && contradicts(told, this.#seenByClient);
+    return !this.#isStale(told) && (isUnexpected || this.#isNewTopic(told) || this.#isBeforePosition(told));
   }
 
   /** Takes the leader from new metadata, or the error code that explains why there is none. Throws a Refusal without a leader. */
@@ -168,16 +170,26 @@ export class AssignedPartition implements TopicPartition {
     this.leader = told;
     this.#lastEpoch = told.epoch;
     this.#wasMissing = false;
+    seenLeaders(this.#kafka).set(placeOf(this), this.#known);
+  }
+
+  get #known(): KnownLeader {
+    return { topicId: this.topicId, epoch: this.#lastEpoch ?? -1 };
+  }
+
+  /** May be older than this assignment, so it does not tell to which topic the position belongs. */
+  get #seenByClient(): KnownLeader | undefined {
+    return seenLeaders(this.#kafka).get(placeOf(this));
   }
 
   #isStale(told: Leader): boolean {
-    return isSameTopic(told.topicId, this.topicId) && isBefore(told, this.#lastEpoch ?? -1);
+    return isStale(told, this.#known) || isStale(told, this.#seenByClient);
   }
 
   /** Without ids, the signs are a time without the topic, and a leader epoch that has begun again. */
   #isNewTopic(told: Leader): boolean {
     if (isSameTopic(told.topicId, this.topicId)) return false;
-    return this.#wasMissing || contradicts(told, { topicId: this.topicId, epoch: this.#lastEpoch ?? -1 });
+    return this.#wasMissing || contradicts(told, this.#known);
   }
 
   #isBeforePosition(told: Leader): boolean {

@@ -3,7 +3,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
-import { type Leader, leadersIn } from '../leaders.ts';
+import { contradicts, type Leader, leadersIn, seenLeaders } from '../leaders.ts';
 import { byTopic, placeOf, type TopicPartition } from '../partition-offsets.ts';
 import { Retries } from '../retries.ts';
 import { unreadable } from './fetch.ts';
@@ -110,11 +110,13 @@ export async function offsetsForTime(
   { isolationLevel, timeoutMs }: { readonly isolationLevel: number; readonly timeoutMs: number },
 ): Promise<Map<number, number>> {
   const all = [...new Set(partitions)].map((partition) => ({ topic, partition }));
+  const seen = seenLeaders(kafka);
   return new Retries(kafka, timeoutMs).run(async () => {
     const leaderOf = await leadersOf(kafka, all);
     const wanted = all.map((one) => {
       const leader = leaderOf(one);
       if (typeof leader === 'number') throw unreadable(one, leader);
+      if (!contradicts(leader, seen.get(placeOf(one)))) seen.set(placeOf(one), leader);
       return { ...one, nodeId: leader.nodeId, currentLeaderEpoch: leader.epoch, timestamp };
     });
     const offsets = new Map(partitions.map((partition) => [partition, -1]));

@@ -1,8 +1,10 @@
 import { expect } from 'chai';
 import type { Assignment, ReaderOptions } from '../../../src/client/reader/assigned-partition.ts';
 import type { Polled } from '../../../src/client/reader/fetched-records.ts';
+import { offsetsForTime } from '../../../src/client/reader/leader-offsets.ts';
 import { PartitionReader } from '../../../src/client/reader/partition-reader.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { LATEST_TIMESTAMP } from '../../../src/wire/list-offsets-timestamp.ts';
 import { assembleBatch, type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { messageOf } from '../../../src/basics/thrown.ts';
@@ -182,7 +184,7 @@ describe('the reader of partitions', () => {
     ['an older leader epoch', 'first', 'first'],
     ['an older leader epoch without a topic id', ZERO_UUID, ZERO_UUID],
     ['a former topic', 'second', 'first'],
-  ] as const)
+  ] as const) {
     it(`keeps its position while an isolated broker tells ${what}`, async () => {
       const cluster = Object.assign(clusterWith([batch(0, 3)]), { topicId });
       Object.assign(cluster.at(0), { leaderId: 2, leaderEpoch: 1 });
@@ -195,6 +197,42 @@ describe('the reader of partitions', () => {
       cluster.at(0).log.push(batch(3));
       await cluster.pass(4000);
       expect([seen.offsets(), seen.warnings.length]).to.deep.equal([[0, 1, 2, 3], 1]);
+    });
+
+    for (const before of ['a seek', 'another reader', 'a search for offsets'])
+      it(`keeps its start after ${before}, while an isolated broker tells ${what}`, async () => {
+        const cluster = Object.assign(clusterWith([batch(0, 3)]), { topicId });
+        Object.assign(cluster.at(0), { leaderId: 2, leaderEpoch: 1 });
+        const first = reading(cluster, before === 'a search for offsets' ? [] : [{ start: 'latest' }]);
+        const limits = { isolationLevel: READ_COMMITTED, timeoutMs: 0 };
+        if (before === 'a search for offsets')
+          await offsetsForTime(cluster.kafka, { topic: 't', partitions: [0] }, LATEST_TIMESTAMP, limits);
+        await cluster.pass(0);
+        cluster.isolated = Object.assign(clusterWith([batch(0)]), { topicId: staleId });
+        cluster.isSecondReachable = false;
+        first.reader.unassign({ topic: 't', partition: 0 });
+        const seen = before === 'a seek' ? first : reading(cluster, []);
+        seen.reader.assign({ topic: 't', partition: 0, start: { offset: 2 } });
+        await cluster.pass(3000);
+        cluster.isSecondReachable = true;
+        await cluster.pass(4000);
+        expect(seen.offsets()).to.deep.equal([2]);
+      });
+  }
+
+  for (const [sign, formerId, topicId] of [
+    ['another id', 'first', 'second'],
+    ['no id', ZERO_UUID, ZERO_UUID],
+  ] as const)
+    it(`seeks in a topic that was created again with ${sign} and a lower leader epoch`, async () => {
+      const cluster = Object.assign(clusterWith([batch(0)]), { topicId: formerId });
+      cluster.at(0).leaderEpoch = 3;
+      const seen = reading(cluster);
+      await cluster.pass(0);
+      Object.assign(cluster, { topicId, partitions: clusterWith([batch(0, 3)]).partitions });
+      seen.reader.assign({ topic: 't', partition: 0, start: { offset: 2 } });
+      await cluster.pass(1000);
+      expect([seen.offsets(), seen.warnings]).to.deep.equal([[0, 2], []]);
     });
 
   it('keeps its position while an upgrade gives the topic its first id', async () => {
