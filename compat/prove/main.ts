@@ -1,119 +1,128 @@
-/** Compares what `blumfeld prove` says about each application with the table of mistakes. Right ones survive everything. */
+/** Runs `blumfeld prove` with each program of the table. It has to find each mistake, and no fault in a right program. */
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { Checks } from '../checks.ts';
+import { type Form, FORMS, type Mistake, MISTAKES } from './mistakes.ts';
+import { ordersOf } from './orders.ts';
 
-const TABLE = 'compat/prove/mistakes.json';
-const [mode, ...words] = process.argv.slice(2);
-const [onlyClient, onlyMistake] = process.env['ONLY']?.split('/') ?? [];
-const RUNS = Number(process.env['RUNS'] ?? (mode === 'long' ? 20 : 3));
-/** The long check measures no durations, so that several runs may share the processor. */
-const ABREAST = 4;
-/** These events find every mistake of the table. */
-const EVENTS = ['killed', 'session-ends', 'lost-answer', 'record-twice', 'bad-record', 'refused-write', 'more-partitions'];
-/** With this mistake, most clients choose their partitions themselves, so that no group has members. */
-const MAY_MISS: Readonly<Record<string, readonly string[]>> = { 'dies-of-bad-record': ['session-ends'] };
-/** The most time that they may take for a right application, on two busy cores. */
-const MOST_SECONDS: Readonly<Record<string, number>> = { java: 200 };
-const DEFAULT_SECONDS = 120;
 const MS_PER_SECOND = 1000;
+/** A sink stores each row as the name of an empty file. */
+const CHECK = String.raw`ls "$BLUMFELD_RUN_DIR" | sed -n 's/^order,\([^.]*\).*/\1/p'`;
+const WRONG = ['found', 'exit 0', 'exit 2'] as const;
+const RIGHT = ['clean', 'false alarm', 'not judged'] as const;
+type Result = (typeof WRONG)[number] | (typeof RIGHT)[number];
 
-/** For each mistake and client, the events that the application never survives. */
-type Table = Record<string, Record<string, readonly string[]>>;
-
-interface Outcome {
-  readonly event: string;
-  readonly verdict: string;
-  readonly durationMs: number;
+interface Variant {
+  readonly client: string;
+  readonly command: readonly string[];
+  /** The name of the mistake, or `right-FORM`. */
+  readonly name: string;
+  readonly form: Form;
+  readonly mistake?: Mistake;
 }
 
 interface Proof {
-  readonly failed: readonly string[];
-  /** The events without a verdict. */
-  readonly missed: readonly string[];
-  /** The report about the failed events. */
-  readonly said: string;
-  /** Without the time for other events than those above. */
-  readonly seconds: number;
+  readonly exitCode: number | null;
+  readonly outcomes: readonly { readonly event: string; readonly verdict: string }[];
+  readonly errors: string;
 }
 
-async function prove(command: readonly string[], mistake = ''): Promise<Proof> {
-  const startedMs = performance.now();
-  const only = mistake === '' ? [] : ['--only', EVENTS.join(',')];
-  const args = [
-    'build/bin/main.cjs',
-    'prove',
-    '--json',
-    ...only,
-    '--input',
-    'orders=compat/prove/orders.ndjson',
-    '--',
-    ...command,
+function countIn(variable: string, otherwise: number): number {
+  const count = Number(process.env[variable] ?? otherwise);
+  if (Number.isInteger(count) && count > 0) return count;
+  throw new Error(`${variable} is "${process.env[variable]}", but has to be a positive integer`);
+}
+
+/** The arguments are `CLIENT COMMAND... -- CLIENT COMMAND...`. */
+function variantsIn(words: readonly string[]): Variant[] {
+  const programs = words.join('\n').split('\n--\n');
+  return programs.flatMap((program) => {
+    const [client = '', ...command] = program.split('\n');
+    const planted = Object.entries(MISTAKES).filter(([, { except = [] }]) => !except.includes(client));
+    return [
+      ...FORMS.map((form) => ({ client, command, name: `right-${form}`, form })),
+      ...planted.map(([name, mistake]) => ({ client, command, name, form: mistake.form, mistake })),
+    ];
+  });
+}
+
+function selected(variants: readonly Variant[], only = '*'): Variant[] {
+  const patterns = only.split(',').map((pattern) => pattern.trim());
+  const matches = (pattern: string, { client, name }: Variant): boolean =>
+    ['*', client, `${client}/${name}`, `*/${name}`].includes(pattern);
+  const unknown = patterns.find((pattern) => !variants.some((one) => matches(pattern, one)));
+  if (unknown !== undefined)
+    throw new Error(`"${unknown}" in ONLY names no program. Write CLIENT, CLIENT/MISTAKE, */MISTAKE or CLIENT/right-FORM`);
+  return variants.filter((one) => patterns.some((pattern) => matches(pattern, one)));
+}
+
+async function prove({ command, name, form, mistake }: Variant, run: number, folder: string): Promise<Proof> {
+  const { partitions, lines } = ordersOf(run);
+  const input = join(folder, 'orders.ndjson');
+  writeFileSync(input, lines);
+  const flags = [
+    ...['--json', '--seed', String(run), '--input', `orders=${input}`, '--topic', `orders:${partitions}:1:compact`],
+    ...(mistake === undefined ? [] : ['--only', mistake.event]),
+    ...(form === 'sink' ? ['--check', CHECK] : []),
+    ...(form === 'sink' || mistake?.needsPromise === true ? ['--promise', 'exactly-once'] : []),
   ];
-  const program = spawn(process.execPath, args, {
-    env: { ...process.env, MISTAKE: mistake },
+  const program = spawn(process.execPath, ['build/bin/main.cjs', 'prove', ...flags, '--', ...command], {
+    env: { ...process.env, FORM: form, MISTAKE: mistake === undefined ? '' : name },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const [output, errors] = await Promise.all([buffer(program.stdout), buffer(program.stderr)]);
-  const lines = output.toString().split('\n').filter(Boolean);
-  if (lines.length === 0) throw new Error(errors.toString());
-  const outcomes = lines.map((line) => JSON.parse(line) as Outcome);
-  const those = (verdict: string): string[] => outcomes.filter((one) => one.verdict === verdict).map(({ event }) => event);
-  const others = outcomes.filter(({ event }) => !EVENTS.includes(event));
-  const othersMs = others.reduce((sum, { durationMs }) => sum + durationMs, 0);
-  return {
-    failed: those('failed'),
-    missed: [...those('missed'), ...those('not-judged')],
-    said: lines.filter((_unused, index) => outcomes[index]?.verdict === 'failed').join('\n'),
-    seconds: (performance.now() - startedMs - othersMs) / MS_PER_SECOND,
-  };
+  const [output, errors] = await Promise.all([text(program.stdout), text(program.stderr), once(program, 'close')]);
+  const printed = output.split('\n').filter(Boolean);
+  return { exitCode: program.exitCode, outcomes: printed.map((line) => JSON.parse(line) as Proof['outcomes'][number]), errors };
 }
 
-const clients = words
-  .join('\n')
-  .split('\n--\n')
-  .map((text) => text.split('\n'))
-  .filter(([name]) => name === (onlyClient ?? name));
-const table = JSON.parse(readFileSync(TABLE, 'utf8')) as Table;
+/** A crash of `prove` may have exit code 1, too, but finds nothing. */
+function resultOf({ mistake }: Variant, { exitCode, outcomes }: Proof): Result {
+  if (exitCode === 0) return mistake === undefined ? 'clean' : 'exit 0';
+  if (exitCode === 1 && outcomes.some(({ verdict }) => verdict === 'failed'))
+    return mistake === undefined ? 'false alarm' : 'found';
+  return mistake === undefined ? 'not judged' : 'exit 2';
+}
+
+function evidenceIn({ exitCode, outcomes, errors }: Proof): string {
+  const faults = outcomes.filter(({ verdict }) => verdict === 'failed' || verdict === 'not-judged');
+  const lines = (faults.length > 0 ? faults : outcomes).map((one) => JSON.stringify(one));
+  return [`exit code ${exitCode}`, ...(lines.length > 0 ? lines : errors.trim().split('\n').slice(-15))].join('\n');
+}
+
 const checks = new Checks();
+const results: Result[] = [];
 
-/** A mistake may have further effects by chance, such as another order of records. */
-async function checkMistakes([name = '', ...command]: readonly string[]): Promise<void> {
-  for (const [mistake, expected] of Object.entries(table)) {
-    if (mistake !== (onlyMistake ?? mistake)) continue;
-    const { failed, missed: all } = await prove(command, mistake);
-    const missed = all.filter((event) => MAY_MISS[mistake]?.includes(event) !== true);
-    const known = expected[name] ?? failed;
-    const unnoticed = known.filter((event) => !failed.includes(event));
-    if (process.env['UPDATE'] !== undefined) expected[name] = known.filter((event) => failed.includes(event));
-    const fault = [
-      ...(unnoticed.length > 0 ? [`survived ${unnoticed.join(', ')}`] : []),
-      ...(missed.length > 0 ? [`no verdict: ${missed.join(', ')}`] : []),
-      ...(failed.length === 0 ? ['survived everything'] : []),
-    ];
-    checks.check(`${name} ${mistake}: ${failed.join(', ')}`, fault.length === 0 ? undefined : fault.join('\n'));
-  }
+async function check(variant: Variant, run: number): Promise<void> {
+  const title = `${variant.client}/${variant.name}, run ${run}`;
+  await checks.inFolder(title, async (folder) => {
+    const startedMs = performance.now();
+    const proof = await prove(variant, run, folder);
+    const seconds = Math.round((performance.now() - startedMs) / MS_PER_SECOND);
+    const result = resultOf(variant, proof);
+    results.push(result);
+    const missed = proof.outcomes.filter(({ verdict }) => verdict === 'missed').map(({ event }) => event);
+    const remark = missed.length > 0 ? ` (no effect: ${missed.join(', ')})` : '';
+    const said = result === 'exit 0' ? 'UNNOTICED, exit 0' : result;
+    checks.check(
+      `${title}: ${said}, ${seconds} s${remark}`,
+      result === 'found' || result === 'clean' ? undefined : evidenceIn(proof),
+    );
+  });
 }
 
-if (mode !== 'long') await Promise.all(clients.map(checkMistakes));
-if (process.env['UPDATE'] !== undefined) writeFileSync(TABLE, `${JSON.stringify(table, undefined, 2)}\n`);
-async function checkRight([name = '', ...command]: readonly string[], run: number): Promise<void> {
-  const { failed, missed, said, seconds } = await prove(command);
-  const most = MOST_SECONDS[name] ?? DEFAULT_SECONDS;
-  const fault = [
-    ...(failed.length > 0 ? [said] : []),
-    ...(missed.length > 0 ? [`no verdict: ${missed.join(', ')}`] : []),
-    ...(seconds > most && mode !== 'long' ? [`took more than ${most} s`] : []),
-  ];
-  checks.check(`${name}, run ${run}: ${seconds.toFixed(0)} s`, fault.length === 0 ? undefined : fault.join('\n'));
-}
+const variants = selected(variantsIn(process.argv.slice(2)), process.env['ONLY']);
+const runs = Array.from({ length: countIn('RUNS', 3) }, (_unused, index) => countIn('FIRST_RUN', 1) + index);
+const waiting = runs.flatMap((run) => variants.map((variant) => ({ variant, run }))).values();
+await Promise.all(
+  Array.from({ length: countIn('JOBS', 6) }, async () => {
+    for (const { variant, run } of waiting) await check(variant, run);
+  }),
+);
 
-for (const client of clients)
-  if (mode === 'long') {
-    for (let run = 1; run <= RUNS; run += ABREAST)
-      await Promise.all(
-        Array.from({ length: Math.min(ABREAST, RUNS - run + 1) }, (_unused, index) => checkRight(client, run + index)),
-      );
-  } else if (onlyMistake === undefined) for (let run = 1; run <= RUNS; run++) await checkRight(client, run);
+const counts = (kinds: readonly Result[]): string =>
+  kinds.map((kind) => `${kind}: ${results.filter((one) => one === kind).length}`).join(', ');
+console.log(`wrong variants  ${counts(WRONG)}\nright runs      ${counts(RIGHT)}`);
 checks.end();

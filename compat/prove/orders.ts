@@ -1,0 +1,23 @@
+/** Generates the input of a run. A customer stays in one partition, and a product is ordered in several. */
+import { createHash } from 'node:crypto';
+
+export interface Orders {
+  readonly partitions: number;
+  /** The content of a file for `--input`. */
+  readonly lines: string;
+}
+
+export function ordersOf(seed: number): Orders {
+  let draws = 0;
+  const between = (least: number, most: number): number =>
+    least + (createHash('sha256').update(`${seed} ${draws++}`).digest().readUInt32BE() % (most - least + 1));
+  const partitions = 2 + (seed % 3);
+  const products = between(3, 5);
+  const lines = Array.from({ length: between(48, 72) }, (_unused, index) => {
+    const number = between(0, 2 * partitions);
+    const customer = `customer-${number}`;
+    const order = { id: index + 1, customer, product: `product-${between(1, products)}`, sum: between(1, 999) };
+    return `${JSON.stringify({ partition: number % partitions, key: customer, value: JSON.stringify(order) })}\n`;
+  });
+  return { partitions, lines: lines.join('') };
+}
