@@ -19,7 +19,12 @@ function anchorsOf(path: string): string[] {
 
 describe('docs/', () => {
   it('contains only links to existing headings', () => {
-    const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...readdirSync('docs').map((name) => `docs/${name}`)];
+    const pages = [
+      'README.md',
+      'CONTRIBUTING.md',
+      'CHANGELOG.md',
+      ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
+    ];
     const broken = pages
       .filter((page) => page.endsWith('.md'))
       .flatMap((page) =>
@@ -32,7 +37,7 @@ describe('docs/', () => {
 
   it('has a section for each command in command.md, and mentions only flags that exist', async () => {
     const commands = await allCommands();
-    const document = readFileSync('docs/command.md', 'utf8');
+    const document = readFileSync('docs/reference/command.md', 'utf8');
     const headings = document.match(/(?<=^## blumfeld )[a-z][a-z-]+/gm);
     expect(headings).to.deep.equal([...commands.keys(), 'kafka-topics', 'completion']);
     const known = ['help', 'version', 'licenses', ...[...commands.values()].flatMap(({ flags }) => Object.keys(flags))];
@@ -40,7 +45,7 @@ describe('docs/', () => {
   });
 
   it('lists exactly the broker’s loggers in settings.md', () => {
-    const rows = readFileSync('docs/settings.md', 'utf8').match(/^\| `(?:root|kafka|org)[^|]*\|/gm) ?? [];
+    const rows = readFileSync('docs/reference/settings.md', 'utf8').match(/^\| `(?:root|kafka|org)[^|]*\|/gm) ?? [];
     const named = rows.flatMap((row) => [...row.matchAll(/`([^`]+)`/g)].map(([, name]) => name));
     expect(named).to.have.members(LOGGERS);
   });

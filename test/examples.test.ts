@@ -16,7 +16,10 @@ import { type Example, examplesIn } from './support/examples.ts';
 import { endsWithThis } from './support/own-children.ts';
 import { ask } from './support/one-question.ts';
 
-const documents = ['README.md', ...readdirSync('docs').map((name) => `docs/${name}`)].filter((path) => path.endsWith('.md'));
+const documents = [
+  'README.md',
+  ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
+].filter((path) => path.endsWith('.md'));
 const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go', 'yaml']);
 const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn) /m;
 

@@ -23,18 +23,19 @@ function hasItsTables(path: string, withTables: (document: string) => string): v
 
 describe('docs/', () => {
   it('lists the flags that the commands declare', () => {
-    hasItsTables('docs/command.md', (document) => withCommandFlags(document, commands));
-    for (const path of ['docs/prove.md', 'docs/schema-registry.md'])
+    hasItsTables('docs/reference/command.md', (document) => withCommandFlags(document, commands));
+    for (const path of ['docs/reference/prove.md', 'docs/reference/schema-registry.md'])
       hasItsTables(path, (document) => withSomeFlags(document, commands));
   });
 
-  it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/metrics.md', withMetrics));
+  it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/reference/metrics.md', withMetrics));
 
-  it('lists the requests that the broker advertises in requests.md', () => hasItsTables('docs/requests.md', withRequests));
+  it('lists the requests that the broker advertises in requests.md', () =>
+    hasItsTables('docs/reference/requests.md', withRequests));
 
-  it('lists the supported settings in settings.md', () => hasItsTables('docs/settings.md', withSettings));
+  it('lists the supported settings in settings.md', () => hasItsTables('docs/reference/settings.md', withSettings));
 
-  it('lists the options of Broker.start in settings.md', () => hasItsTables('docs/settings.md', withOptions));
+  it('lists the options of Broker.start in settings.md', () => hasItsTables('docs/reference/settings.md', withOptions));
 });
 
 describe('clients/', () => {

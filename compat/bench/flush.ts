@@ -1,7 +1,7 @@
 /**
  * Measures how much it costs to sync each batch to disk before it is acknowledged (`flush.messages=1`). Compares Blumfeld with
  * Apache Kafka, with kafkajs and with Apache Kafka's producer-perf-test, in alternation. Prints the table, and writes it to
- * docs/acknowledgement.md unless QUICK is set.
+ * docs/reference/acknowledgement.md unless QUICK is set.
  * `node build/compat/bench/flush.js BROKER-JARS TOOLS-JARS`
  */
 import { randomBytes } from 'node:crypto';
@@ -13,7 +13,7 @@ import { java } from '../apache-kafka/java.ts';
 import { type BenchedBroker, remove, startNew } from './brokers.ts';
 import { median } from './samples.ts';
 
-const DOCUMENT = 'docs/acknowledgement.md';
+const DOCUMENT = 'docs/reference/acknowledgement.md';
 const [BEGIN, END] = ['<!-- flush -->', '<!-- /flush -->'];
 const RECORD_BYTES = 1024;
 const ROUNDS = process.env['QUICK'] === undefined ? 3 : 1;

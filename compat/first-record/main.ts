@@ -1,5 +1,5 @@
 /**
- * Runs the examples in the README and docs/clients.md that produce a first record. The examples are not changed. Each of them
+ * Runs the examples in the README and docs/reference/clients.md that produce a first record. The examples are not changed. Each of them
  * must print the record that it has produced.
  * `node build/compat/first-record/main.js`
  * PYTHON is the path of a Python interpreter with the package confluent-kafka.
@@ -81,7 +81,9 @@ async function run(example: Example, address: string, number: number, folder: st
 }
 
 const firstRecord = ({ name }: Example): boolean => name === 'The first record';
-const inOtherLanguages = examples(readFileSync('docs/clients.md', 'utf8')).filter(({ blocks }) => !blocks.some(startsBroker));
+const inOtherLanguages = examples(readFileSync('docs/reference/clients.md', 'utf8')).filter(
+  ({ blocks }) => !blocks.some(startsBroker),
+);
 const all = [
   ...examples(readFileSync('README.md', 'utf8')).filter(firstRecord),
   ...inOtherLanguages.filter(({ name }) => name !== SECURED),

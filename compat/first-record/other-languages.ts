@@ -1,5 +1,5 @@
 /**
- * Runs the examples in docs/clients.md that start a broker from other languages. The examples are not changed, but each is
+ * Runs the examples in docs/reference/clients.md that start a broker from other languages. The examples are not changed, but each is
  * inserted into a minimal program in its language.
  */
 import { spawnSync } from 'node:child_process';
@@ -44,7 +44,7 @@ const isServed = (address: string): Promise<boolean> =>
   });
 
 export async function startFromOtherLanguages(checks: Checks): Promise<void> {
-  for (const { language, place, text } of examplesIn('docs/clients.md').filter(startsBroker)) {
+  for (const { language, place, text } of examplesIn('docs/reference/clients.md').filter(startsBroker)) {
     const surrounding = SURROUNDINGS[language];
     if (surrounding === undefined) continue;
     const folder = temporaryFolder(language);

@@ -133,7 +133,7 @@ function other(place: Place): void {
   check('any other language: the install command', installCommand('any other language', place), place);
   const test = `package broker
 import "net/http"
-${firstExample('docs/clients.md', 'go')}
+${firstExample('docs/reference/clients.md', 'go')}
 func TestTopics(t *testing.T) {
   broker := StartBroker(t)
   request, _ := http.NewRequest("GET", broker.Control+"/api/topics", nil)

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the migration guide in docs/cluster.md line by line. While clients write and read, the brokers of an
+ * Runs the commands of the migration guide in docs/reference/cluster.md line by line. While clients write and read, the brokers of an
  * Apache Kafka cluster are replaced by Blumfeld one at a time, and then by Apache Kafka again. The data directories stay the
  * same.
  */
@@ -11,7 +11,7 @@ import { type Act, underLoad } from './load.ts';
 import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
-const GUIDE = 'docs/cluster.md';
+const GUIDE = 'docs/reference/cluster.md';
 const SECTION = '## Migrate a running cluster';
 
 /** Returns the commands in the guide for one broker, in both directions. */

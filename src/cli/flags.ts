@@ -14,7 +14,7 @@ interface Details {
 }
 
 export interface Flag<T = unknown> extends Details {
-  /** One sentence in Markdown. Links are relative to `docs/`. */
+  /** One sentence in Markdown. Links are relative to `docs/reference/`. */
   readonly about: string;
   /** Stands for the value in the help, such as `FILE`. Undefined if the flag takes no value. */
   readonly value?: string;

@@ -37,7 +37,7 @@ const firstSentenceOf = (about: string): string => about.replace(/\. .*/, '.');
 
 /** The files that list the effects without an argument. */
 export const WITH_EFFECTS: Readonly<Record<string, (text: string) => string>> = {
-  'docs/testing.md': withEffects(
+  'docs/reference/testing.md': withEffects(
     '| `delay(ms)` |',
     '| `once()`',
     (kind, about) => `| \`${kind}()\` | ${about.charAt(0).toLowerCase()}${about.slice(1, -1)} |\n`,

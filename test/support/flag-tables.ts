@@ -19,7 +19,7 @@ function table(rows: readonly Row[]): string {
   return [line(titles), `|${'---|'.repeat(titles.length)}`, ...rows.map(line)].join('\n');
 }
 
-/** Returns the text of docs/command.md with updated tables. A shared flag is described where it first appears. */
+/** Returns the text of docs/reference/command.md with updated tables. A shared flag is described where it first appears. */
 export function withCommandFlags(document: string, commands: Commands): string {
   const common = '[as for all commands for any cluster](#flags-of-the-commands-for-any-cluster)';
   const described = new Map<Flag, string>(Object.values(CLIENT_FLAGS).map((flag) => [flag, common]));

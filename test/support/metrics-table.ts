@@ -1,4 +1,4 @@
-/** Generates the table in docs/metrics.md from the names of the metrics. */
+/** Generates the table in docs/reference/metrics.md from the names of the metrics. */
 import * as names from '../../src/metrics/names.ts';
 import type { BrokerMetric } from '../../src/metrics/names.ts';
 import { withPart } from './generated-part.ts';
@@ -16,5 +16,5 @@ function metricsTable(): string {
   return ['| metric | what it is | MBean |', '|---|---|---|', ...rows].join('\n');
 }
 
-/** Returns the text of docs/metrics.md with an updated table. */
+/** Returns the text of docs/reference/metrics.md with an updated table. */
 export const withMetrics = (document: string): string => withPart(document, 'metrics', metricsTable());

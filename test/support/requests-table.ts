@@ -1,4 +1,4 @@
-/** Generates the table in docs/requests.md from the response to ApiVersions. */
+/** Generates the table in docs/reference/requests.md from the response to ApiVersions. */
 import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { withPart } from './generated-part.ts';
@@ -26,7 +26,7 @@ function apiTable(): string {
   return ['| key | request | versions | limits |', '|---|---|---|---|', ...rows].join('\n');
 }
 
-/** Returns the text of docs/requests.md with an updated table. */
+/** Returns the text of docs/reference/requests.md with an updated table. */
 export function withRequests(document: string): string {
   return withPart(document, 'apis', apiTable());
 }

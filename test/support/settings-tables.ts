@@ -1,4 +1,4 @@
-/** Generates the tables in docs/settings.md from the configs that the broker supports. */
+/** Generates the tables in docs/reference/settings.md from the configs that the broker supports. */
 import { effectOf } from '../../src/config/documentation.ts';
 import { BROKER_CONFIGS, type ConfigFact, GROUP_CONFIGS, TOPIC_CONFIGS } from '../../src/wire/generated/configs.ts';
 import { withPart } from './generated-part.ts';
@@ -41,7 +41,7 @@ function groupTable(): string {
   return ['| config | default | what it does |', '|---|---|---|', ...rows].join('\n');
 }
 
-/** Returns the text of docs/settings.md with updated tables. */
+/** Returns the text of docs/reference/settings.md with updated tables. */
 export function withSettings(document: string): string {
   const withBroker = withPart(document, 'broker', brokerTable());
   const withTopic = withPart(withBroker, 'topic', topicTable());

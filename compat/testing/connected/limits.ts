@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Cell, Result, Way } from './cell.ts';
 import type { Role } from './client.ts';
 
-const PAGE = 'docs/testing.md';
+const PAGE = 'docs/reference/testing.md';
 
 interface Limit {
   readonly clients: readonly string[];
