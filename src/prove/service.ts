@@ -73,8 +73,8 @@ async function feedWithStrikes(
 ): Promise<void> {
   const { clock, stuckMs } = setup;
   let after = input;
-  const takeUpTo = (share: number): readonly InputRecord[] => {
-    const taken = after.slice(0, Math.max(0, after.length - Math.floor(input.length * (1 - share))));
+  const takeUpTo = (share: number, fewest = 0): readonly InputRecord[] => {
+    const taken = after.slice(0, Math.max(fewest, after.length - Math.floor(input.length * (1 - share))));
     after = after.slice(taken.length);
     return taken;
   };
@@ -86,7 +86,8 @@ async function feedWithStrikes(
     // Without a commit before its end, a process is followed by one that starts from the beginning, and misses nothing in memory.
     const needsCommit = index === 0 && event.stop !== undefined && quiet.readers.length > 0;
     if (trial.portions.length > 0 && !(await catchUp(trial, setup, quiet, needsCommit ? UNTIL_COMMITTED : undefined))) break;
-    const before = takeUpTo(strike.to);
+    // A short input may leave no record for the share of a strike.
+    const before = takeUpTo(strike.to, 1);
     trial.tried++;
     await event.begin?.(trial, quiet, input);
     const { isHit, fault } = await feedUntilHit(trial, setup, quiet, strike, before, () => arm(trial, event, strike, quiet));
