@@ -12,8 +12,8 @@ import { ALL_REPLICAS } from '../wire/special-values.ts';
 export const NOT_CONNECTED =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
 
-/** A service that commits later than this after its input probably commits on a timer. */
-const PROMPT_COMMIT_MS = 550;
+/** A service whose commits are further apart than this, although input has come, probably commits on a timer. */
+const PROMPT_COMMIT_MS = 800;
 const MS_PER_SECOND = 1000;
 
 /** A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a relay runs for ever. */
@@ -161,9 +161,11 @@ function paceIn(run: Run | undefined): Pick<Quiet, 'commitIntervalMs' | 'recordM
     );
   const commits = delaysOf(run.requests.filter(advancing()));
   const [delayMs = 0] = commits;
+  const previousMs = run.requests.filter(advancing()).findLast(({ timeMs }) => timeMs < portion.timeMs)?.timeMs ?? portion.timeMs;
+  const intervalMs = portion.timeMs + delayMs - previousMs;
   const workMs = commits.at(-1) ?? delaysOf(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ?? 0;
   return {
-    commitIntervalMs: delayMs > PROMPT_COMMIT_MS ? Math.ceil(delayMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
+    commitIntervalMs: delayMs > 0 && intervalMs > PROMPT_COMMIT_MS ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
     recordMs: workMs / portion.count,
   };
 }
