@@ -95,7 +95,12 @@ def flush():
 
 def write(topic, key, value):
     errors = []
-    producer.produce(topic, value, key, on_delivery=lambda error, _: error and errors.append(error))
+    try:
+        producer.produce(topic, value, key, on_delivery=lambda error, _: error and errors.append(error))
+    except KafkaException:
+        # The client remembers that a topic was refused, and refuses further records at once.
+        if not has("ignores-errors"):
+            raise
     if has("not-awaited", "no-flush"):
         return
     flush()
