@@ -62,7 +62,8 @@ describe('members of groups', () => {
       timeout: 5000,
     };
     const consumers = ['one', 'two'].map((clientId) => new Consumer({ ...options, clientId }));
-    for (const consumer of consumers) await consumer.consume({ topics: ['orders'] });
+    // A stream reports the Fetch request that the end of its consumer interrupts.
+    for (const consumer of consumers) (await consumer.consume({ topics: ['orders'] })).on('error', () => undefined);
     await broker.waitFor({ group: 'consumer', members: 2 });
     const epoch = (await groupOf('consumer'))?.groupEpoch ?? 0;
     expect(await broker.rebalance('consumer')).to.equal(2);
