@@ -38,12 +38,12 @@ export const noticesIn = (modules: string): string => join(modules, 'blumfeld/bu
 
 /**
  * Images and executables also contain Node.js and the package's dependencies. Adds them to the notices in `modules`. `shipped` are
- * the paths of the files that are embedded or bundled.
+ * the paths of the files that are embedded or bundled. The portable script contains no Node.js.
  */
-export function addRuntimeNotices(modules: string, shipped: readonly string[], node: NodeRelease): void {
+export function addRuntimeNotices(modules: string, shipped: readonly string[], node?: NodeRelease): void {
   const files = shipped.filter((path) => relative(join(modules, 'blumfeld'), path).startsWith('..'));
   const path = noticesIn(modules);
-  const ofNode = section(`Node.js ${node.release}`, readFileSync(node.license, 'utf8'));
+  const ofNode = node === undefined ? '' : section(`Node.js ${node.release}`, readFileSync(node.license, 'utf8'));
   appendFileSync(path, noticesOfPackages(files, readFileSync(path, 'utf8')) + ofNode);
 }
 

@@ -17,9 +17,9 @@ const COMPACTED = ['cleanup.policy=compact', 'segment.ms=1', 'min.cleanable.dirt
 ]);
 
 /**
- * Starts `broker`, writes and reads records with all compression types, waits until a topic is compacted, and stops the broker.
- * Returns the startup time in milliseconds. `client` runs Blumfeld's commands. `published` is the address for clients, if it
- * differs from the address in the ready line.
+ * Starts `broker`, writes and reads records with all compression types, waits until a topic is compacted, loads the console,
+ * and stops the broker. Returns the startup time in milliseconds. `client` runs Blumfeld's commands. `published` is the address
+ * for clients, if it differs from the address in the ready line. The console is then not loaded.
  */
 export async function tried(broker: Command, client: Command, published?: string): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-trial-'));
@@ -32,10 +32,10 @@ export async function tried(broker: Command, client: Command, published?: string
   const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
   const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
   try {
-    const own = await readyAddress(createInterface(child.stdout));
+    const line = await readyLine(createInterface(child.stdout));
     const readyMs = performance.now() - startedAt;
     child.stdout.resume();
-    const servers = ['--bootstrap-server', published ?? own];
+    const servers = ['--bootstrap-server', published ?? / is ready on ([^\s,]+)/.exec(line)?.[1] ?? ''];
     const run = (...args: string[]): string =>
       execFileSync(client[0], [...client.slice(1), ...args, ...servers], { encoding: 'utf8', timeout: LIMIT_MS });
 
@@ -51,6 +51,8 @@ export async function tried(broker: Command, client: Command, published?: string
     do run('produce', 'state', 'value', '--key', 'one');
     while (run('consume', 'state', '--format', '%o ').startsWith('0 '));
 
+    if (published === undefined) await loadConsole(line);
+
     child.kill('SIGTERM');
     const [code, signal] = await ended;
     if (code !== 0) throw new Error(`the broker ended with ${signal ?? code}`);
@@ -62,10 +64,22 @@ export async function tried(broker: Command, client: Command, published?: string
   }
 }
 
-async function readyAddress(lines: AsyncIterable<string>): Promise<string> {
-  for await (const line of lines) {
-    const address = / is ready on ([^\s,]+)/.exec(line)?.[1];
-    if (address !== undefined) return address;
-  }
+async function readyLine(lines: AsyncIterable<string>): Promise<string> {
+  for await (const line of lines) if (line.includes(' is ready on ')) return line;
   throw new Error('the broker ended before it was ready');
+}
+
+/** Loads the console's page, and its scripts, styles and icon, from the address in the ready line. Throws if one is missing. */
+export async function loadConsole(line: string): Promise<void> {
+  const url = /; control at (\S+)/.exec(line)?.[1];
+  if (url === undefined) throw new Error(`the ready line names no console: ${line}`);
+  const load = async (path: string): Promise<string> => {
+    const response = await fetch(new URL(path, url), { headers: { accept: 'text/html,*/*' } });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`the console answers ${path} with ${response.status}: ${text}`);
+    return text;
+  };
+  const assets = (await load('/')).match(/\/assets\/[\w.-]+/g);
+  if (assets === null) throw new Error("the console's page names no script");
+  for (const path of assets) await load(path);
 }

@@ -1,4 +1,4 @@
-/** The script inside an executable. It unpacks the program's files and runs the command from the unpacked files. */
+/** The code inside an executable and inside the portable script. It unpacks the program's files, and runs the command there. */
 import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,16 @@ const BIN = 'node_modules/blumfeld/build/bin';
 
 /** Defined by the build. */
 declare const programName: string;
+/** The files of the portable script, with one character for each byte. */
+declare const programTexts: Readonly<Record<string, string>> | undefined;
+
+function embedded(name: string): Program {
+  const texts = programTexts;
+  if (texts !== undefined)
+    return { name, paths: Object.keys(texts), contentOf: (path) => Buffer.from(texts[path] ?? '', 'latin1') };
+  const assets = process.getBuiltinModule('node:sea') as unknown as Assets;
+  return { name, paths: assets.getAssetKeys(), contentOf: (path) => new Uint8Array(assets.getRawAsset(path)) };
+}
 
 function home(): string {
   try {
@@ -48,13 +58,7 @@ function argumentsOf(script: string): string[] {
   return [...withToolName([program, script, ...args], process.argv0)];
 }
 
-const assets = process.getBuiltinModule('node:sea') as unknown as Assets;
-const program: Program = {
-  name: programName,
-  paths: assets.getAssetKeys(),
-  contentOf: (path) => new Uint8Array(assets.getRawAsset(path)),
-};
-const folder = unpacked(program);
+const folder = unpacked(embedded(programName));
 if (folder !== undefined) {
   const bin = join(folder, BIN);
   process.argv = argumentsOf(join(bin, 'main.cjs'));

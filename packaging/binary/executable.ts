@@ -3,14 +3,13 @@
  * platforms.
  */
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type BuildOptions, buildSync } from 'esbuild';
 import { MODEST_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from '../image/runtime.ts';
 import { compileParts } from '../compiled.ts';
 import { installedModules, type Platform } from '../installed.ts';
-import { addRuntimeNotices, inputsOf, noticesIn } from '../notices.ts';
+import { noticesIn } from '../notices.ts';
+import { embedding } from './embedding.ts';
 import { signForMac, unsignForWindows } from './sign.ts';
 import { removeUnusedData } from './unused-data.ts';
 
@@ -31,19 +30,8 @@ export const TARGETS = {
   'windows-x64.exe': { os: 'win32', cpu: 'x64', runtime: 'win-x64' },
 } satisfies Record<string, Target>;
 
-/** Files to include. The notices contain the licences of all other packages. Node.js has its own zstd. */
-const WANTED = /(?:\.(?:cjs|js|node|cache)|package\.json|^blumfeld\/LICENSE|NOTICES\.txt)$/;
-const UNUSED =
-  /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|node-forge\/dist\/|re2js\/build\/index\.(?:umd\.)?js|blumfeld\/build\/bin\/(?:(?:broker|main)\.|types\/|parts\/library\.))/;
-
-/** The script inside the executable. */
-const SCRIPT: BuildOptions = {
-  entryPoints: ['build/packaging/binary/entry.js'],
-  bundle: true,
-  platform: 'node',
-  format: 'cjs',
-  logLevel: 'warning',
-};
+/** Node.js has its own zstd, and the script inside the executable replaces the launcher. */
+const UNUSED = /^(?:@koromix\/(?!koffi-linux-(\w+)\/linux_\1\/)|@hpcc-js\/|blumfeld\/build\/bin\/main\.)/;
 
 /** The folder that caches the runtimes and the signing tool for macOS between builds. */
 const KEPT = resolve('build/binary');
@@ -74,28 +62,15 @@ export function buildExecutable(name: string, target: Target, version: string, o
   const modules = installedModules(place, target);
   compileParts(join(modules, 'blumfeld/build/bin/parts'), runsHere(target) ? node : undefined);
 
-  const paths = readdirSync(modules, { recursive: true, encoding: 'utf8' })
-    .map((path) => path.replaceAll('\\', '/'))
-    .filter((path) => WANTED.test(path) && !UNUSED.test(path) && statSync(join(modules, path)).isFile())
-    .sort();
-  // The final script contains the digest of the notices, so it cannot be built yet.
-  const { metafile } = buildSync({ ...SCRIPT, write: false, metafile: true });
-  const shipped = [...inputsOf(metafile), ...paths.map((path) => join(modules, path))];
-  addRuntimeNotices(modules, shipped, { release, license: nodeLicense(KEPT, release) });
-  const digest = createHash('sha256');
-  for (const path of paths) digest.update(`${path}\0`).update(readFileSync(join(modules, path)));
+  const program = embedding(modules, UNUSED, version, { release, license: nodeLicense(KEPT, release) });
   const main = join(place, 'main.cjs');
-  buildSync({
-    ...SCRIPT,
-    outfile: main,
-    define: { programName: JSON.stringify(`${version}-${digest.digest('hex').slice(0, 16)}`) },
-  });
+  writeFileSync(main, program.entry());
   const config = {
     main,
     executable: smaller(node, target, runtimeOf(name)),
     output,
     disableExperimentalSEAWarning: true,
-    assets: Object.fromEntries(paths.map((path) => [`node_modules/${path}`, join(modules, path)])),
+    assets: program.files,
   };
   writeFileSync(join(place, 'config.json'), JSON.stringify(config));
   execFileSync(builder, ['--build-sea', join(place, 'config.json')], {

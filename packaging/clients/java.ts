@@ -1,14 +1,21 @@
-/** Builds a Maven repository with the library for Java, and with a jar for each executable. */
+/** Builds a Maven repository with the library for Java, which contains the portable script, and with a jar for each executable. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { strToU8, zipSync } from 'fflate';
+import { strToU8, unzipSync, zipSync } from 'fflate';
+import type { Script } from '../binary/script.ts';
 import { NOTICES } from '../notices.ts';
+import { factsOf } from './archives.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 
 const SOURCE = 'clients/java';
 const EXECUTABLE = 'blumfeld-executable';
+/** The library looks for the script in this folder of the class path. */
+const SCRIPT = 'blumfeld/javascript';
+
+/** Maven Central requires these jars. Each has a goal of Maven, and an end of the file's name. */
+export const DOCUMENTATION = { 'source:jar-no-fork': '-sources.jar', 'javadoc:jar': '-javadoc.jar' };
 
 /** How Maven recognizes each platform. */
 const SYSTEMS: Readonly<Record<string, string>> = {
@@ -18,11 +25,13 @@ const SYSTEMS: Readonly<Record<string, string>> = {
   'windows-x64': '<family>windows</family><arch>amd64</arch>',
 };
 
-/** Writes the repository into the folder `destination`. */
+/** Writes the repository into the folder `destination`. `attached` are further jars, such as `DOCUMENTATION`. */
 export function buildJavaPackages(
   destination: string,
   version: string,
+  script: Script,
   executables: readonly Omit<PackagedExecutable, 'xz'>[],
+  attached: Readonly<Record<string, string>> = {},
 ): void {
   const pom = readFileSync(join(SOURCE, 'pom.xml'), 'utf8');
   const [, group = ''] = /<groupId>(.*)<\/groupId>\s*<artifactId>blumfeld</.exec(pom) ?? [];
@@ -34,10 +43,20 @@ export function buildJavaPackages(
     for (const sum of ['md5', 'sha1']) writeFileSync(`${path}.${sum}`, createHash(sum).update(content).digest('hex'));
   };
 
-  runMaven(SOURCE, 'clean', 'package', '-Dmaven.test.skip=true');
-  for (const end of ['.jar', '-sources.jar', '-javadoc.jar'])
-    publish('blumfeld', end, readFileSync(join(SOURCE, `target/blumfeld-${version}${end}`)));
-  publish('blumfeld', '.pom', withExecutable(pom, group, version));
+  rmSync(join(SOURCE, 'target'), { recursive: true, force: true });
+  // The phase `package` would also download the libraries and plugins of the tests.
+  runMaven(SOURCE, 'compile', 'jar:jar', ...Object.keys(attached));
+  const built = (end: string): Buffer => readFileSync(join(SOURCE, `target/blumfeld-${version}${end}`));
+  for (const end of Object.values(attached)) publish('blumfeld', end, built(end));
+  const library = {
+    ...unzipSync(built('.jar')),
+    'META-INF/LICENSE': readFileSync('LICENSE'),
+    [`META-INF/${NOTICES}`]: script.notices,
+    [`${SCRIPT}/blumfeld.properties`]: strToU8(factsOf(script.content, version)),
+    [`${SCRIPT}/blumfeld.cjs`]: script.content,
+  };
+  publish('blumfeld', '.jar', zipSync(library, { mtime: DATE }));
+  publish('blumfeld', '.pom', executables.length === 0 ? pom : withExecutable(pom, group, version));
 
   publish(EXECUTABLE, '.pom', pomOfExecutables(pom, group, version));
   for (const { platform, zst, facts, notices } of executables) {
@@ -54,20 +73,26 @@ export function buildJavaPackages(
 }
 
 /** Copies the packages from `repository` to the local repository. Only Maven knows where the user's settings put it. */
-export function installJavaPackages(repository: string, version: string, platform: string): void {
+export function installJavaPackages(repository: string, version: string, platform: string | undefined): void {
   const install = (artifact: string, end: string, ...options: string[]): void => {
-    const start = join(repository, 'io/blumfeld', artifact, version, `${artifact}-${version}`);
+    const start = `io/blumfeld/${artifact}/${version}/${artifact}-${version}`;
     runMaven(repository, 'install:install-file', `-Dfile=${start}${end}`, `-DpomFile=${start}.pom`, ...options);
   };
-  install(EXECUTABLE, `-${platform}.jar`, `-Dclassifier=${platform}`, '-Dpackaging=jar');
-  install(EXECUTABLE, '.pom');
+  if (platform !== undefined) {
+    install(EXECUTABLE, `-${platform}.jar`, `-Dclassifier=${platform}`, '-Dpackaging=jar');
+    install(EXECUTABLE, '.pom');
+  }
   install('blumfeld', '.jar');
 }
 
-/** Maven always prints escape codes at its end, so its output is shown only if it fails. */
+/**
+ * Maven always prints escape codes at its end, so its output is shown only if it fails. On Windows, only a shell can run `mvn`,
+ * so the arguments must not need quotes.
+ */
 function runMaven(folder: string, ...args: string[]): void {
-  const maven = spawnSync('mvn', ['--quiet', '--batch-mode', ...args], { cwd: folder, encoding: 'utf8' });
-  if (maven.status !== 0) throw new Error(`mvn ${args.join(' ')} failed in ${folder}: ${maven.error?.message ?? maven.stdout}`);
+  const command = ['mvn --quiet --batch-mode', ...args].join(' ');
+  const { status, error, stdout, stderr } = spawnSync(command, { cwd: folder, encoding: 'utf8', shell: true });
+  if (status !== 0) throw new Error(`${command} failed in ${folder}: ${error?.message ?? stdout + stderr}`);
 }
 
 /** Adds the executables to the published dependencies. In a checkout, `BLUMFELD_EXECUTABLE` takes their place. */

@@ -2,12 +2,14 @@
  * `make clients`: builds the packages for Java and Python in build/release, with the executables that are there. Arguments select
  * executables, such as `linux-x64`.
  */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { zipSync } from 'fflate';
 import { noticesOf, runtimeOf, TARGETS } from '../binary/executable.ts';
+import { buildScript } from '../binary/script.ts';
 import { packagedExecutable } from './archives.ts';
-import { buildJavaPackages } from './java.ts';
-import type { PackagedExecutable } from './packaged-executable.ts';
+import { buildJavaPackages, DOCUMENTATION } from './java.ts';
+import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 import { buildWheels } from './python.ts';
 import { checkVersions } from './versions.ts';
 
@@ -30,6 +32,13 @@ for (const { name, ...executable } of found)
 
 const repository = join(folder, 'maven');
 rmSync(repository, { recursive: true, force: true });
-buildJavaPackages(repository, version, executables);
-buildWheels(folder, version, executables);
+const script = buildScript(version);
+buildJavaPackages(repository, version, script, executables, DOCUMENTATION);
+// The page of a release can offer only files.
+const published = readdirSync(repository, { recursive: true, encoding: 'utf8' })
+  .filter((path) => statSync(join(repository, path)).isFile())
+  .sort()
+  .map((path) => [`maven/${path}`, readFileSync(join(repository, path))] as const);
+writeFileSync(join(folder, `blumfeld-${version}-maven.zip`), zipSync(Object.fromEntries(published), { level: 0, mtime: DATE }));
+buildWheels(folder, version, script, executables);
 process.stdout.write(`${repository}\n${folder}/blumfeld-${version}-py3-*.whl\n`);

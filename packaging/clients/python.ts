@@ -1,9 +1,10 @@
-/** Builds the wheels for Python: one without an executable for all systems, and one for each executable. */
+/** Builds the wheels for Python: one with the portable script for all systems, and one for each executable. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { strFromU8, strToU8, unzipSync, type Zippable, zipSync } from 'fflate';
+import type { Script } from '../binary/script.ts';
 import { NOTICES } from '../notices.ts';
 import { DATE, type PackagedExecutable } from './packaged-executable.ts';
 
@@ -15,34 +16,44 @@ const TAGS: Readonly<Record<string, string>> = {
   'windows-x64': 'win_amd64',
 };
 
-/** The tag of the wheel without an executable. */
+/** The tag of the wheel that pip selects if no other one fits. */
 const ANY = 'py3-none-any';
 
 /** Writes the wheels into the folder `destination`. */
-export function buildWheels(destination: string, version: string, executables: readonly PackagedExecutable[]): void {
+export function buildWheels(
+  destination: string,
+  version: string,
+  script: Script,
+  executables: readonly PackagedExecutable[],
+): void {
   const pip = ['-m', 'pip', 'wheel', '--quiet', '--no-deps', '--config-settings', 'executable=none'];
   execFileSync('python3', [...pip, '--wheel-dir', destination, 'clients/python'], { stdio: ['ignore', 'inherit', 'inherit'] });
-  completeWheels(destination, version, executables);
+  completeWheels(destination, version, script, executables);
 }
 
-/** Adds the licence to the wheel that flit wrote into `destination`, and writes a copy of the wheel with each executable. */
+/** Adds the script to the wheel that flit wrote into `destination`, and writes a copy of the wheel with each executable. */
 export function completeWheels(
   destination: string,
   version: string,
+  script: Script,
   executables: readonly Omit<PackagedExecutable, 'zst'>[],
 ): void {
   const path = join(destination, `blumfeld-${version}-${ANY}.whl`);
   const about = `blumfeld-${version}.dist-info`;
   const pure = { ...unzipSync(readFileSync(path)), [`${about}/licenses/LICENSE`]: readFileSync('LICENSE') };
-  writeFileSync(path, wheelWith(pure, about, ANY, {}));
-  for (const { platform, xz, facts, notices } of executables) {
-    const tag = `py3-none-${TAGS[platform]}`;
+  const notices = `${about}/licenses/${NOTICES}`;
+  writeFileSync(
+    path,
+    wheelWith(pure, about, ANY, { 'blumfeld_executable/blumfeld.cjs': script.content, [notices]: script.notices }),
+  );
+  for (const executable of executables) {
+    const tag = `py3-none-${TAGS[executable.platform]}`;
     writeFileSync(
       join(destination, `blumfeld-${version}-${tag}.whl`),
       wheelWith(pure, about, tag, {
-        'blumfeld_executable/blumfeld.properties': strToU8(facts),
-        'blumfeld_executable/blumfeld.xz': xz,
-        [`${about}/licenses/${NOTICES}`]: notices,
+        'blumfeld_executable/blumfeld.properties': strToU8(executable.facts),
+        'blumfeld_executable/blumfeld.xz': executable.xz,
+        [notices]: executable.notices,
       }),
     );
   }

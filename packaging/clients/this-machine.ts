@@ -1,37 +1,57 @@
-/** The last steps of `clients/install.mjs`: builds this machine's executable, and packages it with one language's library. */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+/**
+ * The last steps of `clients/install.mjs`: packages the broker with one language's library. The first argument is `executable`
+ * for this machine's executable, or `javascript`.
+ */
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { buildExecutable, noticesOf, runsHere, TARGETS } from '../binary/executable.ts';
+import { buildScript } from '../binary/script.ts';
+import { NOTICES } from '../notices.ts';
 import { factsOf, quickXz, quickZst } from './archives.ts';
 import { buildJavaPackages, installJavaPackages } from './java.ts';
+import type { PackagedExecutable } from './packaged-executable.ts';
 import { completeWheels } from './python.ts';
 
 const say = (step: string): void => void process.stdout.write(`blumfeld: ${step}\n`);
 
-const [language, wheelFolder = '', python = 'python3'] = process.argv.slice(2);
+const [form, language, wheelFolder = '', python = 'python3'] = process.argv.slice(2);
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
-const own = Object.entries(TARGETS).find(([, target]) => runsHere(target));
-if (own === undefined) throw new Error(`executables are built on one of ${Object.keys(TARGETS).join(', ')}`);
-const [platform, target] = own;
-
 const folder = resolve('build/this-machine');
-rmSync(folder, { recursive: true, force: true });
-mkdirSync(folder, { recursive: true });
-say(`downloading Node.js and building the executable for ${platform}`);
-const path = join(folder, 'blumfeld');
-buildExecutable(platform, target, version, path);
-const content = readFileSync(path);
-const facts = factsOf(content, version);
-const notices = noticesOf(platform);
+const changedAtMs = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
-say('compressing the executable');
+/** The libraries of both languages share the executable, until the broker is compiled again. */
+function ownExecutable(): Omit<PackagedExecutable, 'zst' | 'xz'> & { readonly content: Buffer } {
+  const own = Object.entries(TARGETS).find(([, target]) => runsHere(target));
+  if (own === undefined) throw new Error(`executables are built on one of ${Object.keys(TARGETS).join(', ')}`);
+  const [platform, target] = own;
+  const path = join(folder, `blumfeld-${version}-${platform}`);
+  if (changedAtMs(path) < changedAtMs('build/bin/main.cjs')) {
+    say(`downloading Node.js and building the executable for ${platform}`);
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+    const unfinished = join(folder, 'blumfeld');
+    buildExecutable(platform, target, version, unfinished);
+    writeFileSync(join(folder, NOTICES), noticesOf(platform));
+    renameSync(unfinished, path);
+  }
+  say('compressing the executable');
+  const content = readFileSync(path);
+  return { platform, content, facts: factsOf(content, version), notices: readFileSync(join(folder, NOTICES)) };
+}
+
+const own = form === 'executable' ? ownExecutable() : undefined;
+const script = buildScript(version);
 if (language === 'python') {
-  completeWheels(wheelFolder, version, [{ platform, facts, notices, xz: await quickXz(content, python) }]);
+  completeWheels(wheelFolder, version, script, own === undefined ? [] : [{ ...own, xz: await quickXz(own.content, python) }]);
 } else {
-  const zst = await quickZst(content);
-  say('building the library with Maven');
+  const executables = own === undefined ? [] : [{ ...own, zst: await quickZst(own.content) }];
+  say('building the library with Maven, which first downloads what it lacks');
   const repository = join(folder, 'maven');
-  buildJavaPackages(repository, version, [{ platform, facts, notices, zst }]);
-  installJavaPackages(repository, version, platform);
-  say(`io.blumfeld:blumfeld:${version} and its executable for ${platform} are in the local Maven repository`);
+  buildJavaPackages(repository, version, script, executables);
+  installJavaPackages(repository, version, own?.platform);
+  say(
+    own === undefined
+      ? `io.blumfeld:blumfeld:${version} is in the local Maven repository; its tests need Node.js`
+      : `io.blumfeld:blumfeld:${version} and its executable for ${own.platform} are in the local Maven repository`,
+  );
 }

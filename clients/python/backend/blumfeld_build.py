@@ -1,4 +1,4 @@
-"""Builds the wheel with flit, and adds the executable for this machine, unless pip has `-C executable=none`."""
+"""Builds the wheel with flit, and adds the broker for this machine, unless pip has `-C executable=none`."""
 
 import shutil
 import subprocess
@@ -27,6 +27,7 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
         pure = buildapi.build_wheel(folder)
         if subprocess.run([node, str(INSTALLER), "python", folder, sys.executable]).returncode != 0:
             sys.exit("blumfeld: the broker was not built; see above")
-        (wheel,) = (path for path in Path(folder).iterdir() if path.name != pure)
+        # If there is no wheel with an executable, the installer has added the JavaScript to flit's wheel.
+        wheel = next((path for path in Path(folder).iterdir() if path.name != pure), Path(folder, pure))
         shutil.copy(wheel, wheel_directory)
         return wheel.name

@@ -70,3 +70,11 @@ def test_names_the_variable_without_an_executable(package: Path, monkeypatch: py
     script.touch()
     monkeypatch.setenv("BLUMFELD_EXECUTABLE", str(script))
     assert command_of() == ["node", str(script)]
+
+
+def test_runs_the_packaged_script_with_node(package: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    script = (package / "blumfeld.xz").rename(package / "blumfeld.cjs")
+    assert command_of() == ["node", str(script)]
+    monkeypatch.setenv("PATH", str(package))
+    with pytest.raises(BlumfeldError, match=r"node is not in the PATH; install Node\.js 20\.19"):
+        command_of()

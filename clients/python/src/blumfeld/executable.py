@@ -1,4 +1,4 @@
-"""Finds the executable: the one in `BLUMFELD_EXECUTABLE`, or the one of this package, unpacked into the cache."""
+"""Finds the broker: the one in `BLUMFELD_EXECUTABLE`, or the executable or the script of this package."""
 
 from __future__ import annotations
 
@@ -24,12 +24,21 @@ def command_of() -> list[str]:
     """Returns the first arguments of a command line that runs Blumfeld."""
     given = os.environ.get(VARIABLE, "")
     if given == "":
-        return [str(packaged())]
+        script = _packaged_file("blumfeld.cjs")
+        return [str(packaged())] if script is None else _with_node(str(script))
     found = given if Path(given).is_file() else shutil.which(given)
     if found is None:
         raise BlumfeldError(f"{VARIABLE} names {given}, which is neither a file nor a command in the PATH", "missing")
     # The PATH of Windows cannot run scripts, and a copied script may not be executable.
-    return ["node", found] if found.endswith(SCRIPTS) else [found]
+    return _with_node(found) if found.endswith(SCRIPTS) else [found]
+
+
+def _with_node(script: str) -> list[str]:
+    if shutil.which("node") is None:
+        raise BlumfeldError(
+            f"node is not in the PATH; install Node.js 20.19, or 22.3 or newer, which {script} needs", "missing"
+        )
+    return ["node", script]
 
 
 def packaged() -> Path:
@@ -56,17 +65,22 @@ def packaged() -> Path:
     )
 
 
-def _archive() -> tuple[Path, dict[str, str]]:
-    """Returns the compressed executable of this installation, with its version, hash and size."""
+def _packaged_file(name: str) -> Path | None:
+    """A wheel contains either an executable, or a script for the systems that have no executable."""
     from importlib.util import find_spec
 
     spec = find_spec("blumfeld_executable")
-    for place in (spec.submodule_search_locations or []) if spec is not None else []:
-        archive = Path(place, "blumfeld.xz")
-        if archive.is_file():
-            lines = archive.with_suffix(".properties").read_text(encoding="utf-8").splitlines()
-            pairs = [line.partition("=") for line in lines if not line.startswith("#")]
-            return archive, {name.strip(): value.strip() for name, _, value in pairs}
+    places = (spec.submodule_search_locations or []) if spec is not None else []
+    return next((Path(place, name) for place in places if Path(place, name).is_file()), None)
+
+
+def _archive() -> tuple[Path, dict[str, str]]:
+    """Returns the compressed executable of this installation, with its version, hash and size."""
+    archive = _packaged_file("blumfeld.xz")
+    if archive is not None:
+        lines = archive.with_suffix(".properties").read_text(encoding="utf-8").splitlines()
+        pairs = [line.partition("=") for line in lines if not line.startswith("#")]
+        return archive, {name.strip(): value.strip() for name, _, value in pairs}
     import platform
 
     raise BlumfeldError(

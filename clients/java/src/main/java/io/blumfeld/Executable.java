@@ -4,6 +4,7 @@ import com.github.luben.zstd.ZstdInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -19,10 +20,15 @@ import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@code blumfeld} executable, and unpacks it once for each version into the user's cache. */
+/**
+ * Finds the {@code blumfeld} executable, and unpacks it once for each version into the user's cache. If the class path has no
+ * executable for this system, Node.js runs the script that the library contains.
+ */
 final class Executable {
     private static final String REMEDY =
             "start Java with -Djava.io.tmpdir=FOLDER and a folder that you can write to, and that can contain programs";
+    private static final String PLATFORM = findPlatform();
+    private static final String SCRIPT = "blumfeld/javascript/";
 
     private Executable() {}
 
@@ -34,12 +40,28 @@ final class Executable {
     /** What to do if the operating system refuses to run the command. */
     static String remedy() {
         String given = given();
+        if (given.isEmpty() && !hasExecutable())
+            return "the class path has no executable for " + platform()
+                    + ", so the broker needs Node.js 20.19, or 22.3 or newer; install it"
+                    + (platform().matches("(linux|windows)-x64|(linux|macos)-arm64") ? ", or " + addExecutable() : "");
         if (given.isEmpty())
-            return "on Linux, the executable needs glibc 2.28 or newer; on other systems, set BLUMFELD_EXECUTABLE to "
-                    + "build/bin/main.cjs of a built checkout, which needs Node.js";
+            return "on Linux, the executable needs glibc 2.28 or newer; exclude the dependency "
+                    + "io.blumfeld:blumfeld-executable to run the broker with Node.js instead";
         return isScript(given)
                 ? "install Node.js, which " + given + " needs"
                 : "correct the variable BLUMFELD_EXECUTABLE, which is " + given;
+    }
+
+    private static String addExecutable() {
+        return "add the dependency io.blumfeld:blumfeld-executable with the classifier " + platform();
+    }
+
+    private static String executableFolder() {
+        return "blumfeld/executable/" + platform() + "/";
+    }
+
+    private static boolean hasExecutable() {
+        return Executable.class.getClassLoader().getResource(executableFolder() + "blumfeld.properties") != null;
     }
 
     private static boolean isScript(String path) {
@@ -48,27 +70,30 @@ final class Executable {
 
     /** Returns the start of a command line. */
     static synchronized List<String> command() throws IOException {
-        String given = given();
-        if (given.isEmpty()) return List.of(packaged().toString());
-        return isScript(given) ? List.of("node", given) : List.of(given);
+        String path = given().isEmpty() ? packaged().toString() : given();
+        return isScript(path) ? List.of("node", path) : List.of(path);
     }
 
     private static Path packaged() throws IOException {
-        String folder = "blumfeld/executable/" + platform() + "/";
+        if (!hasExecutable()) return unpacked(SCRIPT, "blumfeld.cjs", "blumfeld.cjs");
+        return unpacked(
+                executableFolder(), "blumfeld.zst", platform().startsWith("windows") ? "blumfeld.exe" : "blumfeld");
+    }
+
+    /** Returns the file {@code name} in the cache, with the content of the resource {@code source} in {@code folder}. */
+    private static Path unpacked(String folder, String source, String name) throws IOException {
         Properties about = new Properties();
         try (InputStream in = resource(folder + "blumfeld.properties")) {
             if (in == null)
                 throw new BlumfeldException("the executable for " + platform() + " is not on the class path; run "
-                        + "`node clients/install.mjs java` in Blumfeld's checkout and, with Gradle, add the dependency "
-                        + "io.blumfeld:blumfeld-executable with the classifier " + platform()
+                        + "`node clients/install.mjs java` in Blumfeld's checkout and, with Gradle, " + addExecutable()
                         + ", or set BLUMFELD_EXECUTABLE to the path of a blumfeld command");
             about.load(in);
         }
         String hash = about.getProperty("sha256");
         long size = Long.parseLong(about.getProperty("size"));
-        String name = platform().startsWith("windows") ? "blumfeld.exe" : "blumfeld";
         Path wanted = Path.of(about.getProperty("version") + "-" + hash.substring(0, 16), name);
-        String packed = folder + "blumfeld.zst";
+        String packed = folder + source;
         List<String> refusals = new ArrayList<>();
         for (Cache cache : List.<Cache>of(Executable::userCache, Executable::temporaryCache)) {
             try {
@@ -131,16 +156,16 @@ final class Executable {
             if (!part.toFile().setExecutable(true) || !Files.isExecutable(part))
                 throw new IOException(file.getParent() + " cannot contain programs");
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            try (InputStream in = new DigestInputStream(Decompression.of(resource(packed)), digest);
+            InputStream content = packed.endsWith(".zst") ? Decompression.of(resource(packed)) : resource(packed);
+            try (InputStream in = new DigestInputStream(content, digest);
                     OutputStream out = Files.newOutputStream(part)) {
                 in.transferTo(out);
             }
             StringBuilder found = new StringBuilder();
             for (byte one : digest.digest()) found.append(String.format("%02x", one));
             if (!hash.contentEquals(found))
-                throw new BlumfeldException(
-                        "the packaged executable is damaged: its SHA-256 is " + found + ", not " + hash
-                                + "; delete the jar blumfeld-executable from your local repository, and download it again");
+                throw new BlumfeldException("the packaged executable is damaged: its SHA-256 is " + found + ", not "
+                        + hash + "; delete io/blumfeld from your local repository, and download it again");
             move(part, file);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
@@ -179,10 +204,25 @@ final class Executable {
         return Executable.class.getClassLoader().getResourceAsStream(name);
     }
 
+    /** Alpine's C library cannot run the executable. Maven does not tell it from glibc, so the class path may have one. */
+    private static boolean usesMusl() {
+        try {
+            return Files.readString(Path.of("/proc/self/maps"), StandardCharsets.ISO_8859_1)
+                    .contains("/ld-musl-");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     static String platform() {
+        return PLATFORM;
+    }
+
+    private static String findPlatform() {
         String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
         String processor = System.getProperty("os.arch");
-        return (system.startsWith("windows") ? "windows" : system.startsWith("mac") ? "macos" : "linux")
+        if (system.equals("linux") && usesMusl()) system = "linux-musl";
+        return (system.startsWith("windows") ? "windows" : system.startsWith("mac") ? "macos" : system)
                 + (processor.equals("aarch64")
                         ? "-arm64"
                         : processor.equals("amd64") || processor.equals("x86_64") ? "-x64" : "-" + processor);

@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +32,14 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerProcessTest {
     /** Prints the address of a broker, and waits until it is killed or its standard input ends. */
     public static final class Program {
+        /** The file in the argument, which then seems to be a loaded library. */
+        static Object mapped;
+
         public static void main(String[] args) throws IOException {
+            for (String library : args)
+                try (FileChannel file = FileChannel.open(Path.of(library))) {
+                    mapped = file.map(FileChannel.MapMode.READ_ONLY, 0, 1);
+                }
             try (Blumfeld kafka = Blumfeld.broker().topics("orders").start()) {
                 System.out.println(kafka.bootstrapServers());
                 System.in.read();
@@ -114,16 +123,28 @@ class BrokerProcessTest {
                                 .map(one -> "'" + one + "'")
                                 .collect(Collectors.joining(" ")) + " \"$@\"\n")
                 .getBytes(StandardCharsets.UTF_8);
-        StringBuilder found = new StringBuilder();
-        for (byte one : MessageDigest.getInstance("SHA-256").digest(script)) found.append(String.format("%02x", one));
         Path folder = Files.createDirectories(packages.resolve("blumfeld/executable/" + Executable.platform()));
         ByteArrayOutputStream archive = new ByteArrayOutputStream();
         archive.write(Zstd.compress(Arrays.copyOf(script, 9)));
         archive.write(Zstd.compress(Arrays.copyOfRange(script, 9, script.length)));
         Files.write(folder.resolve("blumfeld.zst"), archive.toByteArray());
+        describe(folder, script, hash);
+    }
+
+    private static void describe(Path folder, byte[] content, String hash) throws Exception {
+        StringBuilder found = new StringBuilder();
+        for (byte one : MessageDigest.getInstance("SHA-256").digest(content)) found.append(String.format("%02x", one));
         Files.writeString(
                 folder.resolve("blumfeld.properties"),
-                "version=1.2.3\nsha256=" + (hash == null ? found : hash) + "\nsize=" + script.length + "\n");
+                "version=1.2.3\nsha256=" + (hash == null ? found : hash) + "\nsize=" + content.length + "\n");
+    }
+
+    /** Packs a script that reports its own start as the reason why the broker does not start. */
+    private static void packScript(Path packages) throws Exception {
+        byte[] script = "console.error('blumfeld: the script ran')".getBytes(StandardCharsets.UTF_8);
+        Path folder = Files.createDirectories(packages.resolve("blumfeld/javascript"));
+        Files.write(folder.resolve("blumfeld.cjs"), script);
+        describe(folder, script, null);
     }
 
     private static String addressWith(Path packages, Path cache) throws Exception {
@@ -131,7 +152,10 @@ class BrokerProcessTest {
     }
 
     private static String addressWith(Path packages, Path cache, String executable) throws Exception {
-        ProcessBuilder builder = program(packages);
+        return outputOf(program(packages), cache, executable);
+    }
+
+    private static String outputOf(ProcessBuilder builder, Path cache, String executable) throws Exception {
         builder.environment().put("BLUMFELD_EXECUTABLE", executable);
         builder.environment().put("XDG_CACHE_HOME", cache.toString());
         Process process = builder.start();
@@ -169,6 +193,24 @@ class BrokerProcessTest {
         String message = addressWith(packages, cache);
         assertTrue(message.contains("the packaged executable is damaged"), message);
         assertEquals(List.of(), filesBelow(cache));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void runsTheScriptIfNoExecutableFits(@TempDir Path packages, @TempDir Path cache) throws Exception {
+        packScript(packages);
+        assertEquals("the broker cannot start: the script ran", addressWith(packages, cache));
+        pack(packages, null);
+        assertTrue(addressWith(packages, cache).startsWith("127.0.0.1:"));
+
+        ProcessBuilder onAlpine = program(packages);
+        onAlpine.command()
+                .add(Files.writeString(cache.resolve("ld-musl-x86_64.so.1"), "x")
+                        .toString());
+        assertEquals("the broker cannot start: the script ran", outputOf(onAlpine, cache, ""));
+        onAlpine.environment().put("PATH", cache.toString());
+        String message = outputOf(onAlpine, cache, "");
+        assertTrue(message.endsWith("so the broker needs Node.js 20.19, or 22.3 or newer; install it"), message);
     }
 
     @Test

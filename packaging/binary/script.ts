@@ -1,0 +1,49 @@
+/**
+ * Builds the program as one script, for systems that have Node.js but no executable. It contains no native add-ons, so it is the
+ * same for all systems. Like an executable, it unpacks its files at the first start.
+ */
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { noticesIn } from '../notices.ts';
+import { embedding } from './embedding.ts';
+
+/** Code caches fit only one release of Node.js. The other two packages only load their add-ons. */
+const UNUSED = /\.cache$|^(?:lz4-napi|snappy)\//;
+
+/** No package manager has checked the release of Node.js. `engines` in package.json has the same releases. */
+const RELEASE_CHECK = `if (process.getBuiltinModule === undefined || /^20\\.1[6-8]\\./.test(process.versions.node)) {
+  console.error('blumfeld: Node.js ' + process.versions.node + ' is too old; install Node.js 20.19, or 22.3 or newer');
+  process.exit(1);
+}
+`;
+
+export interface Script {
+  readonly content: Buffer;
+  /** The licences of the software in the script. */
+  readonly notices: Buffer;
+}
+
+/** Takes the files from this checkout, so it needs no other tool and no download. */
+export function buildScript(version: string): Script {
+  const modules = resolve('build/binary/script/node_modules');
+  rmSync(modules, { recursive: true, force: true });
+  for (const path of ['package.json', 'LICENSE', 'build/bin']) cpSync(path, join(modules, 'blumfeld', path), { recursive: true });
+  for (const path of dependencies()) cpSync(path, join(modules, '..', path), { recursive: true });
+  const program = embedding(modules, UNUSED, version);
+  const texts = Object.fromEntries(Object.entries(program.files).map(([name, path]) => [name, textOf(path)]));
+  return {
+    content: Buffer.from(`'use strict';\n${RELEASE_CHECK}${program.entry(texts)}`),
+    notices: readFileSync(noticesIn(modules)),
+  };
+}
+
+/** Returns the folders of the packages that the program cannot run without. */
+function dependencies(): string[] {
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8')) as { packages: Record<string, object> };
+  return Object.entries(packages)
+    .filter(([folder, one]) => folder !== '' && !['dev', 'optional', 'devOptional'].some((kind) => kind in one))
+    .map(([folder]) => folder);
+}
+
+/** Each character stands for one byte. */
+const textOf = (path: string): string => readFileSync(path, 'latin1');
