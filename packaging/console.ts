@@ -32,7 +32,7 @@ export async function bundleConsole(source: string, target: string): Promise<str
   mkdirSync(assets, { recursive: true });
   const { metafile } = await build({
     entryPoints: [
-      ...['main.tsx', 'main.css', 'schemas/decoder.ts'].map((path) => join(source, path)),
+      ...['main.tsx', 'main.css', 'pages.css', 'schemas/decoder.ts'].map((path) => join(source, path)),
       'uplot/dist/uPlot.min.css',
     ],
     outdir: assets,

@@ -1,4 +1,5 @@
 /** Lists and describes topics with their configs, and with the offsets and sizes that partition leaders report. */
+import { groupedBy } from '../basics/grouped-by.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../client/kafka.ts';
@@ -56,6 +57,31 @@ export async function topicDescription(name: string, kafka: Kafka) {
     };
   });
   return { topic: summary, partitions };
+}
+
+/** Asks each replica for its end offset. Offsets are null if their broker does not respond. */
+export async function replicaOffsets(topic: string, kafka: Kafka) {
+  const { partitions } = await topicOf(kafka, topic);
+  const led = partitions.map(({ partitionIndex, leaderId }) => ({ topic, partition: partitionIndex, leader: leaderId }));
+  const followed = partitions.flatMap(({ partitionIndex: partition, leaderId, replicaNodes }) =>
+    replicaNodes.filter((id) => id !== leaderId).map((nodeId) => ({ topic, partition, nodeId })),
+  );
+  // In this order, neither the high watermark nor a follower seems to be ahead of the leader while records arrive.
+  const highWatermarks = await offsetsOf(led, LATEST_TIMESTAMP, kafka, 'read_uncommitted');
+  const asked = [...groupedBy(followed, ({ nodeId }) => nodeId)].map(
+    async ([nodeId, own]) => [nodeId, await offsetsOfLeaders(kafka, own, () => nodeId, LATEST_TIMESTAMP, 'log_end')] as const,
+  );
+  const followerEnds = new Map(await Promise.all(asked));
+  const leaderEnds = await offsetsOf(led, LATEST_TIMESTAMP, kafka);
+  return partitions.map(({ partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes, isrNodes }) => {
+    const place = placeOf({ topic, partition });
+    const replicas = replicaNodes.map((nodeId) => ({
+      nodeId,
+      isInSync: isrNodes.includes(nodeId),
+      endOffset: (nodeId === leader ? leaderEnds : followerEnds.get(nodeId))?.get(place) ?? null,
+    }));
+    return { partition, leader, leaderEpoch, highWatermark: highWatermarks.get(place) ?? null, replicas };
+  });
 }
 
 interface Led extends TopicPartition {

@@ -28,6 +28,8 @@ export interface RequestOptions {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body?: unknown;
   readonly signal?: AbortSignal;
+  /** Gets the ids of the brokers whose data the response lacks, because they did not respond in time. */
+  onSilent?(ids: string): void;
 }
 
 /** Builds a path below `/api/` and encodes the names in it: at`topics/${name}`. */
@@ -37,6 +39,8 @@ export function at(texts: TemplateStringsArray, ...names: readonly string[]): st
 
 export async function ask<T>(path: string, options: RequestOptions = {}): Promise<T> {
   const response = await send(path, options);
+  const silent = response.headers.get('blumfeld-silent');
+  if (silent !== null) options.onSilent?.(silent);
   return (await response.json()) as T;
 }
 
@@ -45,7 +49,9 @@ async function send(path: string, { method, query = {}, body, signal: until }: R
   const response = await reached(
     fetch(`${base}/api/${path}${chosen.length === 0 ? '' : `?${new URLSearchParams(chosen).toString()}`}`, {
       method: method ?? 'GET',
-      ...(body === undefined ? {} : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }),
+      // No page waits longer for a node that does not respond.
+      headers: { prefer: 'wait=2', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       ...(until === undefined ? {} : { signal: until }),
     }),
   );

@@ -38,19 +38,25 @@ export function useWatched<T>(path: string | undefined, everyMs = 2000): Watched
     if (path === undefined) return;
     const ended = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
+    let earlierMs = 0;
     const request = async (): Promise<void> => {
       clearTimeout(timer);
       if (document.hidden) return;
       const startMs = performance.now();
+      let hasFailed = false;
       try {
         const value = await ask<T>(path, { signal: ended.signal });
         keep(path, value);
         setLast({ path, value });
       } catch (error) {
         if (ended.signal.aborted) return;
+        hasFailed = true;
         if (unreachableSinceMs.value === undefined) setLast({ path, error: error as Error });
       }
-      const pauseMs = Math.max(everyMs, (performance.now() - startMs) / SHARE);
+      // A single slow response has waited for a dead node. Then the next one is all the more urgent.
+      const workMs = hasFailed ? 0 : performance.now() - startMs;
+      const pauseMs = Math.max(everyMs, Math.min(workMs, earlierMs) / SHARE);
+      earlierMs = workMs;
       if (!ended.signal.aborted) timer = setTimeout(() => void request(), pauseMs);
     };
     poll.current = () => void request();

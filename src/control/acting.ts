@@ -3,8 +3,10 @@ import { PATIENCE_MS } from '../api/shared/caught-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { SETTLING_MS, type SettlingScope, settleAll, warningOf } from '../lab/settling.ts';
 import { Failure, type FailureCode, failureOf } from './failure.ts';
+import { impatient } from './impatient-kafka.ts';
 import type { Checked, Operation } from './operation.ts';
 import { CATCH_UP, FINISH_WORK, METADATA_OFFSET } from './operations/nodes.ts';
+import { type Patience, Questions, waitsInVain } from './patience.ts';
 
 /** A broker that the interface controls, in this process or another. */
 export interface Actor {
@@ -41,7 +43,32 @@ export function actorWith(
 
 function runOnBroker(operation: Operation, laboratory: Laboratory, input: Checked): unknown {
   if (operation.runsOn === 'registry') throw new Error(`${operation.path} needs the schema registry, not a broker`);
-  return operation.runsOn === 'kafka' ? operation.run(laboratory.kafka, input) : operation.run(laboratory, input);
+  if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
+  return operation.run(impatient(laboratory.kafka, laboratory, input.patience), input);
+}
+
+/** A process that has been resumed answers the old question. After this time, the question is asked again. */
+const QUESTION_MS = 60_000;
+
+/** A request with a limited wait treats a suspended process like one that is not running. */
+export function unlessSuspended(actor: Actor): Actor {
+  const { id } = actor;
+  const signs = new Questions<Acted>();
+  const askForSign = (): Promise<Acted> =>
+    reported(actor, METADATA_OFFSET, { parameters: {}, body: {}, signal: AbortSignal.timeout(QUESTION_MS), accept: undefined });
+  const act: Actor['act'] = async (operation, input) => {
+    const { patience } = input;
+    if (patience === undefined) return actor.act(operation, input);
+    if (!signs.isOverdue(id, patience)) {
+      const work = actor.act(operation, input);
+      if (!(await waitsInVain(work, patience, async () => (await signs.ask(id, patience, askForSign)) === undefined)))
+        return work;
+    }
+    patience.silentIds.add(id);
+    if (operation.whileDown !== undefined) return operation.whileDown('the broker does not respond');
+    throw new Failure('unavailable', `broker ${id} does not respond`);
+  };
+  return { ...actor, act };
 }
 
 /** Returns the broker with the given id, or all brokers if `named` is undefined. */
@@ -86,9 +113,14 @@ export async function catchUp(actors: readonly Actor[]): Promise<readonly number
 }
 
 /** Resolves with a warning if work is unfinished. `isWhole`: the actors are all brokers of a cluster. */
-export async function settle(actors: readonly Actor[], isWhole: boolean, topic: string | undefined): Promise<string | undefined> {
+export async function settle(
+  actors: readonly Actor[],
+  isWhole: boolean,
+  topic: string | undefined,
+  patience?: Patience,
+): Promise<string | undefined> {
   const ask = (actor: Actor, operation: Operation, body: object, patienceMs: number): Promise<Acted> =>
-    reported(actor, operation, { parameters: {}, body, signal: AbortSignal.timeout(patienceMs), accept: undefined });
+    reported(actor, operation, { parameters: {}, body, signal: AbortSignal.timeout(patienceMs), accept: undefined, patience });
   const silence = ({ broker, error }: Acted): readonly string[] =>
     error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
   const finish = async (actor: Actor, scope: SettlingScope): Promise<readonly string[]> => {

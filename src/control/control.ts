@@ -5,6 +5,7 @@ import { hasLongTexts, jsonPieces } from '../basics/json-pieces.ts';
 import { parsedJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
+import { warningOf } from '../lab/settling.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from '../world/http.ts';
 import { type Actor, actorsOf, actTogether, catchUp, settle } from './acting.ts';
@@ -14,6 +15,7 @@ import { Failure, FAILURES, failureOf } from './failure.ts';
 import { type Access, refuseOtherNames, refuseOtherSites, requireToken, welcome } from './guard.ts';
 import type { Act, Checked, Operation, Text } from './operation.ts';
 import { type AnyKafka, isPage, pageAt, type PageFiles } from './pages.ts';
+import { patienceOf, withinShare } from './patience.ts';
 import { operationRouter } from './routing.ts';
 import { operationsOf } from './reading.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -163,18 +165,24 @@ async function perform(
   if (options.isCluster) query.delete('broker');
   const checked = checkedParameters(operation.parameters ?? {}, { ...Object.fromEntries(query), ...parameters });
   const { body, bodyWarning } = await bodyOf(operation, request);
-  const input: Checked = { parameters: checked, body, signal: request.signal, accept: request.headers['accept'] };
+  const patience = operation.method === 'GET' ? patienceOf(request.headers['prefer'], operation.waitSeconds) : undefined;
+  const input: Checked = { parameters: checked, body, signal: request.signal, accept: request.headers['accept'], patience };
   const warning = (await settledFor(operation, input, named, options)) ?? bodyWarning;
   const answer = await performed(operation, input, { request, named }, options);
-  if (warning === undefined) return answer;
-  return { ...answer, headers: { ...answer.headers, 'blumfeld-warning': warning.replaceAll(/[^ -~]/g, '?') } };
+  const headers = { ...answer.headers };
+  if (warning !== undefined) headers['blumfeld-warning'] = warning.replaceAll(/[^ -~]/g, '?');
+  if (patience?.silentIds.size) headers['blumfeld-silent'] = [...patience.silentIds].sort((a, b) => a - b).join(', ');
+  return { ...answer, headers };
 }
 
-function settledFor(operation: Operation, { parameters }: Checked, named: string | undefined, options: ControlOptions) {
+function settledFor(operation: Operation, { parameters, patience }: Checked, named: string | undefined, options: ControlOptions) {
   const { settles = operation.runsOn === 'kafka' || operation.runsOn === 'broker or kafka' } = operation;
   if (options.anyKafka !== undefined || !(typeof settles === 'boolean' ? settles : settles(parameters))) return undefined;
   const actors = actorsOf(options.actors, named).map((actor) => logging(actor, options));
-  return settle(actors, options.isCluster && named === undefined, (parameters as { readonly topic?: string }).topic);
+  const { topic } = parameters as { readonly topic?: string };
+  const settling = settle(actors, options.isCluster && named === undefined, topic, patience);
+  if (patience === undefined) return settling;
+  return withinShare('settling', patience, settling, warningOf(['the brokers are still working on them']));
 }
 
 /** `named`: the only broker that performs the operation. */

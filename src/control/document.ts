@@ -35,7 +35,8 @@ const OF_BROKER = {
 const descriptionOf = ({
   isSecured,
 }: About): string => `Controls and inspects this broker. ${isSecured ? 'All requests' : 'Requests that change something'} need the token of the ready line, as a bearer token.
-Responses are JSON. Streams are NDJSON: one JSON value per line. All errors have the same schema.`;
+Responses are JSON. Streams are NDJSON: one JSON value per line. All errors have the same schema.
+With the header \`Prefer: wait=2\`, a GET request waits at most 2 seconds for a node that does not respond. The header \`Blumfeld-Silent\` of the response then names the brokers that it has left out.`;
 
 export function documentOf(operations: readonly Operation[], about: About): object {
   const paths: Record<string, Record<string, object>> = {};

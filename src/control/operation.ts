@@ -21,6 +21,7 @@ import type { Kafka } from '../client/kafka.ts';
 import type { Restorable } from '../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';
+import type { Patience } from './patience.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
 interface Described<P extends TProperties, B extends TSchema> {
@@ -40,6 +41,8 @@ interface Described<P extends TProperties, B extends TSchema> {
    * Default: true for the operations that work with any Kafka cluster, since they read its state.
    */
   readonly settles?: boolean | ((parameters: object) => boolean);
+  /** The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to that node time out. */
+  readonly waitSeconds?: number;
   /**
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the metadata, which the controller does
    * for all. `in each process`: one broker of each process, for example to advance the clock. Default: all brokers.
@@ -73,6 +76,8 @@ export interface Checked {
   readonly signal: AbortSignal;
   /** The Accept header of the request. */
   readonly accept: string | undefined;
+  /** Only for operations that change nothing. */
+  readonly patience?: Patience | undefined;
 }
 
 export interface Input<P extends TProperties, B extends TSchema> extends Checked {

@@ -1,6 +1,6 @@
 /** A broker in another process: sends operations to its own control interface. */
 import type { HttpCaller } from '../world/http.ts';
-import type { Actor } from './acting.ts';
+import { type Actor, unlessSuspended } from './acting.ts';
 import { Failure, type FailureCode, FAILURES } from './failure.ts';
 import type { Checked, Operation, Text } from './operation.ts';
 import { fullPathOf } from './routing.ts';
@@ -14,7 +14,7 @@ type Answer = Awaited<ReturnType<HttpCaller>>;
 
 /** `find` returns undefined while the broker is not running. */
 export function actorElsewhere(id: number, find: () => RemoteInterface | undefined, call: HttpCaller): Actor {
-  return {
+  return unlessSuspended({
     id,
     isElsewhere: true,
     act: async (operation, input) => {
@@ -24,7 +24,7 @@ export function actorElsewhere(id: number, find: () => RemoteInterface | undefin
       if (operation.whileDown !== undefined) return operation.whileDown();
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
-  };
+  });
 }
 
 /** Returns undefined if the process has ended. */
@@ -34,10 +34,11 @@ async function send(
   input: Checked,
   call: HttpCaller,
 ): Promise<Answer | undefined> {
-  const { body, signal, accept } = input;
+  const { body, signal, accept, patience } = input;
   const headers = {
     authorization: `Bearer ${token}`,
     ...(accept === undefined ? {} : { accept }),
+    ...(patience === undefined ? {} : { prefer: `wait=${patience.waitMs / 1000}` }),
   };
   const target = targetOf(operation, input.parameters);
   try {

@@ -3,6 +3,7 @@ import type { Operation } from './operation.ts';
 import { ACL_OPERATIONS } from './operations/acls.ts';
 import { BROKER_OPERATIONS } from './operations/broker.ts';
 import { BROKERS_OPERATIONS } from './operations/brokers.ts';
+import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
 import { SNAPSHOT_OPERATIONS } from './operations/snapshots.ts';
 import { EXPIRING_OPERATIONS } from './operations/expiring.ts';
 import { EXPLAIN_OPERATIONS } from './operations/explain.ts';
@@ -41,6 +42,7 @@ export const OPERATIONS: readonly Operation[] = [
   EXPIRING_OPERATIONS,
   SETTINGS_OPERATIONS,
   BROKERS_OPERATIONS,
+  CLUSTER_OPERATIONS,
   USER_OPERATIONS,
   ACL_OPERATIONS,
   QUOTA_OPERATIONS,

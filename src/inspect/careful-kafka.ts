@@ -47,6 +47,7 @@ export function carefully(kafka: Kafka, readRate: ReadRate): { readonly careful:
       return kafka.coordinator(groupId, name, request, options);
     },
     brokerIds: () => kafka.brokerIds(),
+    doubtMetadata: () => kafka.doubtMetadata?.(),
     takes: (name, version) => kafka.takes(name, version),
   };
   return { careful, forget: () => known.clear() };

@@ -23,7 +23,10 @@ const EXAMPLE_LETTERS = 40;
 
 /** The newest keys or values that are not null. */
 export async function samplesOf(topic: string, signal: AbortSignal): Promise<Readonly<Record<RecordPart, readonly Encoded[]>>> {
-  const { messages } = await pageOf({ topic, from: 'newest' }, { limit: SAMPLED, next: undefined, signal, isWhole: true });
+  const { messages } = await pageOf(
+    { topic, from: 'newest' },
+    { limit: SAMPLED, next: undefined, signal, isWhole: true, onSilent: () => undefined },
+  );
   const of = (part: RecordPart): Encoded[] =>
     messages.map((message) => encodedPart(message, part, { topic })).filter(({ base64 }) => base64 !== null);
   return { key: of('key'), value: of('value') };

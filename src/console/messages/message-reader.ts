@@ -29,6 +29,8 @@ export class MessageReader {
   /** Number of messages that the filters could not decide on. */
   undecodable = 0;
   firstUndecodable: Undecodable | undefined;
+  /** The brokers that have not responded in time, so that the list lacks their records. */
+  silentIds: string | undefined;
   /** True once the first page is loaded. */
   hasBegun = false;
   isAtEnd = false;
@@ -44,6 +46,7 @@ export class MessageReader {
   readonly #ended = new AbortController();
   /** A page may contain messages that the live stream has already delivered. */
   readonly #counted = new Set<string>();
+  readonly #onSilent = (ids: string): void => void (this.silentIds = ids);
   #stopped = new AbortController();
   #limit = FIRST;
   #next: string | undefined;
@@ -86,7 +89,7 @@ export class MessageReader {
 
   async #readPage(): Promise<void> {
     const signal = AbortSignal.any([this.#ended.signal, this.#stopped.signal]);
-    const page = await pageOf(this.#choice, { limit: this.#limit, next: this.#next, signal });
+    const page = await pageOf(this.#choice, { limit: this.#limit, next: this.#next, signal, onSilent: this.#onSilent });
     const { messages, next, searched, undecodable } = page;
     this.#limit = Math.min(MOST_AT_ONCE, this.#limit * 2);
     // The live stream may have delivered the newest messages already.
@@ -128,7 +131,12 @@ export class MessageReader {
   async #catchUp(): Promise<void> {
     if (!this.hasBegun) return this.more();
     await this.#settle(async () => {
-      const page = await pageOf(this.#choice, { limit: FIRST, next: undefined, signal: this.#ended.signal });
+      const page = await pageOf(this.#choice, {
+        limit: FIRST,
+        next: undefined,
+        signal: this.#ended.signal,
+        onSilent: this.#onSilent,
+      });
       this.#comeIn(page.messages.toReversed(), this.rows.length);
       this.#count(page.undecodable);
       this.#changed();

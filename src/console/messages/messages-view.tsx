@@ -82,6 +82,12 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       <SearchProgress reading={reading} total={recordsIn(topic, partition)} />
       <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
       <NotSearched unsearched={reading.unsearched} />
+      {reading.silentIds !== undefined && topic.uncounted === undefined && (
+        <p class="notice warn" role="status">
+          The list may lack records, because broker {reading.silentIds} did not respond in time.
+          <button onClick={() => readAgain(undefined)}>Read again</button>
+        </p>
+      )}
       {reading.error !== undefined && <Problem error={reading.error} />}
       <div class={`split${open === undefined ? '' : ' is-open'}`}>
         <Grid

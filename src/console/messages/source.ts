@@ -67,6 +67,12 @@ interface PageOptions {
   readonly signal: AbortSignal;
   /** Returns whole values. Otherwise, long values are truncated. */
   readonly isWhole?: boolean;
+  /** Accepts a page without the records of brokers that do not respond. Default: such a page is an error. */
+  readonly onSilent?: (ids: string) => void;
+}
+
+function refuseSilent(ids: string): never {
+  throw new Error(`Broker ${ids} does not respond, so records may be missing. Try again when it is back`);
 }
 
 /** Size of a page with whole values. */
@@ -90,6 +96,7 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
       next,
     },
     signal,
+    onSilent: options.onSilent ?? refuseSilent,
   });
   const isCut = (message: Message): boolean =>
     message.valueSize !== undefined && detectFormat(message.value, schemaHeaderOf(message, 'value')).schema !== undefined;
@@ -100,10 +107,12 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
 }
 
 export async function wholeMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {
+  let silentIds: string | undefined;
   const { messages } = await ask<MessagePage>(at`topics/${topic}/messages`, {
+    onSilent: (ids) => void (silentIds = ids),
     query: { partition, from: offset, limit: 1, bytes: 'base64', isolation: 'read_uncommitted' },
   });
-  return messages.find((message) => message.offset === offset);
+  return messages.find((message) => message.offset === offset) ?? (silentIds === undefined ? undefined : refuseSilent(silentIds));
 }
 
 const bytesIn = (base64: string | null): { readonly base64: string } | null => (base64 === null ? null : { base64 });

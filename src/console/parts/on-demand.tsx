@@ -1,8 +1,16 @@
-/** Components whose code the browser loads when it shows them for the first time. */
+/** Components whose code and styles the browser loads when it shows them for the first time. */
 import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Problem } from './states.tsx';
+
+let styles: Promise<unknown> | undefined;
+
+const loadStyles = (): Promise<unknown> =>
+  new Promise((onload, onerror) => {
+    const href = document.querySelector<HTMLMetaElement>('meta[name=styles]')?.content;
+    document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }));
+  });
 
 export function onDemand<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
   const component = signal<FunctionComponent<P> | undefined>(undefined);
@@ -10,8 +18,8 @@ export function onDemand<P extends object>(load: () => Promise<FunctionComponent
   return (props) => {
     useEffect(() => {
       if (component.value !== undefined) return;
-      load().then(
-        (loaded) => {
+      Promise.all([load(), (styles ??= loadStyles())]).then(
+        ([loaded]) => {
           component.value = loaded;
         },
         () => {

@@ -59,7 +59,7 @@ const SECTIONS: readonly Section[] = [
     pages: onDemand(async () => (await import('../requests/request-pages.tsx')).RequestPages),
   },
   {
-    title: 'Brokers',
+    title: 'Cluster',
     word: 'brokers',
     pages: onDemand(async () => (await import('../brokers/broker-pages.tsx')).BrokerPages),
   },

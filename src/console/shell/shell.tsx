@@ -12,6 +12,7 @@ import { Empty } from '../parts/states.tsx';
 import { line } from '../plain.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ClusterChoice, clusterName } from './cluster-choice.tsx';
+import { State, watchedCluster } from './cluster-state.tsx';
 import { shown } from './keys.ts';
 import { ConnectionWarning } from './connection-warning.tsx';
 import { Search } from './search.tsx';
@@ -80,7 +81,7 @@ export function Shell(): JSX.Element {
 }
 
 function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Element {
-  const isLost = unreachableSinceMs.value !== undefined;
+  const brokers = watchedCluster.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
   return (
     <header class="top">
       <a class="mark" href={addressOf([])} data-page>
@@ -91,7 +92,7 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
         Blumfeld
       </a>
       {clusterName !== '' && <ClusterChoice />}
-      <span class={`state ${isLost ? 'bad' : 'good'}`}>{isLost ? 'unreachable' : 'ready'}</span>
+      <State />
       {isReadOnly && (
         <span class="tag dim" title="This console changes nothing. Start it with --allow-changes to allow changes.">
           read-only
@@ -100,7 +101,7 @@ function Top({ identity }: { readonly identity: Identity | undefined }): JSX.Ele
       {identity !== undefined && (
         <span class="identity">
           {identity.bootstrapServers.split(',')[0]}
-          {identity.brokers.length > 1 && ` · ${identity.brokers.length} brokers`}
+          {brokers.length > 1 && brokers.every(({ state }) => state === 'running') && ` · ${brokers.length} brokers`}
         </span>
       )}
       <span class="zone" title={`The console shows all times in the time zone ${zone()}`}>

@@ -44,7 +44,7 @@ describe('the console of any Kafka cluster', function () {
     await page.getByRole('link', { name: 'orders' }).click();
     await page.getByRole('row', { name: 'user-17' }).click();
     await page.getByRole('complementary', { name: 'Record' }).getByText('first').waitFor();
-    expect(await sections.allInnerTexts()).to.deep.equal(['Topics', 'Groups', 'Schemas', 'Brokers']);
+    expect(await sections.allInnerTexts()).to.deep.equal(['Topics', 'Groups', 'Schemas', 'Cluster']);
     expect(await page.getByRole('banner').innerText()).to.include('read-only');
     const buttons = await page.getByRole('button').allInnerTexts();
     expect(buttons.join())
@@ -56,7 +56,7 @@ describe('the console of any Kafka cluster', function () {
     for (const [section, text] of [
       ['Groups', 'No groups yet'],
       ['Schemas', 'No schemas yet'],
-      ['Brokers', broker.bootstrapServers],
+      ['Cluster', broker.bootstrapServers],
     ] as const) {
       await sections.getByText(section).click();
       await page.getByRole('main').getByText(text).first().waitFor();
@@ -95,7 +95,7 @@ describe('the console of any Kafka cluster', function () {
       expect(await page.locator('.state').innerText()).to.equal('unreachable');
       gone = await Broker.start({ ...options, port });
       await warning.waitFor({ state: 'detached' });
-      expect(await page.locator('.state').innerText()).to.equal('ready');
+      await page.locator('.state').getByText('ready').waitFor();
       await createTopic(gone, 'refunds');
       await page.getByRole('link', { name: 'refunds' }).waitFor();
     } finally {

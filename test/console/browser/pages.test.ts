@@ -72,12 +72,12 @@ describe('the console in a browser', function () {
       `{ const frame = requestAnimationFrame; requestAnimationFrame = (show) => setTimeout(() => frame(show), 300); }`,
     );
     await page.keyboard.press('Control+k');
-    await page.keyboard.type('/broke');
+    await page.keyboard.type('/clust');
     await page.keyboard.press('Home');
     await page.keyboard.press('Delete');
-    expect(await page.getByRole('combobox').inputValue()).to.equal('broke');
+    expect(await page.getByRole('combobox').inputValue()).to.equal('clust');
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: 'Brokers', exact: true }).waitFor();
+    await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor();
     expect(complaints).to.deep.equal([]);
     await page.context().close();
   });
@@ -182,7 +182,7 @@ describe('the console in a browser', function () {
   it('shows every section in both themes and on a phone', async () => {
     for (const options of [{ colorScheme: 'dark' }, { viewport: { width: 390, height: 844 } }] as const) {
       const { page, complaints } = await visit(browser, at('/'), options);
-      for (const name of ['Groups', 'Requests', 'Brokers', 'Laboratory', 'Topics']) {
+      for (const name of ['Groups', 'Requests', 'Cluster', 'Laboratory', 'Topics']) {
         await page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name }).click();
         await page.getByRole('heading', { name, exact: true }).first().waitFor();
         expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth'), name).to.equal(0);

@@ -1,0 +1,91 @@
+/** The state of a cluster in the header and on its page, in a real browser. */
+import { expect } from 'chai';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { Cluster } from '../../../src/broker/cluster.ts';
+import { startBrowser, visit } from '../../support/browser.ts';
+import { controlOf } from '../../support/control.ts';
+
+const untilState = (page: Page, text: RegExp): Promise<void> =>
+  page.getByRole('banner').locator('.state').filter({ hasText: text }).waitFor();
+
+const nodeRow = (page: Page, nodeId: number): Locator =>
+  page.getByRole('row').filter({ has: page.getByRole('rowheader', { name: String(nodeId), exact: true }) });
+
+describe('the console of a cluster', function () {
+  this.timeout(60_000);
+  let browser: Browser;
+
+  before(async function () {
+    browser = await startBrowser(this);
+  });
+  after(() => browser?.close());
+
+  it('kills a leader, shows that a follower takes over, and starts the broker again', async () => {
+    await using cluster = await Cluster.start({ brokers: 3, control: true, topics: { orders: { partitions: 1, replicas: 3 } } });
+    await cluster.moveLeader('orders', 0, 2);
+    const produce = () => controlOf(() => cluster).ask('POST', 'topics/orders/messages', { value: 'order' });
+    await produce();
+    const { page, complaints } = await visit(browser, `${cluster.controlUrl}/brokers`);
+    const replica = (nodeId: number | undefined, text: RegExp): Promise<void> =>
+      page
+        .getByRole('group', { name: `Broker ${nodeId}` })
+        .filter({ hasText: text })
+        .waitFor();
+    await untilState(page, /^ready$/);
+    await replica(2, /leader 1$/);
+    await replica(3, /follower 1$/);
+
+    await page.getByRole('button', { name: 'Kill broker 2' }).click();
+    await page
+      .getByRole('dialog')
+      .getByLabel('Token')
+      .fill(cluster.controlToken ?? '');
+    await page.keyboard.press('Enter');
+    await untilState(page, /^2 of 3 brokers · 1 under-replicated$/);
+    await nodeRow(page, 2).getByText('down').waitFor();
+    await replica(2, /follower no response$/);
+    await produce();
+    await replica(cluster.partition('orders', 0).leader, /leader 2$/);
+    await page.getByText('high watermark 2').waitFor();
+
+    await page.getByRole('button', { name: 'Start broker 2' }).click();
+    await untilState(page, /^ready$/);
+    await replica(2, /(?:follower|leader) 2$/);
+    await page.getByRole('button', { name: 'Stop broker 3' }).click();
+    await nodeRow(page, 3).getByText('down').waitFor();
+    expect(complaints.filter((one) => !one.includes('401'))).to.deep.equal([]);
+    await page.context().close();
+  });
+
+  it('shows the active controller, and says on every page when there is none', async () => {
+    await using cluster = await Cluster.start({ brokers: 1, controllers: 3, control: true });
+    const first = await cluster.activeController();
+    const { page } = await visit(browser, `${cluster.controlUrl}/brokers`);
+    await nodeRow(page, first.id).getByText('active controller').waitFor();
+    await page
+      .getByText(/^follower · lag \d+$/)
+      .nth(1)
+      .waitFor();
+    await first.kill();
+    const second = await cluster.activeController();
+    await nodeRow(page, second.id).getByText('active controller').waitFor();
+    await nodeRow(page, first.id).getByText('down').waitFor();
+    await untilState(page, /^2 of 3 controllers$/);
+    await second.kill();
+    await page.getByRole('main').getByText('Until a controller is active').waitFor();
+    await page.getByRole('link', { name: 'Topics' }).click();
+    await untilState(page, /^no active controller$/);
+    expect(await page.getByRole('banner').locator('.state').getAttribute('class')).to.equal('state bad');
+    await page.context().close();
+  });
+
+  it('starts a broker while none runs', async () => {
+    await using cluster = await Cluster.start({ brokers: 1, control: true });
+    await cluster.brokers[0]?.kill();
+    const { page } = await visit(browser, `${cluster.controlUrl}/brokers?token=${cluster.controlToken}`);
+    await page.getByRole('button', { name: 'Start broker 1' }).click();
+    await untilState(page, /^ready$/);
+    expect(cluster.brokers[0]?.isRunning).to.equal(true);
+    await page.context().close();
+  });
+});
