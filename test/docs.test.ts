@@ -1,38 +1,43 @@
-/** Compares docs/ with the options of the command and of the library. */
+/** Checks the links and the length of the manual's pages, and compares them with the command and the library. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { allCommands } from '../src/cli/commands.ts';
 import { LOGGERS } from '../src/config/logger-names.ts';
+import { brokenLinks, filesIn, linksOfCode, linksOfPage } from './support/links.ts';
 
-/** Returns the anchors that GitHub generates for the headings of a page. */
-function anchorsOf(path: string): string[] {
-  const text = readFileSync(path, 'utf8').replaceAll(/^```[\s\S]*?^```/gm, '');
-  const heading = (line: string): string =>
-    line
-      .toLowerCase()
-      .replaceAll(/[^\w\s-]/g, '')
-      .trim()
-      .replaceAll(' ', '-');
-  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, line = '']) => heading(line));
-}
+const MAX_GUIDE_WORDS = 800;
+const INDEX = 'docs/README.md';
+
+const isPage = (path: string): boolean => path.endsWith('.md');
+const wordsIn = (path: string): number => readFileSync(path, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
 
 describe('docs/', () => {
-  it('contains only links to existing headings', () => {
-    const pages = [
-      'README.md',
-      'CONTRIBUTING.md',
-      'CHANGELOG.md',
-      ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
-    ];
-    const broken = pages
-      .filter((page) => page.endsWith('.md'))
-      .flatMap((page) =>
-        [...readFileSync(page, 'utf8').matchAll(/\]\((?!https?:)([^)#\s]*)#([^)\s]+)\)/g)]
-          .filter(([, path = '', anchor = '']) => !anchorsOf(path === '' ? page : join(dirname(page), path)).includes(anchor))
-          .map(([link]) => `${page}: ${link}`),
-      );
-    expect(broken).to.deep.equal([]);
+  it('has only links to existing files and headings, as have all other pages', () => {
+    const folders = ['docs', 'clients', 'compat', 'packaging', 'protocol', 'src', 'test'];
+    const links = [...readdirSync('.'), ...folders.flatMap(filesIn)].filter(isPage).flatMap(linksOfPage);
+    expect(links).to.deep.include({ from: 'README.md', path: INDEX, anchor: 'guides' });
+    expect(brokenLinks(links)).to.deep.equal([]);
+  });
+
+  it('has the pages and headings that messages and comments name', () => {
+    const code = ['src', 'clients', 'packaging'].flatMap(filesIn).filter((path) => /\.(?:tsx?|mjs|java|py)$/.test(path));
+    const links = code.flatMap(linksOfCode);
+    expect(links).to.deep.include({ from: 'src/broker/options.ts', path: 'docs/reference/testing.md', anchor: 'requests' });
+    expect(brokenLinks(links)).to.deep.equal([]);
+  });
+
+  it('lists every page in its index', () => {
+    const listed = linksOfPage(INDEX).map(({ path }) => path);
+    expect([INDEX, ...listed]).to.include.members(filesIn('docs').filter(isPage));
+  });
+
+  it(`has guides of at most ${MAX_GUIDE_WORDS} words`, () => {
+    const guides = linksOfPage(INDEX)
+      .map(({ path }) => path)
+      .filter((path) => !/^docs\/(?:reference|troubleshooting)/.test(path));
+    expect(guides).to.include.members(['docs/testing.md', 'clients/java/README.md']);
+    const long = guides.filter((path) => wordsIn(path) > MAX_GUIDE_WORDS).map((path) => `${path}: ${wordsIn(path)}`);
+    expect(long, 'move exceptions to docs/reference').to.deep.equal([]);
   });
 
   it('has a section for each command in command.md, and mentions only flags that exist', async () => {

@@ -1,6 +1,6 @@
 /**
  * Runs every example of the README and docs/. Only the ports are changed. Blocks of type `text` are not examples.
- * `compat/first-record` runs the examples that need more than Node.js.
+ * `compat/first-record` and `compat/testing` run the examples that need more than Node.js.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,12 +20,15 @@ const documents = [
   'README.md',
   ...readdirSync('docs', { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
 ].filter((path) => path.endsWith('.md'));
-const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go', 'yaml']);
-const TOOLS_ELSEWHERE = /(?:^|\| )(?:docker|kcat|mvn) /m;
+const NOT_RUN = new Set(['text', 'mermaid', 'yaml', 'toml', 'xml']);
+const ELSEWHERE = new Set(['java', 'kotlin', 'python', 'go']);
+const TOOLS_ELSEWHERE = /(?:^|\| |-- )(?:docker|kcat|mvn|go) /m;
+/** `compat/first-record` runs the service in the guide to `prove`, which takes half a minute. */
+const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 
 /** Programs that run until Ctrl-C, with their expected output. */
 const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
-  [/consumer\.run\(/, /^one hello\n/m],
+  [/groupId: 'readers'/, /^one hello\n/m],
   [/blumfeld (?:start|cluster)/, /ready on .*\n/],
 ];
 
@@ -125,10 +128,10 @@ describe('examples', function () {
 
   for (const example of documents.flatMap(examplesIn)) {
     const { place, language, text } = example;
-    if (language === 'text' || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text)) continue;
+    if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
     it(`${place} runs`, async () => {
       if (language === 'js' || language === 'ts') return runProgram(example);
-      expect(language, 'a block is js, ts, sh, java, kotlin, python, go, yaml, or text, which is not run').to.equal('sh');
+      expect(language, 'the language of a block; a block of text is not run').to.equal('sh');
       return runCommands(example);
     });
   }

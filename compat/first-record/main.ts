@@ -1,6 +1,5 @@
 /**
- * Runs the examples in the README and docs/reference/clients.md that produce a first record. The examples are not changed. Each of them
- * must print the record that it has produced.
+ * Runs the examples in docs/clients.md without changes. Each of them must print the record that it has produced.
  * `node build/compat/first-record/main.js`
  * PYTHON is the path of a Python interpreter with the package confluent-kafka.
  */
@@ -11,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import { startBlumfeld } from '../brokers.ts';
-import { startFromOtherLanguages, startsBroker } from './other-languages.ts';
+import { proveService, startFromOtherLanguages, testInGo } from './with-command.ts';
 import { type Block, SECURED, startSecured, withSettings } from './secured.ts';
 
 const LONGEST_SECONDS = 300;
@@ -80,14 +79,7 @@ async function run(example: Example, address: string, number: number, folder: st
   return says(commands.join('\n'), folder, new RegExp(`^(?:b')?${key}'? (?:b')?hello'?$`, 'm'));
 }
 
-const firstRecord = ({ name }: Example): boolean => name === 'The first record';
-const inOtherLanguages = examples(readFileSync('docs/reference/clients.md', 'utf8')).filter(
-  ({ blocks }) => !blocks.some(startsBroker),
-);
-const all = [
-  ...examples(readFileSync('README.md', 'utf8')).filter(firstRecord),
-  ...inOtherLanguages.filter(({ name }) => name !== SECURED),
-];
+const all = examples(readFileSync('docs/clients.md', 'utf8'));
 const checks = new Checks();
 
 /** Runs all examples. `dataDir` is the path at which the settings for a secured broker expect its CA certificate. */
@@ -130,11 +122,13 @@ try {
 const securedFolder = temporaryFolder('first-secured');
 const secured = await startSecured(securedFolder);
 try {
-  const settings = inOtherLanguages.find(({ name }) => name === SECURED)?.blocks ?? [];
+  const settings = examples(readFileSync('docs/reference/clients.md', 'utf8')).find(({ name }) => name === SECURED)?.blocks ?? [];
   expectExamples('a secured first record', 3, await tryAll(secured.address, { settings, dataDir: join(securedFolder, 'data') }));
 } finally {
   await secured.stop();
   removeFolder(securedFolder);
 }
 await startFromOtherLanguages(checks);
+await testInGo(checks);
+await proveService(checks);
 checks.end();

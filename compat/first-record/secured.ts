@@ -1,4 +1,4 @@
-/** Runs the examples in docs/reference/clients.md against a secured broker, with the settings that the page contains for this case. */
+/** Runs the examples in docs/clients.md against a secured broker, with the settings in docs/reference/clients.md. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../test/support/child-broker.ts';

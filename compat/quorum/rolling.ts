@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the migration guide in docs/reference/cluster.md line by line. While clients write and read, the brokers of an
+ * Runs the commands of the migration in docs/reference/cluster.md line by line. While clients write and read, the brokers of an
  * Apache Kafka cluster are replaced by Blumfeld one at a time, and then by Apache Kafka again. The data directories stay the
  * same.
  */
