@@ -3,6 +3,10 @@
  *
  * A broker that is cut off from the controller keeps telling former leaders and former topics. So a client believes in a new
  * topic only if all brokers contradict what it knows.
+ *
+ * An older leader epoch under the same topic id is stale. Another id can mean a new topic, and so can an older epoch without ids.
+ * Each position therefore carries the id of its topic, in fetches and up to the commit. A client remembers the leaders that it
+ * has read from, also after a seek and for its next reader.
  */
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Answer, Ask, Kafka } from './kafka.ts';

@@ -3,6 +3,8 @@
  * this file, so it only collects facts. `explain/clients.ts` interprets them.
  *
  * An entry contains only numbers and short texts of its own, and no part of a request's memory.
+ *
+ * The generated encoders mark a response that has an error code, so the broker examines no other responses.
  */
 import type { ConnectionInfo } from '../api/context.ts';
 import type { Closing, Peer } from '../server/interceptor.ts';

@@ -7,6 +7,8 @@
  * - A rejected record of a share group is written to the dead-letter queue.
  *
  * The wait excludes later work, so it also ends while clients keep writing.
+ *
+ * `Broker`, `Cluster` and the control interface call this before they read state. New work of this kind needs a step here.
  */
 import { within } from '../world/pause.ts';
 import type { Services } from '../api/context.ts';

@@ -7,6 +7,8 @@
  * Invariants: recoveryPoint <= fileOffset and writtenOffset <= fileOffset <= queuedOffset; `writtenOffset` decreases only when
  * the log is truncated. While flush.messages requires a sync, `writtenOffset` advances only with the recovery point. After a
  * failed write or sync, no offset advances.
+ *
+ * If the file is not open, the append itself opens it and writes, so that this time counts towards the slice of the request.
  */
 import { release } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';

@@ -1,6 +1,11 @@
 /**
  * Estimates how long the work on a batch blocks the event loop. Estimates need no clock, so the same batch always takes the same
  * path, also in simulations.
+ *
+ * The event loop gives up a batch that would take more than a few milliseconds to decompress, check or compress. A worker thread
+ * then validates a copy (`batch-thread.ts`). The append is repeated with the thread's result, because the leadership, the
+ * sequence numbers and the transaction have to be checked in the turn of the append. Schema ids are always checked on the event
+ * loop.
  */
 import { GZIP, LZ4, SNAPPY, ZSTD } from '../wire/compression/codec.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';

@@ -1,4 +1,9 @@
-/** The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of the broker. */
+/**
+ * The metrics at `/metrics`. Counters start at the first scrape. Gauges show the current state of the broker.
+ *
+ * A broker that nobody scrapes pays nothing: the first scrape installs the layer that counts requests (`request-times.ts`), and
+ * the callbacks that count records (`partition/traffic.ts`).
+ */
 import type { ConnectionInfo, Services } from '../api/context.ts';
 import type { Layer } from '../api/dispatching.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';

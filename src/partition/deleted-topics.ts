@@ -1,6 +1,10 @@
 /**
  * The deleted topics that the metadata log still knows. A broker may die before it has renamed their directories, or be down
  * while they are deleted. Apache Kafka keeps such directories as strays.
+ *
+ * The reply to a large deletion does not wait for the directories, so the next startup completes the deletion from this list. A
+ * new topic of the same name must inherit nothing: `log/checkpoints.ts` removes the name before it is used again, and
+ * coordinators delete the offsets and the share state of missing topics when they load.
  */
 import type { Log } from '../log/log.ts';
 import type { WasDeleted } from '../log/partition-loading.ts';

@@ -4,6 +4,12 @@
  * Invariants: the first partition that has records returns at least one complete batch, whatever the limits are, so that a
  * consumer always makes progress (KIP-74). After that batch, no limit is exceeded, and the last batch is cut off at the limit.
  * Only reads from files and reads of many partitions are asynchronous.
+ *
+ * The newest records come from memory. Many older records are returned as a file range (`unread-part.ts`), which saves copying
+ * them. A smaller read is synchronous only if its records were written recently, since it then does not wait for the disk.
+ *
+ * A fetch finds all its partitions in one step, and reads them in slices. With thousands of partitions, it also pauses after it
+ * is decoded, after its session is opened, and before its response is encoded. A reset waits for each of these pauses.
  */
 import { CorruptBatch } from '../log/corrupt-batch.ts';
 import type { LogRead, ReadBound } from '../log/log-contract.ts';

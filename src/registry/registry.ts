@@ -1,6 +1,9 @@
 /**
  * The registry: its state, and the topic that stores it. Reads wait until all records of the topic are applied. Changes run one
  * after another, so that no id is assigned twice.
+ *
+ * `schemas/` decides which records a change writes, and the response waits until they are committed and applied. The registry
+ * uses only the interface `Kafka`, so the same code runs in a broker and for any other cluster.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';

@@ -3,6 +3,9 @@
  *
  * Each write is a single vectored call, which is repeated after a short write. Syncs use fdatasync, which persists the data and
  * the file size that is needed to read it.
+ *
+ * An open file gives up its descriptor when descriptors are short, and opens itself again when it is used, so other code may hold
+ * any number of files. Only a few asynchronous reads and syncs run at once. Those of the metadata log do not wait for their turn.
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';

@@ -5,6 +5,9 @@
  * The package koffi makes these calls. For each architecture, an optional package contains koffi's binary, which is loaded on
  * first use. No call waits for a socket or a lock. No call waits for the disk either, if the caller has checked that the bytes
  * are in the page cache.
+ *
+ * Only 64-bit Linux has these calls. Other systems read ahead with ordinary reads, and their lookups may wait for the disk on the
+ * event loop.
  */
 import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';

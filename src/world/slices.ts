@@ -5,6 +5,10 @@
  * - Work on a few items reads no clock and creates no promise.
  * - A slice ends after a few milliseconds or after a number of items, so work also gives way on a clock that stands still.
  * - Of all the work that rests on one clock, one continues in each turn, in the order of arrival.
+ *
+ * An asynchronous loop has `if (pace.isDue()) await pace.rest()`. Code without a clock, such as a state machine, is a generator
+ * that yields after each item (`basics/stepwise.ts`). Any state may change at a pause, so work prepares in slices and publishes
+ * in one step. A simulation has tiny slices, so that crashes also happen in the middle of work.
  */
 import type { Stepwise } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';

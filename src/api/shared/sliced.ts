@@ -1,4 +1,9 @@
-/** Handlers that give way to other clients if a request has many partitions or topics. */
+/**
+ * Handlers that give way to other clients if a request has many partitions or topics.
+ *
+ * Decoding a request and encoding a response are one step each. So are the existing topics of a Metadata response, which have to
+ * show one state of the cluster, and an OffsetCommit, which is one atomic batch.
+ */
 import type { Stepwise } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { inSlices, Slices } from '../../world/slices.ts';

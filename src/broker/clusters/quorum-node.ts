@@ -1,4 +1,11 @@
-/** Assembles a node that is not the only voter of its quorum: one of several controllers, a broker, or both. */
+/**
+ * Assembles a node that is not the only voter of its quorum: one of several controllers, a broker, or both.
+ *
+ * Among several voters, the controller listener serves before the node's broker starts, with its own services
+ * (`broker/node-services.ts`), because the broker needs an elected leader. Voters without data agree on a cluster id first
+ * (`cluster-id.ts`). Only the active controller runs the periodic tasks (`controller-tasks.ts`). The broker of a combined node
+ * registers like any other, even while its own node is the leader. Both roles share one log and one image.
+ */
 import { SettingsError } from '../../config/settings-error.ts';
 import type { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import { bootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';

@@ -1,4 +1,9 @@
-/** Says what is wrong with the quorum: why this node has no active controller, and why this controller has no vote. */
+/**
+ * Says what is wrong with the quorum: why this node has no active controller, and why this controller has no vote.
+ *
+ * The reason goes to the log, `/health` and DescribeQuorum, which the client sends while a request waits for the controller
+ * (`client/controller-outage.ts`).
+ */
 import { dirname } from 'node:path';
 import { hostAndPort } from '../../basics/host-and-port.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';

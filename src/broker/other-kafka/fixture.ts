@@ -1,4 +1,9 @@
-/** Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP servers. */
+/**
+ * Assembles a fixture that uses the Kafka in BLUMFELD_KAFKA in place of a broker, with its own HTTP servers.
+ *
+ * `Broker.start` returns it as `stand-in.ts`. The libraries for Java and Python run it with `cli/fixture.ts`, and call its
+ * control interface (`control/throwaway.ts`).
+ */
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { KafkaClient } from '../../client/kafka-client.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';

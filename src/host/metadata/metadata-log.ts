@@ -7,6 +7,11 @@
  * - The controller is active only while this node is the leader, and only after `ahead` has all records of earlier epochs.
  * - The only voter is active when `open` resolves, in a higher epoch than before.
  * - A failed sync is final.
+ *
+ * `host/quorum/quorum-driver.ts` elects the leader and moves the high watermark. `host/quorum/quorum-network.ts` adds the other
+ * nodes, so a single broker without a controller listener does not load it. `active-controller.ts` decides and appends, and
+ * `metadata-publisher.ts` applies committed records to the image that handlers read. A controller that loses the leadership drops
+ * its uncommitted decisions. Their requests get NOT_CONTROLLER, so that brokers send them to the next leader.
  */
 import type { Log } from '../../log/log.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';

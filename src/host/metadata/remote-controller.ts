@@ -3,6 +3,9 @@
  * forwards clients' requests in an Envelope, with the client's principal and address.
  *
  * A request completes only after this broker has applied the change to its own metadata, so that the client sees the change here.
+ *
+ * Some decisions are final, such as the start offset of a share group. Before such a decision, `upToDate` waits until this
+ * broker's metadata contains every change that the controller has committed.
  */
 import { appendTo, getOrAdd } from '../../basics/map-entries.ts';
 import type { ControllerOperation, ControllerOperations } from '../../machine/metadata/controller.ts';

@@ -1,4 +1,9 @@
-/** Applies the faults in the order in which they were set, until one of them answers or drops the request. */
+/**
+ * Applies the faults in the order in which they were set, until one of them answers or drops the request.
+ *
+ * The same code serves all APIs: `protocol/generator/places.ts` finds in the schemas which fields of a request name a topic, a
+ * partition or a group, and which fields of the response contain its error. Requests wait while the first fault loads this file.
+ */
 import type { Services } from '../../api/context.ts';
 import type { Answer, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';

@@ -1,4 +1,9 @@
-/** Holds the requests of clients while the state of a broker changes: each request sees the old state or the new one. */
+/**
+ * Holds the requests of clients while the state of a broker changes: each request sees the old state or the new one.
+ *
+ * The change also waits for the work that earlier requests have begun, so a handler whose work continues in a later turn has to
+ * pass it to `partitions.track`.
+ */
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

@@ -1,4 +1,11 @@
-/** Gives the clients that outlive a reset or a restore the responses from which they recover. */
+/**
+ * Gives the clients that outlive a reset or a restore the responses from which they recover.
+ *
+ * The first reset or restore installs this layer around the dispatch. `former-members.ts` answers group requests,
+ * `former-positions.ts` answers Fetch and ListOffsets, and `former-topic-ids.ts` translates the ids of former topics.
+ * Transactional ids and schema ids are stored again (`former-producers.ts`, `former-schemas.ts`). These layers get no more rules
+ * for single clients, because `clear` is the way for clients that stay connected.
+ */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Layer } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';

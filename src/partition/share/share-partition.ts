@@ -1,4 +1,12 @@
-/** One partition for one share group, while members of the group are connected to this broker. SPEC.md has the rules. */
+/**
+ * One partition for one share group, while members of the group are connected to this broker. SPEC.md has the rules.
+ *
+ * A new share partition reads its state from the share coordinator, which may be on another broker
+ * (`host/share/share-states.ts`). A ShareFetch first applies its acknowledgements (`acknowledge.ts`), which `state-writer.ts`
+ * persists before the response. Then it locks records for the member (`acquire.ts`), and reads them (`read-records.ts`). A record
+ * becomes available again when it is released or its lock expires, and goes to the dead-letter queue at the delivery limit
+ * (`host/share/dead-letters.ts`).
+ */
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
