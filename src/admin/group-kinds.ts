@@ -1,7 +1,7 @@
 /**
  * Describes groups of each type in a common form, which the commands, tools, control interface and console use.
  */
-import { assignmentIn, subscriptionOf } from '../wire/consumer-protocol.ts';
+import { assignmentIn, topicsIn } from '../wire/consumer-protocol.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { StreamsGroupDescribeResponseTopology } from '../wire/generated/streams-group-describe.ts';
@@ -125,7 +125,7 @@ const KINDS: readonly Kind[] = [
       members: members.map(({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
         // Members choose the format of these bytes, so they may be invalid.
         const isConsumer = protocolType === 'consumer';
-        const subscribed = (isConsumer && subscriptionOf(memberMetadata)?.topics) || [];
+        const subscribed = (isConsumer && topicsIn(memberMetadata)) || [];
         const assignment = (isConsumer && assignmentIn(memberAssignment)?.assignedPartitions) || [];
         return {
           memberId,

@@ -47,7 +47,9 @@ export const EXPLAIN = command({
     const parameter = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
     if (parameter === undefined || name === undefined || more.length > 0) throw new Error(USAGE);
     const answer = await answerOf({ [parameter]: name }, values);
-    const text = shownLines([...paragraphsOf(answer), `Asked ${answer.asked}.`].join('\n\n'));
+    const paragraphs = paragraphsOf(answer);
+    const isOneLine = !paragraphs.join('\n').includes('\n');
+    const text = shownLines([...paragraphs, `Asked ${answer.asked}.`].join(isOneLine ? ' ' : '\n\n'));
     process.stdout.write(`${values.json ? JSON.stringify(answer) : text}\n`);
     return 0;
   },

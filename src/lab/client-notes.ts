@@ -9,7 +9,7 @@ import { ZERO_UUID } from '../wire/uuid.ts';
 interface Notes {
   /** Whether the client has sent a request that clients send only to advertised addresses. */
   hasArrived: boolean;
-  /** The timestamp of the latest ListOffsets request, which shows where a consumer has begun. */
+  /** The timestamp of the ListOffsets requests, which shows where a consumer has begun. NaN if they differ. */
   lookedUp?: number | undefined;
   /** The group members whose heartbeats have arrived here. */
   memberIds?: Set<string> | undefined;
@@ -68,7 +68,9 @@ export function takingNotes(handlers: HandlerTable): HandlerTable {
     }),
     listOffsets: noting<'listOffsets'>(listOffsets, (notes, { topics }) => {
       const wanted = topics.at(-1)?.partitions.at(-1);
-      if (wanted !== undefined) notes.lookedUp = Number(wanted.timestamp);
+      if (wanted === undefined) return;
+      const timestamp = Number(wanted.timestamp);
+      notes.lookedUp = (notes.lookedUp ?? timestamp) === timestamp ? timestamp : NaN;
     }),
     metadata: noting<'metadata'>(metadata, (notes, { topics }, { image }) => {
       if (topics === null || topics.some(({ topicId }) => topicId !== ZERO_UUID)) return;

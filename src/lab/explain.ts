@@ -4,7 +4,7 @@ import { kafkaOf } from './own-broker.ts';
 import type { Services } from '../api/context.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import { type Cause, explained, type Explanation } from '../inspect/explain/cause.ts';
+import { type Cause, explained, type Explanation, openingOf } from '../inspect/explain/cause.ts';
 import { clearedOffsetsOf, lastClearMs } from './clearing/lagging-consumers.ts';
 import { throttled, toldCauses } from './explain/clients.ts';
 import { lateReaders } from './explain/late-readers.ts';
@@ -97,8 +97,12 @@ const BASES: readonly Cause['basis'][] = ['told', 'seen', 'guess'];
 /** Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the others unnecessary. */
 export function together(all: readonly Explanation[]): Explanation {
   const certain = all.filter(({ checked, causes }) => checked === undefined && causes.some(({ basis }) => basis !== 'guess'));
+  const opening = all.map(openingOf).find((one) => one !== '');
   const causes = (certain.length > 0 ? certain : all).flatMap((one) => one.causes);
-  if (certain.length > 0) return explained(causes.toSorted((a, b) => BASES.indexOf(a.basis) - BASES.indexOf(b.basis)));
+  const seen = causes
+    .filter(({ basis }) => basis !== 'guess')
+    .toSorted((a, b) => BASES.indexOf(a.basis) - BASES.indexOf(b.basis));
+  if (certain.length > 0) return explained(seen, {}, opening);
   const { doubt, checked, unseen } = all.find((one) => one.checked !== undefined) ?? {};
-  return explained(causes, { doubt, checked, unseen });
+  return explained(causes, { doubt, checked, unseen }, opening);
 }

@@ -3,7 +3,7 @@ import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { EXPLAIN } from '../../src/cli/explain.ts';
 import { controlOf } from '../support/control.ts';
-import { client } from '../support/kafkajs.ts';
+import { client, join } from '../support/kafkajs.ts';
 
 describe('blumfeld explain', () => {
   /** Returns the exit code and the output. */
@@ -79,23 +79,33 @@ describe('blumfeld explain', () => {
     after(() => broker.stop());
 
     it('finds a group that no user may read', async () => {
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
+      expect(await explained('billing')).to.match(/^0: The group makes no progress\.\n\nNo consumer is in the group billing\.\n/);
       await allow('User:alice', 'GROUP', 'other');
       expect(await explained('billing')).to.match(
-        /^0: I cannot see for certain .*\n\nNo user may read the group billing, so no consumer can join it\.\n/,
+        /^0: The group makes no progress\.\n\nNo user may read the group billing, so no consumer can join it\.\n/,
       );
     });
 
     it('finds a topic that the users of the group may not read', async () => {
       await allow('User:alice', 'GROUP', 'billing');
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
+      expect(await explained('billing')).to.match(/^0: The group makes no progress\.\n\nNo consumer is in the group billing\.\n/);
       await allow('User:bob', 'TOPIC', 'orders');
       expect(await explained('billing')).to.match(
         /\n\nUser:alice may read the group billing, but not its topic orders\.\n.*\n.*--allow-principal User:alice --operation Read --topic orders/,
       );
       await allow('User:alice', 'TOPIC', 'orders', 'ALL');
-      expect(await explained('billing')).to.match(/^0: No consumer is in the group billing\.\n/);
+      expect(await explained('billing')).to.match(/^0: The group makes no progress\.\n\nNo consumer is in the group billing\.\n/);
     });
+  });
+
+  it('prints one line for a healthy group', async () => {
+    await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+    await controlOf(() => broker).ask('POST', 'topics/orders/messages', { value: 'one' });
+    const member = await join(client(broker.bootstrapServers), 'billing', { topics: ['orders'] });
+    await broker.waitFor({ group: 'billing', lag: 0 });
+    const answer = await said('group', 'billing', '--control', broker.controlUrl ?? '');
+    await member.stop();
+    expect(answer).to.equal(`0: The group has read all of orders-0. Asked ${broker.controlUrl}.\n`);
   });
 
   it('escapes control characters in names, which could move the cursor of a terminal', async () => {

@@ -147,10 +147,11 @@ describe('the errors of clients', () => {
       );
     const { producerId, producerEpoch } = await init();
     await init();
+    await init();
     await plain.call('endTxn', { transactionalId: 'payments', producerId, producerEpoch, committed: true }, 3, 'shop');
     const { causes } = await broker.explain({ transactionalId: 'payments' });
     expect(causes.map(({ basis, cause, evidence }) => `${basis} | ${cause} | ${evidence}`).join('\n')).to.match(
-      /^told \| Several producers .* initialized 2 times .*EndTxn of client shop .* PRODUCER_FENCED once.*$/,
+      /^told \| Several producers .* initialized 3 times .*EndTxn of client shop .* PRODUCER_FENCED once.*$/,
     );
   });
 

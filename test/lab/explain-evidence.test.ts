@@ -44,10 +44,15 @@ describe('explain, from evidence', () => {
     return `${basis}: ${cause} | ${evidence}`;
   };
 
-  async function send(values: readonly string[], compression = CompressionTypes.None, topic = 'orders'): Promise<void> {
+  async function send(
+    values: readonly string[],
+    compression = CompressionTypes.None,
+    topic = 'orders',
+    partition = 0,
+  ): Promise<void> {
     const producer = kafka.producer();
     await producer.connect();
-    await producer.send({ topic, compression, messages: values.map((value) => ({ value, partition: 0 })) });
+    await producer.send({ topic, compression, messages: values.map((value) => ({ value, partition })) });
     await producer.disconnect();
   }
 
@@ -89,7 +94,7 @@ describe('explain, from evidence', () => {
     expect(causes.map(({ cause }) => cause)).to.eql(['An open transaction holds back orders-0']);
     await open.abort();
     await marked(4);
-    expect(await first(broker.explain({ topic: 'orders' }))).to.match(/^seen: The latest records of orders-0 belong to aborted/);
+    expect(await first(broker.explain({ topic: 'orders' }))).to.match(/^seen: The latest records of orders belong to aborted/);
   });
 
   it('names the timeout after which the broker aborted a transaction', async () => {
@@ -108,7 +113,9 @@ describe('explain, from evidence', () => {
     await send(['a', 'b']);
     await memberAt(1);
     const { text } = await remotely(GROUP);
-    expect(text).to.match(/^I cannot see for certain why .* A guess: .* instead of that offset \+ 1\. /);
+    expect(text).to.match(
+      /^The group made no progress in 6 s, and has 1 unread record\. A guess: .* instead of that offset \+ 1\. /,
+    );
   });
 
   it('does not blame a record for a slow consumer', async () => {
@@ -117,18 +124,116 @@ describe('explain, from evidence', () => {
     const commit = await memberAt(1);
     let offset = 1;
     const { text } = await remotely(GROUP, () => commit(++offset));
-    expect(text)
-      .to.match(/^The group is still reading orders-0.* rose by 1 /)
-      .and.not.include('the record at');
+    expect(text).to.match(/^The group reads about \d+ records? a \w+, and has 4 unread records\.$/);
   });
 
-  it('guesses at which record a consumer stops, and otherwise lists possibilities', async () => {
+  describe('for a member with two partitions', () => {
+    let member: Member;
+    const write = (partition: number) => send(['one'], CompressionTypes.None, 'orders', partition);
+    const commit = (offset: number) => member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: `${offset}` }]);
+    beforeEach(async () => {
+      await start({ topics: { orders: 2 } });
+      for (const partition of [0, 0, 0, 0, 1]) await write(partition);
+      member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: false });
+      members.push(member);
+    });
+
+    it('accepts that it works through the first one first', async () => {
+      let offset = 0;
+      const { text } = await remotely(GROUP, () => commit(++offset));
+      expect(text).to.match(/^The group reads about [^.]*, and has 3 unread records\.$/);
+    });
+
+    it('finds that it passes over the second one', async () => {
+      let offset = 4;
+      const { text } = await remotely(GROUP, () => write(0).then(() => commit(++offset)));
+      expect(text).to.match(/^The group reads about [^.]*, but made no progress in orders-1\./);
+    });
+  });
+
+  it('waits twice as long for a commit as the previous one took, unless the member was idle then', async () => {
+    await start();
+    await send(['a', 'b', 'c', 'd']);
+    await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'till');
+    const member = { groupId: 'billing', memberId: 'AAAAAAAAAAAAAAAAAAAAAQ' };
+    const joining = { ...member, memberEpoch: 0, rebalanceTimeoutMs: 3e5, subscribedTopicNames: ['orders'], topicPartitions: [] };
+    let epoch = 0;
+    await broker.waitFor(async () => {
+      const { assignment, memberEpoch } = await plain.call('consumerGroupHeartbeat', joining, 1, 'till');
+      epoch = memberEpoch;
+      return assignment?.topicPartitions.length;
+    });
+    const pass = async (time: string): Promise<void> => {
+      await broker.time.advance(time);
+      await plain.call('consumerGroupHeartbeat', { ...member, memberEpoch: epoch }, 1, 'till');
+    };
+    const commit = (committedOffset: number) => {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+      return plain.call('offsetCommit', { ...member, generationIdOrMemberEpoch: epoch, topics }, 9, 'till');
+    };
+    await pass('20s');
+    await commit(2);
+    await pass('30s');
+    expect((await remotely(GROUP)).text).to.match(/^The group reads about [56] records a minute, and has 2 unread records\.$/);
+    await pass('30s');
+    expect((await remotely(GROUP)).text).to.match(/^The group made no progress/);
+    await commit(4);
+    await pass('30s');
+    const producer = kafka.producer();
+    await producer.connect();
+    const timestamp = `${broker.services.clock.now()}`;
+    await producer.send({ topic: 'orders', messages: ['e', 'f', 'g'].map((value) => ({ value, timestamp })) });
+    await producer.disconnect();
+    await commit(5);
+    expect((await remotely(GROUP)).text).to.match(/^The group made no progress/);
+  });
+
+  it('says that a group without a backlog keeps up', async () => {
+    await start();
+    await send(['a']);
+    await memberAt(1);
+    expect((await remotely(GROUP, () => send(['b', 'c']))).text).to.match(/^The group keeps up with its producers, at [^.]*\.$/);
+  });
+
+  it('does not blame a group for the errors of a producer or of an unknown client', async () => {
+    await start({ topics: { orders: { configs: { 'max.message.bytes': '1000' } } } });
+    await send(['a']);
+    await memberAt(1);
+    expect(await send(['x'.repeat(2000)]).catch(String)).to.include('larger than the max message size');
+    await plain.exchangeBytes(Buffer.from([0x16, 3, 1, 2, 0])).catch(String);
+    expect((await broker.explain(GROUP)).text).to.match(/^The group has read all of orders-0[^.]*\.$/);
+    expect(await first(broker.explain({ topic: 'orders' }))).to.match(/^told: orders refuses a batch/);
+  });
+
+  it('reads a subscription that lacks the fields of its version, as that of kafka-go does', async () => {
+    await start({ settings: { 'group.initial.rebalance.delay.ms': 0 } });
+    await plain.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'till');
+    const metadata = Buffer.concat([
+      Buffer.from('0001000000010005', 'hex'),
+      Buffer.from('order'),
+      Buffer.from('ffffffff', 'hex'),
+    ]);
+    const protocols = [{ name: 'range', metadata }];
+    const joining = {
+      groupId: 'billing',
+      sessionTimeoutMs: 3e4,
+      rebalanceTimeoutMs: 3e4,
+      memberId: '',
+      protocolType: 'consumer',
+      protocols,
+    };
+    const { memberId, generationId } = await plain.call('joinGroup', joining, 3, 'till');
+    await plain.call('syncGroup', { groupId: 'billing', generationId, memberId, assignments: [] }, 2, 'till');
+    expect(await first(remotely(GROUP))).to.match(/^seen: There is no topic order /);
+  });
+
+  it('guesses at which record a consumer stops, and never advises skipping it', async () => {
     await start();
     await send(['{}', '{}', '{}']);
     const commit = await memberAt(1);
     const { causes, unseen } = await remotely(GROUP);
     expect(causes[0]?.cause).to.equal('The group does not get past offset 1 of orders-0');
-    expect(causes[0]?.possibilities).to.have.length.above(2);
+    expect(causes).to.have.length(1);
     expect(unseen?.[0]).to.include('the errors that clients received');
     await send(['odd']);
     expect(await first(remotely(GROUP))).to.match(
@@ -137,6 +242,7 @@ describe('explain, from evidence', () => {
     await send(['{}', '{}'], CompressionTypes.Snappy);
     await commit(4);
     expect(await first(remotely(GROUP))).to.match(/^guess: .* at offset 4 of orders-0, which is compressed with snappy/);
+    expect(JSON.stringify(await remotely(GROUP))).not.to.match(/skip/i);
   });
 
   it('finds a consumer that began at the end and has committed since', async () => {
@@ -146,10 +252,10 @@ describe('explain, from evidence', () => {
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await send(['c']);
     await broker.waitFor({ group: 'billing', lag: 0 });
-    expect(await first(broker.explain(GROUP))).to.match(
-      /^seen: The consumer began at the end of orders-0, .* 2 records are older/,
-    );
-    expect(await first(remotely(GROUP))).to.include('has read all of orders-0, or began at the end');
+    for (const answer of [broker.explain(GROUP), remotely(GROUP)])
+      expect((await answer).text).to.equal(
+        'The group has read all of orders-0, or began at the end and skipped 2 earlier records.',
+      );
   });
 
   it('finds consumers that left without a commit', async () => {
@@ -177,7 +283,9 @@ describe('explain, from evidence', () => {
     for (const topic of ['orders', 'invoices']) members.push(await join(kafka, 'billing', { topics: [topic] }));
     await broker.waitFor({ group: 'billing', members: 2 });
     const { causes } = await broker.explain(GROUP);
-    expect(causes.map(({ cause }) => cause)).to.eql(['The group id billing is used by consumers of different topics']);
+    expect(causes.map(({ cause }) => cause)).to.eql([
+      'The group id billing is used by consumers of different topics, and none reads invoices-0',
+    ]);
   });
 
   it('finds a consumer with assign() by its commits', async () => {
@@ -191,7 +299,9 @@ describe('explain, from evidence', () => {
         async () => (await plain.call('offsetCommit', request, 8, 'till')).topics[0]?.partitions[0]?.errorCode === 0,
       );
     }
-    expect(await first(broker.explain(GROUP))).to.match(/^seen: A client commits .* with assign\(\).* went from 1 to 3/);
+    expect(await first(broker.explain(GROUP))).to.match(
+      /^seen: The group commits offsets without members, .* assign\(\).* at offset 3 /,
+    );
   });
 
   it('guesses max.poll.interval.ms for a member that leaves after this time without a reason', async () => {
@@ -211,7 +321,7 @@ describe('explain, from evidence', () => {
       await plain.call('consumerGroupHeartbeat', { ...beat, memberEpoch: -1 }, 1, 'till');
     }
     for (const answer of [broker.explain(GROUP), remotely(GROUP)])
-      expect(await first(answer)).to.match(/^guess: .* max\.poll\.interval\.ms, .*\| till dropped out 2 times, .*=20000/);
+      expect(await first(answer)).to.match(/^guess: .* max\.poll\.interval\.ms, .*\| till left 2 times, .*=20000/);
   });
 
   it('finds internal topics that need more brokers', async () => {
@@ -228,7 +338,7 @@ describe('explain, from evidence', () => {
     expect(own).to.deep.include({ causes: [], doubt: 'I cannot see why a client of orders would fail.' });
     expect(own.checked).to.include('the errors that this broker sent to clients');
     const other = await remotely({ topic: 'orders' });
-    expect(other.causes.map(({ basis }) => basis)).to.eql(['guess']);
+    expect(other.causes).to.eql([]);
     expect(other.text).to.match(/^I cannot see .* Checked: .* Not visible: the errors that clients received/);
   });
 });

@@ -167,10 +167,10 @@ describe('explain', function () {
     );
   });
 
-  it('finds an empty topic and a missing topic', async () => {
+  it('says that a group has nothing to read, and finds a missing topic', async () => {
     await start();
     const member = await join(kafka, 'billing', { topics: ['orders'] });
-    expect(await first({ group: 'billing' })).to.match(/^orders is empty \|/);
+    expect(await first({ group: 'billing' })).to.match(/^The group has nothing to read \| There are no records in orders-0 \|/);
     expect(await first({ topic: 'order' })).to.equal(
       'There is no topic order | There are orders | Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
     );
@@ -237,7 +237,9 @@ describe('explain', function () {
     await send('one');
     const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: true });
     await broker.waitFor({ group: 'billing', lag: 0 });
-    expect(await first({ group: 'billing' })).to.match(/^The group has read all of orders-0 \| It is at offset 1, the end \|/);
+    expect(await first({ group: 'billing' })).to.match(
+      /^The group has read all of orders-0 \| It is at offset 1 of orders-0, which ends at 1 \|/,
+    );
     await member.stop();
     for (let run = 0; run < 2; run++) await (await join(kafka, 'billing', { topics: ['orders'] })).stop();
     const last = await join(kafka, 'billing', { topics: ['orders'] });
@@ -267,7 +269,10 @@ describe('explain', function () {
     const { causes, text } = await broker.explain({ group: 'billing' });
     expect(causes[0]?.cause).to.match(/reads the same records of orders-0 again and again/);
     expect(causes[0]?.remedy).to.include('the record at offset 1 (blumfeld consume orders --partition 0 --from 1 --max 1)');
-    expect(text).not.to.include('has read all');
+    expect(text)
+      .to.match(/^The group made no progress in \d+ s, and has 2 unread records\./)
+      .and.not.match(/skip/i);
+    expect(causes[0]?.action).to.equal(undefined);
     await consumer.disconnect();
   });
 
@@ -290,8 +295,8 @@ describe('explain', function () {
     expect(await first({ group: 'billing' })).to.equal(
       'Consumers cannot decode the value at offset 1 of orders-0: its schema 7 is not registered | ' +
         'billing continues at offset 0, and the topic _schemas has no schema with this id | ' +
-        'Correct the producer, and commit offset 2 to skip the record. ' +
-        'With confluent.value.schema.validation=true, the topic refuses such records',
+        'Correct the producer, and make the consumer handle such records. ' +
+        'With confluent.value.schema.validation=true, the topic refuses them',
     );
     await commit(2);
     expect(await first({ group: 'billing' })).to.match(
@@ -418,6 +423,12 @@ describe('explain', function () {
 });
 
 describe('an explanation', () => {
+  it('contains at most one guess', () => {
+    const guess = { basis: 'guess', cause: 'a', evidence: 'It fits', remedy: 'Check it' } as const;
+    const seen = { ...guess, basis: 'seen', cause: 'c' } as const;
+    expect(explained([guess, { ...guess, cause: 'b' }, { ...seen, possibilities: ['d'] }]).causes).to.eql([guess, seen]);
+  });
+
   it('contains at most three causes, the most likely first', () => {
     const causes = ['a', 'b', 'c', 'd'].map(
       (cause) => ({ basis: 'seen', cause, evidence: 'It was seen', remedy: 'Mend it' }) as const,

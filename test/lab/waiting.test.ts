@@ -127,7 +127,7 @@ describe('waitFor', () => {
     expect(await failure(broker.waitFor({ topic: 'other', messages: 1 }, { timeoutMs: 10 }))).not.to.include('transaction');
     // The report of a failed test shows the first cause.
     for (const question of [{ topic: 'orders' }, { group: 'billing' }])
-      expect((await broker.explain(question)).text.slice(0, said.length)).to.equal(said);
+      expect((await broker.explain(question)).causes[0]?.cause).to.equal('An open transaction holds back orders-0');
     await transaction.abort();
     await Promise.all([member.stop(), producer.disconnect()]);
   });

@@ -23,7 +23,7 @@ export interface Cause {
   readonly error?: string | undefined;
   readonly cause: string;
   readonly evidence: string;
-  /** Reasons that the evidence cannot tell apart, the most common first, each with the way to check it. */
+  /** The guessed reason for what was seen, if the evidence favors one. */
   readonly possibilities?: readonly string[] | undefined;
   /** What to do, with the name of the setting. */
   readonly remedy: string;
@@ -31,7 +31,7 @@ export interface Cause {
 }
 
 export interface Explanation {
-  /** The whole explanation in one paragraph. */
+  /** The whole explanation in one paragraph. For a group it begins with its progress, and says no more if it is healthy. */
   readonly text: string;
   readonly causes: readonly Cause[];
   /** A sentence that says that no certain cause was found. Absent if there is one. */
@@ -65,45 +65,63 @@ export const times = (count: number): string => (count === 1 ? 'once' : `${count
 export const clientsOf = (all: readonly { readonly clientId: string }[]): string =>
   some([...new Set(all.map(({ clientId }) => clientId || 'a client without client.id'))]);
 
-const POSSIBILITIES = 'I cannot see why. Possibilities, the most common first:';
 const LABELS = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
 
 type Limits = Pick<Explanation, 'doubt' | 'checked' | 'unseen'>;
 
-/** The most likely cause comes first. */
-export function explained(causes: readonly Cause[], limits: Limits = {}): Explanation {
-  const shown = causes
-    .filter((one, index) => causes.findIndex(({ cause }) => cause === one.cause) === index)
-    .slice(0, MOST_CAUSES);
+/** Keeps only the first guess, which may be a cause or the reason for one. */
+function withOneGuess(causes: readonly Cause[]): readonly Cause[] {
+  const first = causes.find(({ basis, possibilities }) => basis === 'guess' || possibilities !== undefined);
+  return causes.flatMap((one) => {
+    const { possibilities: _dropped, ...seen } = one;
+    if (one === first) return one;
+    return one.basis === 'guess' ? [] : seen;
+  });
+}
+
+/** The most likely cause comes first. A cause that only repeats the `opening` is the state of something healthy. */
+export function explained(causes: readonly Cause[], limits: Limits = {}, opening = ''): Explanation {
+  const faults = causes.filter(
+    (one, index) => one.cause !== opening && causes.findIndex(({ cause }) => cause === one.cause) === index,
+  );
+  if (faults.length === 0 && opening !== '') return { text: `${opening}.`, causes: causes.slice(0, 1), ...limits };
+  const shown = withOneGuess(faults).slice(0, MOST_CAUSES);
   const sentences = shown.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
-    const open = possibilities.map((one, index) => `${index === 0 ? `${POSSIBILITIES} ` : ''}(${index + 1}) ${one}`);
-    return `${[`${basis === 'guess' ? 'A guess: ' : ''}${cause}`, evidence, ...open, remedy].join('. ')}.`;
+    const guesses = possibilities.map((one) => `A guess: ${one}`);
+    return `${[`${basis === 'guess' ? 'A guess: ' : ''}${cause}`, evidence, ...guesses, remedy].join('. ')}.`;
   });
   const lists = listsOf(limits).map(([title, items]) => `${title}: ${items.join('; ')}.`);
-  return { text: [...withDoubt(sentences, shown, limits), ...lists].join(' '), causes: shown, ...limits };
+  return {
+    text: [opening && `${opening}.`, ...sentences, limits.doubt, ...lists].filter(Boolean).join(' '),
+    causes: shown,
+    ...limits,
+  };
+}
+
+/** Returns the sentence before the causes, which only the text has, or an empty string. */
+export function openingOf({ text, causes, doubt, checked, unseen }: Explanation): string {
+  if (text === `${causes[0]?.cause}.`) return text.slice(0, -1);
+  const rest = `. ${explained(causes, { doubt, checked, unseen }).text}`;
+  return text.endsWith(rest) ? text.slice(0, -rest.length) : '';
 }
 
 /** Returns the explanation in paragraphs of short lines. */
-export function paragraphsOf({ causes, ...limits }: Explanation): readonly string[] {
+export function paragraphsOf(explanation: Explanation): readonly string[] {
+  const { text, causes, doubt } = explanation;
+  const opening = openingOf(explanation);
+  if (text === `${opening}.`) return [text];
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
       `${cause}.`,
       // The control interface of an earlier release names no basis.
       `  ${LABELS[basis] ?? 'Evidence'}: ${evidence}.`,
-      ...(possibilities.length === 0 ? [] : [`  ${POSSIBILITIES}`]),
-      ...possibilities.map((one) => `  - ${one}.`),
+      ...possibilities.map((one) => `  A guess: ${one}.`),
       `  What to do: ${remedy}.`,
     ].join('\n'),
   );
-  const lists = listsOf(limits).map(([title, items]) => [`${title}:`, ...items.map((item) => `  - ${item}`)].join('\n'));
-  const all = [...withDoubt(paragraphs, causes, limits), ...lists];
-  return all.length === 0 ? [limits.text] : all;
-}
-
-/** The doubt follows what was seen, and precedes mere guesses. */
-function withDoubt(parts: readonly string[], causes: readonly Cause[], { doubt }: Limits): readonly string[] {
-  if (doubt === undefined) return parts;
-  return causes[0]?.basis === 'guess' ? [doubt, ...parts] : [...parts, doubt];
+  const lists = listsOf(explanation).map(([title, items]) => [`${title}:`, ...items.map((item) => `  - ${item}`)].join('\n'));
+  const all = [opening && `${opening}.`, ...paragraphs, doubt ?? '', ...lists].filter((one) => one !== '');
+  return all.length === 0 ? [text] : all;
 }
 
 const listsOf = ({ checked = [], unseen = [] }: Limits): readonly (readonly [string, readonly string[]])[] =>

@@ -1,5 +1,6 @@
 /** Finds problems in the configs and internal topics of a cluster, which affect all of its clients. */
 import { describedConfigs } from '../../admin/configs.ts';
+import type { Group } from '../../admin/group-kinds.ts';
 import { findLostReplicas } from '../../admin/lost-replicas.ts';
 import { quotasOf } from '../../admin/quotas.ts';
 import { counted } from '../../basics/plural.ts';
@@ -61,24 +62,17 @@ export async function unavailablePartitions(
     });
   }
   const wanted = Number(configs.get('min.insync.replicas') ?? 1);
-  const few = partitions.filter(({ leaderId, isrNodes }) => leaderId >= 0 && isrNodes.length < wanted);
-  const shrunk = few.filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length);
-  const [first] = shrunk.length > 0 ? shrunk : few;
-  if (first === undefined) return causes;
-  const evidence = `It has ${counted(first.isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`;
-  if (shrunk.length > 0) {
-    const remedy = 'Start the other brokers, or lower min.insync.replicas';
-    return [...causes, { basis: 'seen', cause: `${placesOf(shrunk)} refuses producers with acks=all`, evidence, remedy }];
-  }
-  return [
-    ...causes,
-    {
-      basis: 'guess',
-      cause: `${name} may refuse writes with acks=all, because it has fewer replicas than min.insync.replicas`,
-      evidence: `${evidence}. Older releases of Apache Kafka answer NOT_ENOUGH_REPLICAS then, and newer ones accept the records`,
-      remedy: 'Lower min.insync.replicas, or add replicas',
-    },
-  ];
+  const few = partitions.filter(
+    ({ leaderId, isrNodes, replicaNodes }) => leaderId >= 0 && isrNodes.length < Math.min(wanted, replicaNodes.length),
+  );
+  for (const { isrNodes } of few.slice(0, 1))
+    causes.push({
+      basis: 'seen',
+      cause: `${placesOf(few)} refuses producers with acks=all`,
+      evidence: `It has ${counted(isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${wanted}`,
+      remedy: 'Start the other brokers, or lower min.insync.replicas',
+    });
+  return causes;
 }
 
 const COORDINATORS = {
@@ -122,53 +116,30 @@ export async function coordinatorOf(kind: keyof typeof COORDINATORS, key: string
   }
   const partition = coordinatorPartition(key, partitions.length);
   const own = { name, partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition) };
-  const causes = (await unavailablePartitions(own, await topicConfigs(name, inquiry), inquiry))
-    .filter(({ basis }) => basis === 'seen')
-    .map((one) => ({ ...one, cause: `The coordinator of ${key} is not available: ${one.cause}` }));
+  const causes = (await unavailablePartitions(own, await topicConfigs(name, inquiry), inquiry)).map((one) => ({
+    ...one,
+    cause: `The coordinator of ${key} is not available: ${one.cause}`,
+  }));
   return { exists: true, partition, causes };
 }
 
-/** Returns the listeners of the brokers that require TLS or a login, as `name (protocol)`. */
-function securedListeners(configs: Configs): readonly string[] {
-  const listOf = (name: string): readonly string[] => (configs.get(name) ?? '').split(',').map((one) => one.trim());
-  const protocols = new Map(listOf('listener.security.protocol.map').map((one) => one.split(':') as [string, string]));
-  return listOf('listeners').flatMap((listener) => {
-    const [name = ''] = listener.split(':');
-    const protocol = protocols.get(name) ?? name;
-    const isSecured = /SASL|SSL/.test(protocol) && !listOf('controller.listener.names').includes(name);
-    return isSecured ? [listener + (protocol === name ? '' : ` (${protocol})`)] : [];
-  });
-}
-
-/** The reasons for which no request of a client arrives. A Blumfeld broker notices these clients itself. */
-export function connectionPossibilities(configs: Configs): { readonly login: readonly string[]; readonly address: string } {
-  const secured = securedListeners(configs);
-  const mechanisms = secured.some((one) => one.includes('SASL')) ? `, with ${setting(configs, 'sasl.enabled.mechanisms')}` : '';
-  const login = `The client does not log in, or its login fails: ${some(secured)} requires SASL or TLS${mechanisms}. Check security.protocol, sasl.mechanism, the password and the truststore of the client`;
-  return {
-    login: secured.length === 0 ? [] : [login],
-    address: `The client uses another cluster, expects TLS or SASL where there is none, or cannot reach ${setting(configs, 'advertised.listeners')} from its network. Check its bootstrap.servers and security.protocol`,
-  };
-}
-
-/** `clientIds`: undefined if the clients are unknown. A Blumfeld broker sees itself which consumers it throttles. */
-export async function quotaGuesses(
-  rate: string,
-  clientIds: readonly string[] | undefined,
-  inquiry: Inquiry,
-): Promise<readonly Cause[]> {
+/** A Blumfeld broker sees itself which consumers it throttles. */
+export async function quotaGuesses({ members }: Group, inquiry: Inquiry): Promise<readonly Cause[]> {
+  if (inquiry.insight !== undefined) return [];
   const quotas = (await inquiry.check('quotas', () => quotasOf(inquiry.kafka))) ?? [];
   const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
-    if (typeof clientId === 'string' && clientIds?.includes(clientId) === false) return [];
+    if (typeof clientId === 'string' && !members.some((one) => one.clientId === clientId)) return [];
     const parts = Object.entries({ user, 'client id': clientId }).filter(([, name]) => name !== undefined);
     const whose = parts.map(([type, name]) => (name === null ? `the default ${type}` : `${type} ${name}`)).join(' and ');
-    return [rate, 'request_percentage'].flatMap((name) => (name in values ? [`${name}=${values[name]} for ${whose}`] : []));
+    return ['consumer_byte_rate', 'request_percentage'].flatMap((name) =>
+      name in values ? [`${name}=${values[name]} for ${whose}`] : [],
+    );
   });
   if (limits.length === 0) return [];
   return [
     {
       basis: 'guess',
-      cause: 'A quota may slow the clients down',
+      cause: 'A quota may slow the consumers down',
       evidence: `The cluster has the quota ${some(limits)}`,
       remedy: "Check the throttle time in the client's metrics, and raise the quota with kafka-configs --alter --add-config",
     },

@@ -1,259 +1,212 @@
-/** Observes a group for a few seconds, and puts the findings about its members and its offsets in order. */
+/** Observes a group for a few seconds, says how it progresses, and looks for the reason if it does not. */
 import type { Group } from '../../admin/group-kinds.ts';
-import { findGroup, type Progress, progressOf } from '../../admin/groups.ts';
+import { findGroup, progressOf } from '../../admin/groups.ts';
 import { type Held, heldPartitions } from '../../admin/transactions.ts';
+import { counted } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
-import { topicsOf } from '../../client/metadata.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
-import { type Unread, unreadIn } from '../messages/unread.ts';
-import { assignedByHand, neverCommitted, noMembers, refusedBeside } from './absence.ts';
+import { unreadIn } from '../messages/unread.ts';
+import { isAssignedByHand, noMembers, unknownGroup } from './absence.ts';
 import { type Cause, seconds } from './cause.ts';
 import { coordinatorOf, quotaGuesses } from './cluster.ts';
 import { historyOf, NO_HISTORY, recentFromMs } from './history.ts';
 import type { Findings, Inquiry, Seen } from './inquiry.ts';
 import {
-  causesOfLag,
+  beganAtEnd,
   deletedOffsets,
   goingBack,
-  hasAdvanced,
-  isBehind,
   isLost,
-  isSteady,
-  kindOf,
   lostOffsets,
-  nextOf,
-  type Observation,
   olderRecords,
-  readAll,
+  oneBehind,
+  standstill,
+  waitsAtEnd,
 } from './lag.ts';
 import {
   comingAndGoing,
   departuresIn,
-  differentSubscriptions,
-  misassigned,
-  pollTimeouts,
+  hasNoReader,
+  missedDeadlines,
   rebalancing,
-  returnsIn,
   subscribedBy,
-  sessionTimeouts,
   withoutPartitions,
-  withoutRecords,
+  withoutReader,
 } from './membership.ts';
-import { oddRecord, recordAt } from './odd-record.ts';
+import { oddRecord } from './odd-record.ts';
+import {
+  advanceOf,
+  hasBacklog,
+  healthy,
+  isBehind,
+  isRepeated,
+  lagOf,
+  nextOf,
+  type Observation,
+  pacesOf,
+  progressSentence,
+  stalledIn,
+  type Watched,
+} from './progress.ts';
 import { deniedReaders } from './rights.ts';
 import { MOST_PARTITIONS, surroundingsOf } from './samples.ts';
 import { undecodable } from './schemas.ts';
-import { findingsInTopics } from './topic.ts';
+import { causesInTopics } from './topic.ts';
 import { openTransactions } from './transaction.ts';
 
-/** Longer than the default auto.commit.interval.ms of 5 s, so that every consumer commits in this time. */
+/** Longer than the default auto.commit.interval.ms of 5 s, so that most consumers commit in this time. */
 const COMMITS_MS = 5500;
 const NOTHING_SEEN: Seen = { causes: [], positions: new Map(), unfetched: new Set() };
-const NO_EVICTIONS = { current: [], single: [], earlier: [] };
-/** A consumer that fails at a record may show any of these. */
-const STANDSTILLS = ['repeated', 'unfetched', 'stuck', 'uncommitted'];
-/** Fewer restarts are usual while people try a consumer. */
-const MANY_RETURNS = 3;
 
 interface Observed extends Observation {
   /** The partitions that one transaction has held back during the whole observation. */
   readonly held: readonly Held[];
-  /** Whether the group was rebalancing at both ends of the observation. */
-  readonly isRebalancing: boolean;
 }
+
+const isSettled = ({ state }: Group): boolean => state === 'Stable' || state === 'Empty';
 
 export async function findingsOfGroup(groupId: string, inquiry: Inquiry): Promise<Findings> {
   const { exists, partition, causes } = await coordinatorOf('group', groupId, inquiry);
   if (causes.length > 0) return { causes };
   const group = exists ? await findGroup(groupId, inquiry.kafka) : undefined;
   inquiry.checked.add('the state, members and offsets of the group');
-  if (group === undefined) {
-    const denied = await deniedReaders(groupId, [], true, inquiry);
-    const deleted = deletedOffsets((await historyOf(groupId, partition, inquiry)) ?? NO_HISTORY, recentFromMs(inquiry));
-    return { causes: denied, otherwise: [...deleted, await noMembers(groupId, undefined, inquiry)] };
-  }
+  if (group === undefined)
+    return {
+      causes: deletedOffsets((await historyOf(groupId, partition, inquiry)) ?? NO_HISTORY, recentFromMs(inquiry)),
+      symptom: await unknownGroup(groupId, inquiry),
+      guesses: await deniedReaders(groupId, [], true, inquiry),
+      isAbsent: true,
+    };
   let observed = await observe(group, partition, inquiry.insight === undefined ? COMMITS_MS : 0, inquiry);
   if (isUnclear(observed)) observed = await observe(observed.group, partition, COMMITS_MS, inquiry);
   if (observed.watchedMs >= COMMITS_MS) inquiry.checked.add(`how they changed in ${seconds(observed.watchedMs)}`);
   return observed.group.members.length > 0 ? withMembers(observed, inquiry) : withoutMembers(observed, inquiry);
 }
 
-const isSettled = ({ state }: Group): boolean => state === 'Stable' || state === 'Empty';
-
-async function observe(group: Group, partition: number | undefined, leastMs: number, inquiry: Inquiry): Promise<Observed> {
+async function observe(earlier: Group, partition: number | undefined, leastMs: number, inquiry: Inquiry): Promise<Observed> {
   const { kafka, insight } = inquiry;
-  const before = await progressOf(group, kafka);
-  const heldBefore = await heldPartitions(before, kafka);
+  const before = new Map((await progressOf(earlier, kafka)).map((one) => [placeOf(one), one]));
+  const heldBefore = await heldPartitions([...before.values()], kafka);
   const startMs = kafka.clock.monotonic();
   if (insight === undefined) await sleep(kafka.clock, leastMs);
-  const seen = (group.members.length > 0 ? await insight?.watch(group, leastMs) : undefined) ?? NOTHING_SEEN;
+  const seen = (earlier.members.length > 0 ? await insight?.watch(earlier, leastMs) : undefined) ?? NOTHING_SEEN;
   const watchedMs = Math.max(leastMs, kafka.clock.monotonic() - startMs);
-  const now = (await findGroup(group.groupId, kafka)) ?? group;
-  const progress = await unreadIn(now, await progressOf(now, kafka), kafka);
+  const group = (await findGroup(earlier.groupId, kafka)) ?? earlier;
+  const unread = await unreadIn(group, await progressOf(group, kafka), kafka);
   const held = (await heldPartitions(heldBefore, kafka)).filter((one) =>
     heldBefore.some((other) => placeOf(other) === placeOf(one) && other.stableOffset === one.stableOffset),
   );
   const history = (await historyOf(group.groupId, partition, inquiry)) ?? NO_HISTORY;
-  return {
-    group: now,
-    progress,
-    before: new Map(before.map((one) => [placeOf(one), one])),
-    watchedMs,
-    history,
-    older: await olderRecords(progress, history, kafka),
-    nowMs: kafka.clock.now(),
-    seen,
-    held,
-    isRebalancing: !isSettled(group) && !isSettled(now),
-  };
+  const older = await olderRecords(seen.lookedUp === 'earliest' ? [] : unread, history, kafka);
+  const progress = unread
+    .map((one) => ({ ...one, before: before.get(placeOf(one)) ?? one, older: older.get(placeOf(one)) ?? 0 }))
+    .map((one) => (waitsAtEnd(one, { seen }) ? { ...one, lag: 0 } : one));
+  const paces = await pacesOf(progress, history, kafka);
+  return { group, progress, watchedMs, history, paces, nowMs: kafka.clock.now(), seen, held };
 }
 
-/** A single commit may be the last one before a record at which the consumer fails. */
-function isUnclear(observed: Observed): boolean {
-  const { group, seen, watchedMs, isRebalancing } = observed;
+/** A commit in the first observation may be the last one before a record at which the consumer fails. */
+function isUnclear({ group, seen, progress }: Observed): boolean {
   if (group.members.length === 0 || seen.causes.length > 0) return false;
-  if (!isSettled(group)) return !isRebalancing || watchedMs < COMMITS_MS;
-  return unexplained(observed).some((one) => {
-    if (hasAdvanced(one, observed)) return !isSteady(one, observed);
-    return (
-      watchedMs < COMMITS_MS && ['unfetched', 'waiting', 'stuck', 'oneBehind', 'uncommitted'].includes(kindOf(one, observed))
-    );
-  });
+  return !isSettled(group) || progress.some((one) => hasBacklog(one) && (advanceOf(one) > 0 || !isRepeated(one, seen)));
 }
 
-/** Returns the open transactions that the group has reached. A group that reads beyond their start does not wait for them. */
-const reached = ({ held, progress, seen }: Observed): readonly Held[] =>
-  held.filter((one) => {
-    const own = progress.find((other) => placeOf(other) === placeOf(one));
-    const offset = Math.max(own === undefined ? 0 : nextOf(own), seen.positions.get(placeOf(one))?.fetchOffset ?? 0);
-    return offset === one.stableOffset || (offset > one.stableOffset && own !== undefined && isBehind(own));
-  });
-
-/** Returns the partitions with unread records for which no lost offset, transaction or subscription is the reason. */
-function unexplained(observed: Observed): readonly Unread[] {
-  const { group, progress } = observed;
-  const foreign = differentSubscriptions(group, progress).length > 0 ? misassigned(group, progress) : [];
-  const known = new Set([...reached(observed), ...foreign].map(placeOf));
-  return progress.filter((one) => isBehind(one) && !isLost(one) && !known.has(placeOf(one)));
+/** What can go wrong whether or not the group makes progress. */
+function troublesOf(observed: Observed, isStalled: boolean, inquiry: Inquiry) {
+  const { group, history } = observed;
+  const fromMs = recentFromMs(inquiry);
+  const departures = departuresIn(history, fromMs);
+  const evictions = inquiry.insight?.evictions(group.groupId) ?? [];
+  const deadlines = evictions.length > 0 ? [] : missedDeadlines(departures, history, isStalled ? 1 : 2);
+  const [churn] = evictions.length > 0 ? [] : comingAndGoing(departures, observed, isStalled || deadlines.length > 0);
+  return { causes: [...evictions, ...lostOffsets(observed), ...goingBack(history, fromMs)], deadlines, churn };
 }
 
-/** Finds records at which a consumer may have stopped. */
-async function badRecords({ groupId }: Group, stopped: readonly Unread[], inquiry: Inquiry): Promise<readonly Cause[]> {
-  if (stopped.length === 0) return [];
+/** Returns certain causes and guesses. */
+async function inRecords({ groupId }: Group, stalled: readonly Watched[], inquiry: Inquiry): Promise<readonly Cause[]> {
+  if (stalled.length === 0) return [];
   const found = await inquiry.check('the records at the committed offsets', async () => {
     const all = [];
-    for (const one of stopped.slice(0, MOST_PARTITIONS)) all.push(await surroundingsOf(one, nextOf(one), inquiry.kafka));
-    const certain = await undecodable(groupId, all, inquiry.kafka);
-    return certain.length > 0 ? certain : all.flatMap((one) => oddRecord(groupId, one)).slice(0, 1);
+    for (const one of stalled.slice(0, MOST_PARTITIONS)) all.push(await surroundingsOf(one, nextOf(one), inquiry.kafka));
+    return [...(await undecodable(groupId, all, inquiry.kafka)), ...all.flatMap(oddRecord)];
   });
   return found ?? [];
 }
 
-/** `first`: members drop out so often that this explains a standstill. `later`: it may be a coincidence. */
-function dropouts(observed: Observed, stopped: readonly Unread[], inquiry: Inquiry) {
-  const { group, history } = observed;
-  const { current, single, earlier } = inquiry.insight?.evictions(group.groupId) ?? NO_EVICTIONS;
-  if (current.length > 0) return { first: current, later: [], earlier };
-  const fromMs = recentFromMs(inquiry);
-  const returns = returnsIn(history, fromMs);
-  const [blocked] = stopped;
-  const departures = departuresIn(history, fromMs);
-  const isRepeated = returns.length > 1 || (returns.length > 0 && departures.length > 1);
-  // A Blumfeld broker knows whose session has ended. Without a sign of trouble, a fitting stay is too often a coincidence.
-  const isTroubled = isRepeated || blocked !== undefined || observed.progress.length === 0;
-  const silent = inquiry.insight === undefined && isTroubled ? sessionTimeouts(departures, history) : [];
-  const timeouts = single.length > 0 ? [] : [...pollTimeouts(departures, history), ...silent];
-  if (timeouts.length > 0) return isRepeated ? { first: timeouts, later: [], earlier } : { first: [], later: timeouts, earlier };
-  const isStatic = returns.some(({ groupInstanceId }) => groupInstanceId !== null);
-  const churn = isRepeated || isStatic ? comingAndGoing(returns, blocked && recordAt(blocked, nextOf(blocked))) : [];
-  const isFrequent = returns.length >= MANY_RETURNS || (isRepeated && blocked !== undefined);
-  return isFrequent ? { first: churn, later: single, earlier } : { first: [], later: single, earlier: [...churn, ...earlier] };
-}
-
-/** A record that makes the consumer crash explains its restarts, but not its timeouts. */
-const inOrder = (dropping: readonly Cause[], records: readonly Cause[]): readonly Cause[] =>
-  dropping.some(({ possibilities }) => possibilities !== undefined) ? [...records, ...dropping] : [...dropping, ...records];
-
-const topicsIn = (progress: readonly Progress[]): readonly string[] => [...new Set(progress.map(({ topic }) => topic))];
-
 async function withMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
-  const { group, progress, seen, history, watchedMs, isRebalancing } = observed;
-  const { kafka, insight } = inquiry;
-  const behind = seen.causes.length > 0 ? [] : unexplained(observed);
-  const isStable = isSettled(group);
-  const stopped = behind.filter((one) =>
-    isStable ? STANDSTILLS.includes(kindOf(one, observed)) : kindOf(one, observed) !== 'reading',
-  );
-  const { first, later, earlier } = dropouts(observed, stopped, inquiry);
-  const explainsDropouts = first.length + later.length > 0;
-  const names = [...new Set([...subscribedBy(group), ...topicsIn(progress.filter(({ memberId }) => memberId !== null))])];
-  const ofTopics = await findingsInTopics(names, await topicsOf(kafka), !progress.some(isBehind), inquiry);
-  const certain = [
-    ...seen.causes,
-    ...ofTopics.causes,
-    ...lostOffsets(observed),
-    ...(await openTransactions(reached(observed), kafka)),
-  ];
-  if (!isStable) {
-    const records = first.length > 0 ? await badRecords(group, stopped, inquiry) : [];
-    const waiting = seen.causes.length > 0 ? [] : [rebalancing(group, history, seen, isRebalancing ? watchedMs : 0)];
-    return { causes: [...inOrder(first, records), ...certain, ...waiting, ...later], explainsDropouts };
+  const { group, progress, seen } = observed;
+  const isMoving = progress.some((one) => advanceOf(one) > 0);
+  const topics = [...new Set([...subscribedBy(group), ...progress.flatMap((one) => (one.memberId === null ? [] : one.topic))])];
+  const ofTopics = await causesInTopics(topics, !isMoving && !progress.some(isBehind), inquiry);
+  if (!isSettled(group) && !isMoving) {
+    const { causes, deadlines, churn } = troublesOf(observed, progress.some(hasBacklog), inquiry);
+    const opening = 'The group makes no progress';
+    const symptom = churn ?? rebalancing(observed);
+    const guesses = [...deadlines, ...(await inRecords(group, churn === undefined ? [] : progress.filter(hasBacklog), inquiry))];
+    return { opening, causes: [...seen.causes, ...ofTopics, ...causes], symptom, guesses };
   }
-  const mixed = differentSubscriptions(group, progress);
-  const isHarmed = misassigned(group, progress).length > 0;
-  const clientIds = group.members.map(({ clientId }) => clientId);
+  // Partitions have no member for a moment while the group rebalances.
+  const stalled = isSettled(group) ? stalledIn(observed) : [];
+  const held = observed.held.filter((one) => stalled.some((other) => placeOf(other) === placeOf(one)));
+  const isHeld = (one: Watched): boolean => held.some((at) => placeOf(at) === placeOf(one) && nextOf(one) >= at.stableOffset);
+  const orphans = stalled.filter((one) => hasNoReader(one, group));
+  const open = seen.causes.length > 0 ? [] : stalled.filter((one) => !isLost(one) && !isHeld(one) && !orphans.includes(one));
+  const { causes: troubles, deadlines, churn } = troublesOf(observed, open.length > 0, inquiry);
   const causes = [
-    ...(isHarmed ? mixed : []),
-    ...inOrder(first, await badRecords(group, stopped, inquiry)),
-    ...certain,
-    ...(isHarmed ? [] : withoutPartitions(group, progress)),
-    ...(await deniedReaders(group.groupId, names, false, inquiry)),
-    ...goingBack(observed, recentFromMs(inquiry)),
-    ...causesOfLag(behind, ['repeated', 'atEnd', 'unassigned', 'waiting'], observed),
-    ...(insight === undefined && behind.length > 0 ? await quotaGuesses('consumer_byte_rate', clientIds, inquiry) : []),
-    ...later,
-    ...causesOfLag(behind, ['unfetched', 'oneBehind', 'stuck', 'uncommitted', 'abandoned'], observed),
-    ...(await openTransactions(
-      observed.held.filter((one) => stopped.some((other) => placeOf(other) === placeOf(one))),
-      kafka,
-    )),
-    ...mixed,
-    ...deletedOffsets(history, recentFromMs(inquiry)),
-    ...withoutRecords(group, progress),
+    ...seen.causes,
+    ...ofTopics,
+    ...troubles,
+    ...(await openTransactions(held, inquiry.kafka)),
+    ...withoutReader(orphans, group),
+    ...(orphans.length > 0 || !isSettled(group) ? [] : withoutPartitions(observed)),
+    ...beganAtEnd(observed),
   ];
-  const state =
-    behind.length > 0 ? causesOfLag(behind, ['reading'], observed) : [...(ofTopics.otherwise ?? []), ...readAll(observed)];
+  const opening = beganAtEnd(observed).length > 0 ? 'The group has read nothing' : progressSentence(observed, stalled);
+  const [first] = open;
+  if (first === undefined) return { opening, causes, symptom: churn, guesses: deadlines, state: healthy(opening, observed) };
+  const guesses = [
+    ...deadlines,
+    ...(await inRecords(group, open, inquiry)),
+    ...(await deniedReaders(group.groupId, topics, false, inquiry)),
+    ...(seen.unfetched.size > 0 || isRepeated(first, seen) ? [] : oneBehind(observed)),
+    ...(await quotaGuesses(group, inquiry)),
+  ];
   return {
+    opening,
     causes,
-    otherwise: [...state, ...earlier, ...(insight === undefined && causes.length === 0 ? [refusedBeside(group)] : [])],
-    explainsDropouts,
+    symptom: (isRepeated(first, seen) ? undefined : churn) ?? standstill(first, open, observed),
+    guesses,
   };
 }
 
 async function withoutMembers(observed: Observed, inquiry: Inquiry): Promise<Findings> {
   const { group, progress } = observed;
-  const fromMs = recentFromMs(inquiry);
-  const backwards = goingBack(observed, fromMs);
-  const byHand = assignedByHand(observed, fromMs);
-  if (byHand.length > 0) return { causes: backwards, otherwise: byHand };
-  const stopped = unexplained(observed);
-  const { first, later, earlier } = dropouts(observed, stopped, inquiry);
-  const explainsDropouts = first.length + later.length > 0;
-  const committed = stopped.filter(({ committedOffset }) => committedOffset >= 0);
-  const causes = [
-    ...inOrder(first, await badRecords(group, committed, inquiry)),
-    ...lostOffsets(observed),
-    ...(await openTransactions(reached(observed), inquiry.kafka)),
-    ...later,
-    ...(await deniedReaders(group.groupId, topicsIn(progress), true, inquiry)),
-    ...backwards,
-  ];
-  // The group is only between two attempts of its members.
-  if (first.length > 0) return { causes, explainsDropouts };
-  const finished = progress.some(isBehind) || group.type === 'share' ? [] : readAll(observed);
+  const isByHand = isAssignedByHand(observed, recentFromMs(inquiry));
+  const stalled = isByHand ? [] : progress.filter((one) => isBehind(one) && !isLost(one));
+  const { causes, deadlines, churn } = troublesOf(observed, stalled.length > 0 || progress.length === 0, inquiry);
+  const unread = counted(lagOf(progress), 'unread record');
+  if (isByHand) {
+    const opening = `The group commits offsets without members, as a consumer with assign() does, and has ${unread}`;
+    return { opening, causes, state: healthy(opening, observed) };
+  }
+  if (
+    progress.some((one) => one.committedOffset > (one.startOffset ?? 0)) &&
+    !progress.some(isBehind) &&
+    group.type !== 'share'
+  ) {
+    const opening = `${progressSentence(observed, [])}, and has no members`;
+    return { opening, causes, symptom: churn, guesses: deadlines, state: healthy(opening, observed) };
+  }
+  const committed = stalled.filter(({ committedOffset }) => committedOffset >= 0);
+  const topics = [...new Set(progress.map(({ topic }) => topic))];
   return {
+    opening: `The group makes no progress${stalled.length > 0 ? `, and has ${unread}` : ''}`,
     causes,
-    otherwise: [...finished, ...neverCommitted(observed, fromMs), await noMembers(group.groupId, observed, inquiry), ...earlier],
-    explainsDropouts,
+    symptom: churn ?? noMembers(observed, inquiry),
+    guesses: [
+      ...deadlines,
+      ...(await inRecords(group, committed, inquiry)),
+      ...(await deniedReaders(group.groupId, topics, true, inquiry)),
+    ],
+    isAbsent: true,
   };
 }

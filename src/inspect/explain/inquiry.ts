@@ -27,19 +27,12 @@ export interface Seen {
   readonly isWaiting?: boolean;
 }
 
-export interface Evictions {
-  /** Members miss their deadlines repeatedly, or have said why they left. */
-  readonly current: readonly Cause[];
-  /** A member has missed a deadline once in the last minutes. */
-  readonly single: readonly Cause[];
-  readonly earlier: readonly Cause[];
-}
-
 /** Observations of a Blumfeld broker that Kafka's protocol does not provide. */
 export interface Insight {
   /** Observes the members for at least this time, during which they continue to read. */
   watch(group: Group, leastMs: number): Promise<Seen>;
-  evictions(groupId: string): Evictions;
+  /** Says which members have missed a deadline in the last minutes. */
+  evictions(groupId: string): readonly Cause[];
   /** Finds out why consumers skipped the records of a topic. */
   readers(topic: string): Promise<readonly Cause[]>;
   /** The sum of the offsets up to which `clear` has last deleted the records of a topic. */
@@ -53,12 +46,18 @@ export interface Insight {
 }
 
 export interface Findings {
-  /** The most important first. */
+  /** Whether a group makes progress, and how fast. */
+  readonly opening?: string;
+  /** Faults that were seen, the most important first. */
   readonly causes: readonly Cause[];
-  /** The state that was seen, and general guesses. They are shown only if no cause is certain. */
-  readonly otherwise?: readonly Cause[];
-  /** Whether the causes say why members drop out of their group. */
-  readonly explainsDropouts?: boolean;
+  /** A fault that was seen without its reason. */
+  readonly symptom?: Cause | undefined;
+  /** The most likely first. Those that turn out to be certain count as causes. */
+  readonly guesses?: readonly Cause[];
+  /** Whether a client is missing, so that a failure of an unknown client may be the reason. */
+  readonly isAbsent?: boolean;
+  /** What to say if there is no fault. */
+  readonly state?: Cause;
 }
 
 /** What resets and clears have removed. */

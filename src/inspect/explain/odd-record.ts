@@ -1,4 +1,7 @@
-/** Guesses at which record a consumer fails: at the first unread one that differs from those before it. */
+/**
+ * Guesses at which record a consumer fails: at the first unread one that differs from those before it.
+ * This program can read the record, so a consumer can, too: the remedy is never to skip it.
+ */
 import { isUtf8 } from 'node:buffer';
 import { structureOf } from '../../basics/json.ts';
 import { shellCommand } from '../../basics/shell-command.ts';
@@ -7,7 +10,6 @@ import { schemaIn } from '../../registry/records/schema-id.ts';
 import { CODEC_NAMES, GZIP } from '../../wire/compression/codec.ts';
 import type { Found } from '../messages/records.ts';
 import type { Cause } from './cause.ts';
-import { skipping } from './offset-actions.ts';
 import type { Surroundings } from './samples.ts';
 
 /** Consumers commit after a whole poll, which has at most this number of records by default. */
@@ -31,38 +33,29 @@ function formatOf({ record }: Found): string {
   return schemaIn(record, 'value') === undefined ? 'binary' : 'binary with the id of a schema';
 }
 
-export function oddRecord(groupId: string, around: Surroundings): readonly Cause[] {
-  const { found, next } = around;
-  const earlier = found.filter(({ record }) => record.offset < next);
-  const unread = found.slice(earlier.length, earlier.length + POLL_RECORDS);
-  const stopped = `${groupId} does not get past offset ${next}`;
-  const isNewCodec = ({ batch }: Found): boolean => batch.codec > GZIP && earlier.every((one) => one.batch.codec !== batch.codec);
-  // Some clients fail at a whole response if one of its batches cannot be decompressed.
-  const compressed = unread.find(isNewCodec);
-  const isChange = earlier.length > 0 || compressed !== unread[0];
-  if (compressed !== undefined && isChange) {
-    const codec = CODEC_NAMES[compressed.batch.codec];
-    return [
-      {
-        basis: 'guess',
-        cause: `The consumer probably cannot decompress the batch at offset ${compressed.record.offset} of ${placeOf(around)}, which is compressed with ${codec}`,
-        evidence: `${stopped}, and no earlier batch nearby uses ${codec}`,
-        remedy: `Check the consumer's log. Add a codec for ${codec} to its client (kafkajs and kafka-python need one), or change compression.type of the producer`,
-      },
-    ];
-  }
+export function oddRecord(around: Surroundings): readonly Cause[] {
+  const earlier = around.found.filter(({ record }) => record.offset < around.next);
+  const unread = around.found.slice(earlier.length, earlier.length + POLL_RECORDS);
   // Without earlier records, the last one stands for the usual format.
-  const usual = new Set((earlier.length > 0 ? earlier : unread.slice(-1)).map(formatOf));
-  const odd = unread.find((one) => !usual.has(formatOf(one)));
-  if (odd === undefined || usual.size > 1) return [];
-  const { offset } = odd.record;
-  return [
-    {
+  const [usual, ...others] = new Set((earlier.length > 0 ? earlier : unread.slice(-1)).map(formatOf));
+  const odd = others.length > 0 ? [] : unread.filter((one) => formatOf(one) !== usual);
+  // Some clients fail at a whole response if one of its batches cannot be decompressed.
+  const compressed = unread.filter(({ batch }) => batch.codec > GZIP && earlier.every((one) => one.batch.codec !== batch.codec));
+  const ofFormat = odd.slice(0, 1).map(
+    (one): Cause => ({
       basis: 'guess',
-      cause: `The consumer probably cannot deserialize or process the record at offset ${offset} of ${placeOf(around)}`,
-      evidence: `${stopped}. The value of this record is ${formatOf(odd)}, and other values nearby are ${[...usual].join('')}`,
-      remedy: `Look in the consumer's log for an error with ${recordAt(around, offset)}. Handle the error, or commit offset ${offset + 1} to skip the record`,
-      ...(offset === next && { action: skipping({ groupId }, around, offset) }),
-    },
-  ];
+      cause: `The consumer probably cannot deserialize or process the record at offset ${one.record.offset} of ${placeOf(around)}`,
+      evidence: `The value of this record is ${formatOf(one)}, and other values nearby are ${usual}`,
+      remedy: `Look in the consumer's log for an error with ${recordAt(around, one.record.offset)}, and make the consumer handle such records`,
+    }),
+  );
+  const ofCodec = compressed.slice(0, 1).map(
+    ({ batch, record }): Cause => ({
+      basis: 'guess',
+      cause: `The consumer probably cannot decompress the batch at offset ${record.offset} of ${placeOf(around)}, which is compressed with ${CODEC_NAMES[batch.codec]}`,
+      evidence: 'The batch is intact, and the group has read none with this codec nearby',
+      remedy: "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
+    }),
+  );
+  return earlier.length > 0 ? [...ofCodec, ...ofFormat] : [...ofFormat, ...ofCodec];
 }

@@ -1,4 +1,4 @@
-/** Answers a question: first with the errors that clients received, then with what Kafka's protocol shows, then with guesses. */
+/** Answers a question: with the errors that clients received, with what Kafka's protocol shows, and with at most one guess. */
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, explained, type Explanation } from './cause.ts';
 import { findingsOfGroup } from './group.ts';
@@ -35,7 +35,7 @@ const IN_BROKERS = [
   'which clients are connected, and which offsets they fetch',
 ];
 
-/** A member receives these errors after it has dropped out, for whatever reason. */
+/** A member receives these errors after it has dropped out, and joins again. They are no reason for anything. */
 const AFTER_DROPOUT: ReadonlySet<string | undefined> = new Set([
   'UNKNOWN_MEMBER_ID',
   'ILLEGAL_GENERATION',
@@ -52,32 +52,32 @@ function withReason(told: Cause, causes: readonly Cause[]): Cause {
   return reason === undefined ? told : { ...reason, basis: 'told', evidence: `${reason.evidence}. ${told.evidence}` };
 }
 
-const isCertain = ({ basis, possibilities }: Cause): boolean => basis !== 'guess' && possibilities === undefined;
+const isGuess = ({ basis }: Cause): boolean => basis === 'guess';
 
 export async function answerTo(question: Question, inquiry: Inquiry, memory?: Memory): Promise<Explanation> {
-  const { causes, otherwise = [], explainsDropouts = false } = await findingsOf(question, inquiry);
-  const told = ((await memory?.told()) ?? []).filter(({ error }) => !(explainsDropouts && AFTER_DROPOUT.has(error)));
-  const found = [...told.filter(({ basis }) => basis !== 'guess').map((one) => withReason(one, causes)), ...causes];
-  const rest = [...told.filter(({ basis }) => basis === 'guess'), ...otherwise];
-  const all = found.some(({ basis }) => basis !== 'guess') ? found : [...found, ...rest];
-  const ranked = (await memory?.revised(all)) ?? all;
+  const { opening, causes, symptom, guesses = [], isAbsent = false, state } = await findingsOf(question, inquiry);
+  const seen = [...causes, ...guesses.filter((one) => !isGuess(one))];
+  const errors = (await memory?.told()) ?? [];
+  const told = errors
+    .filter((one) => !isGuess(one) && !AFTER_DROPOUT.has(one.error))
+    .map((one) => withReason(one, [...causes, ...guesses]));
+  const certain = [...told, ...seen];
+  // An error or a record that cannot be decoded explains the symptom. Other faults may exist beside it.
+  const isOpen = symptom === undefined ? certain.length === 0 : told.length === 0 && seen.length === causes.length;
+  const [guess] = [...(isAbsent ? errors : []), ...guesses].filter(isGuess);
+  const found = [...certain, ...(isOpen ? [guess ?? [], symptom ?? []].flat() : [])];
   const unseen = [...(memory === undefined ? IN_BROKERS : []), ...inquiry.unseen];
-  const [first] = ranked;
-  if (first !== undefined && isCertain(first) && !rest.includes(first))
-    return explained(ranked, unseen.length > 0 ? { unseen } : {});
+  const limits = unseen.length > 0 ? { unseen } : {};
+  const revised = (await memory?.revised(found)) ?? found;
+  if (revised.length === 0 && state !== undefined) return explained([state], limits, state.cause);
+  if (certain.length > 0 || revised.some((one) => !found.includes(one))) return explained(revised, limits, opening);
   const checked = [...(memory === undefined ? [] : ['the errors that this broker sent to clients']), ...inquiry.checked];
-  return explained(ranked, { ...doubtOf(question, first), checked, unseen: [...unseen, IN_CLIENTS] });
+  const name = question.group ?? question.transactionalId ?? question.topic;
+  const doubt = symptom === undefined ? `I cannot see why a client of ${name} would fail.` : 'I cannot see the reason.';
+  return explained(revised, { doubt, checked, unseen: [...unseen, IN_CLIENTS] }, opening);
 }
 
 function findingsOf({ group = '', transactionalId, topic }: Question, inquiry: Inquiry): Promise<Findings> {
   if (transactionalId !== undefined) return findingsOfTransaction(transactionalId, inquiry);
   return topic === undefined ? findingsOfGroup(group, inquiry) : findingsOfTopic(topic, inquiry);
-}
-
-function doubtOf({ group, transactionalId, topic }: Question, first: Cause | undefined): Pick<Explanation, 'doubt'> {
-  const name = group ?? transactionalId ?? topic;
-  if (first === undefined) return { doubt: `I cannot see why a client of ${name} would fail.` };
-  if (first.basis === 'guess') return { doubt: `I cannot see for certain why a client of ${name} would fail, so I guess.` };
-  // The list of possibilities already begins with a doubt.
-  return first.possibilities === undefined ? { doubt: 'If that is not your problem, I cannot see why it occurs.' } : {};
 }

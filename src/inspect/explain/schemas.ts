@@ -26,9 +26,7 @@ export async function undecodable(groupId: string, all: readonly Surroundings[],
           basis: 'seen',
           cause: `Consumers cannot decode the ${part} at offset ${offset} of ${placeOf(one)}: ${problem}`,
           evidence: `${groupId} continues at offset ${one.next}, and ${evidence}`,
-          remedy:
-            `Correct the producer, and commit offset ${offset + 1} to skip the record. ` +
-            `With confluent.${part}.schema.validation=true, the topic refuses such records`,
+          remedy: `Correct the producer, and make the consumer handle such records. With confluent.${part}.schema.validation=true, the topic refuses them`,
         },
       ];
     }

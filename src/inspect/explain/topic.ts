@@ -8,17 +8,19 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { topicNameError } from '../../wire/topic-name.ts';
 import type { ReadablePartition } from '../messages/records.ts';
 import { type Cause, some, SYMPTOMS } from './cause.ts';
-import { brokerConfigs, type Configs, quotaGuesses, setting, topicConfigs, unavailablePartitions } from './cluster.ts';
+import { brokerConfigs, type Configs, setting, topicConfigs, unavailablePartitions } from './cluster.ts';
 import type { Findings, Inquiry } from './inquiry.ts';
 import { deniedWriters } from './rights.ts';
 import { latestIn, readable } from './samples.ts';
-import { abortedRecords, guessesFromRecords, refusedRecords } from './topic-guesses.ts';
+import { abortedRecords, duplicates, skew, timestamps } from './topic-guesses.ts';
 import { openTransactions } from './transaction.ts';
 
 type Named = Pick<Topic, 'name' | 'isInternal'>;
 
 /** The topics of a group are examined up to this number. */
 const MOST_TOPICS = 10;
+/** The configs because of which a topic refuses or deletes records. */
+const LIMITS = ['cleanup.policy', 'retention.ms', 'max.message.bytes', 'min.insync.replicas'];
 
 /** Returns the names of the other topics that users have created. The most similar name comes first. */
 function othersThan(topic: string, topics: readonly Named[]): readonly string[] {
@@ -89,42 +91,37 @@ export async function findingsOfTopic(name: string, inquiry: Inquiry): Promise<F
   );
   inquiry.unseen.add('the consumers of the topic: explain their group');
   const latest = (await inquiry.check('the latest records', () => latestIn(partitions, kafka))) ?? [];
-  const empty = emptyTopic(name, partitions, topics, configs, inquiry);
-  const isRemote = insight === undefined;
-  const causes = [
-    ...unavailable.filter(({ basis }) => basis === 'seen'),
-    ...transactions,
-    ...empty.causes,
-    ...abortedRecords(name, latest),
-    ...((await insight?.readers(name)) ?? []),
-    ...(await deniedWriters('topic', name, inquiry)),
-    ...(await quotaGuesses('producer_byte_rate', undefined, inquiry)),
-    ...guessesFromRecords({ name, partitions, configs, latest }, inquiry),
-    ...(isRemote ? unavailable : []),
-  ];
-  const refused = isRemote ? [refusedRecords(name, all.length, configs, await brokerConfigs(inquiry))] : [];
-  return { causes, otherwise: [...(empty.otherwise ?? []), ...refused] };
+  if (configs.size > 0) inquiry.checked.add(`its limits: ${LIMITS.map((one) => setting(configs, one)).join(', ')}`);
+  const symptom = emptyTopic(name, partitions, topics, configs, inquiry);
+  return {
+    causes: [...unavailable, ...transactions, ...abortedRecords(name, latest), ...((await insight?.readers(name)) ?? [])],
+    symptom,
+    guesses: [
+      ...(await deniedWriters('topic', name, inquiry)),
+      ...timestamps(name, latest, kafka.clock.now()),
+      ...duplicates(name, latest),
+      ...skew(name, partitions, latest),
+    ],
+    isAbsent: symptom !== undefined,
+  };
 }
 
-/** Examines the topics that a group reads. `hasReadAll`: whether the group has no unread records. */
-export async function findingsInTopics(
-  names: readonly string[],
-  topics: readonly Topic[],
-  hasReadAll: boolean,
-  inquiry: Inquiry,
-): Promise<Findings> {
+/** Examines the topics that a group reads. If it `isIdle`, their records may be the reason. */
+export async function causesInTopics(names: readonly string[], isIdle: boolean, inquiry: Inquiry): Promise<readonly Cause[]> {
+  const topics = await topicsOf(inquiry.kafka);
   const existing = topics.filter(({ name }) => names.includes(name));
   const missing = names.filter((name) => !existing.some((one) => one.name === name));
   const causes = missing.map((name) => inquiry.insight?.deleted(name) ?? missingTopic(name, topics));
   for (const topic of existing) causes.push(...(await unavailablePartitions(topic, new Map(), inquiry)));
-  const otherwise: Cause[] = [];
-  for (const { name } of hasReadAll ? existing.slice(0, MOST_TOPICS) : []) {
+  for (const { name } of isIdle ? existing.slice(0, MOST_TOPICS) : []) {
     const partitions = await readable(name, undefined, inquiry.kafka);
-    const empty = emptyTopic(name, partitions, topics, await topicConfigs(name, inquiry), inquiry);
     const latest = (await inquiry.check('the latest records', () => latestIn(partitions, inquiry.kafka))) ?? [];
-    otherwise.push(...empty.causes, ...(empty.otherwise ?? []), ...abortedRecords(name, latest));
+    causes.push(...abortedRecords(name, latest));
+    // An empty topic is a fault only if its name seems to be misspelt.
+    const empty = names.length === 1 ? emptyTopic(name, partitions, topics, new Map(), inquiry) : undefined;
+    if (empty?.possibilities !== undefined) causes.push(empty);
   }
-  return { causes, otherwise };
+  return causes;
 }
 
 /** Finds nothing if the topic has records, or if no leader responds. */
@@ -134,39 +131,25 @@ function emptyTopic(
   topics: readonly Topic[],
   configs: Configs,
   { insight, removed }: Inquiry,
-): Findings {
-  if (partitions.length === 0 || partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return { causes: [] };
+): Cause | undefined {
+  if (partitions.length === 0 || partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return undefined;
   const written = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
-  if (written > removed.cleared(name)) {
-    const deleted: Cause = {
+  if (written > removed.cleared(name))
+    return {
       basis: 'seen',
       cause: `All records of ${name} are deleted`,
       evidence: `Each partition now starts at its end offset, after ${counted(written, 'offset')} in total`,
-      possibilities: [
-        `The records were older than ${setting(configs, 'retention.ms')}, or exceeded ${setting(configs, 'retention.bytes')}. Compare these with your needs`,
-        'The producer sets old timestamps, or seconds instead of milliseconds, so that records expire at once. Check its timestamps',
-        'A client has sent DeleteRecords, as Kafka Streams does for its repartition topics. Check your tools',
-      ],
-      remedy: 'Raise retention.ms or retention.bytes of the topic, or set message.timestamp.type=LogAppendTime',
+      remedy: `Raise ${setting(configs, 'retention.ms')} or ${setting(configs, 'retention.bytes')} of the topic, and check that the producer's timestamps are current and in milliseconds`,
     };
-    return { causes: [deleted] };
-  }
-  const similar = insight?.isFormer(name) === true ? undefined : nearestName(name, othersThan(name, topics));
-  const fact = written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared';
-  const misspelt = `A client has misspelt ${similar} as ${name}, and has created this topic automatically. Compare the names in the clients`;
-  const empty: Cause = {
+  // A name that only begins like this one, such as that of its dead-letter topic, is no misspelling.
+  const others = othersThan(name, topics).filter((one) => !one.startsWith(`${name}-`) && !one.startsWith(`${name}.`));
+  const similar = insight?.isFormer(name) === true ? undefined : nearestName(name, others);
+  const misspelt = `A client has misspelt ${similar} as ${name}, and has created this topic automatically`;
+  return {
     basis: 'seen',
     cause: SYMPTOMS.emptyTopic(name),
-    evidence: `${fact}${similar === undefined ? '' : `; there is also a topic ${similar}`}`,
-    possibilities: [
-      ...(similar === undefined ? [] : [misspelt]),
-      'The producer ends before it has sent its records. Check that it calls flush() or close(), or awaits send()',
-      insight === undefined
-        ? 'The producer or the broker refuses the records. Check the result of each send'
-        : 'The producer refuses the records itself, in a serializer or because of max.request.size. Check the result of each send',
-      'The producer does not run, or writes to another topic or cluster. Check its topic and bootstrap.servers',
-    ],
-    remedy: 'Make the producer wait for the result of a send, and log its errors',
+    evidence: written === 0 ? 'No record was ever written to it' : 'No record was written to it since the broker was cleared',
+    ...(similar !== undefined && { possibilities: [misspelt] }),
+    remedy: 'Make the producer wait for the result of each send or call flush(), and log its errors',
   };
-  return { causes: [], otherwise: [empty] };
 }

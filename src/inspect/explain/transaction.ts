@@ -11,7 +11,7 @@ import {
   transactionsHolding,
 } from '../../admin/transactions.ts';
 import { type Action, type Cause, seconds, some, times } from './cause.ts';
-import { brokerConfigs, connectionPossibilities, coordinatorOf, setting } from './cluster.ts';
+import { brokerConfigs, coordinatorOf, setting } from './cluster.ts';
 import { changesOf, recentFromMs, type TransactionChange, TransactionStatus } from './history.ts';
 import type { Findings, Inquiry } from './inquiry.ts';
 import { deniedWriters } from './rights.ts';
@@ -58,6 +58,11 @@ const aborting = (transactionalId: string, held: readonly Held[]): Action => ({
   lostRecords: offsetsIn(held),
 });
 
+const ENDS: Readonly<Record<string, string>> = {
+  CompleteCommit: 'its last one was committed',
+  CompleteAbort: 'its last one was aborted',
+};
+
 export async function findingsOfTransaction(transactionalId: string, inquiry: Inquiry): Promise<Findings> {
   const { kafka } = inquiry;
   const coordinator = await coordinatorOf('transaction', transactionalId, inquiry);
@@ -65,15 +70,20 @@ export async function findingsOfTransaction(transactionalId: string, inquiry: In
   const found = await transactionOf(transactionalId, kafka);
   inquiry.checked.add('the state of the transactional id');
   if (found === undefined) {
-    const causes = await deniedWriters('transactional-id', transactionalId, inquiry);
-    return { causes, otherwise: [await unknownId(transactionalId, inquiry)] };
+    const guesses = await deniedWriters('transactional-id', transactionalId, inquiry);
+    return { causes: [], symptom: await unknownId(transactionalId, inquiry), guesses, isAbsent: true };
   }
   const fromMs = recentFromMs(inquiry);
   const changes = (await changesOf(transactionalId, coordinator.partition, inquiry)).filter(({ timeMs }) => timeMs >= fromMs);
-  const causes = [...timedOut(transactionalId, changes), ...fenced(transactionalId, changes)];
+  const findings = { causes: timedOut(transactionalId, changes), guesses: fenced(transactionalId, changes) };
   const { transactionState: state, producerId, producerEpoch, transactionTimeoutMs, transactionStartTimeMs } = found;
   const who = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
-  if (!isOpen(found)) return { causes, otherwise: [ended(transactionalId, state, who)] };
+  if (!isOpen(found)) {
+    const last = ENDS[state] ?? 'its latest producer has not begun one';
+    const cause = `${transactionalId} has no open transaction, and ${last}`;
+    const ended: Cause = { basis: 'seen', cause, evidence: who, remedy: 'If the producer fails, look for the error in its log' };
+    return { ...findings, [state === 'CompleteAbort' ? 'symptom' : 'state']: ended };
+  }
   const written = partitionsIn(found);
   const held = await heldPartitions(written, kafka);
   const waiting =
@@ -85,48 +95,16 @@ export async function findingsOfTransaction(transactionalId: string, inquiry: In
     remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
     action: aborting(transactionalId, held),
   };
-  return { causes, otherwise: [open] };
+  return { ...findings, symptom: open };
 }
 
 async function unknownId(transactionalId: string, inquiry: Inquiry): Promise<Cause> {
-  const configs = await brokerConfigs(inquiry);
-  const { login, address } = connectionPossibilities(configs);
-  const tooLong = `The broker refuses the producer's transaction.timeout.ms, which is above ${setting(configs, 'transaction.max.timeout.ms')}. Look for INVALID_TRANSACTION_TIMEOUT in its log`;
-  const other =
-    'The producer has another transactional.id, or never calls initTransactions(). Some frameworks add a suffix to the id';
+  const limit = setting(await brokerConfigs(inquiry), 'transaction.max.timeout.ms');
   return {
     basis: 'seen',
     cause: `The transactional id ${transactionalId} is unknown`,
     evidence: 'No producer has initialized it, or it has expired',
-    possibilities: [
-      ...(inquiry.insight === undefined ? [tooLong, ...login, other, address] : [other]),
-      `The producer was idle for longer than ${setting(configs, 'transactional.id.expiration.ms')}. Look for INVALID_PRODUCER_ID_MAPPING in its log`,
-    ],
-    remedy: 'Check transactional.id of the producer, and its log for the result of initTransactions()',
-  };
-}
-
-function ended(transactionalId: string, state: string, evidence: string): Cause {
-  const cause = `${transactionalId} has no open transaction`;
-  if (state !== 'CompleteAbort') {
-    const last = state === 'CompleteCommit' ? 'its last one was committed' : 'its latest producer has not begun one';
-    return {
-      basis: 'seen',
-      cause: `${cause}, and ${last}`,
-      evidence,
-      remedy: 'If the producer fails, look for the error in its log',
-    };
-  }
-  return {
-    basis: 'seen',
-    cause: `${cause}, and its last one was aborted`,
-    evidence,
-    possibilities: [
-      'The application aborted it after an error, or closed the producer without a commit. Check its log',
-      'Another producer with the same transactional.id has started. Look for PRODUCER_FENCED in the log',
-      'It was open for longer than transaction.timeout.ms. Look for INVALID_PRODUCER_EPOCH in the log',
-    ],
-    remedy: 'Send its records again in a new transaction: consumers with isolation.level=read_committed skip them',
+    remedy: `Check transactional.id of the producer, and its log for the result of initTransactions(). Its transaction.timeout.ms must not exceed ${limit}`,
   };
 }
 
@@ -152,7 +130,8 @@ function timedOut(transactionalId: string, changes: readonly TransactionChange[]
 
 function fenced(transactionalId: string, changes: readonly TransactionChange[]): readonly Cause[] {
   const starts = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
-  if (starts.length < 2) return [];
+  // The second start is usually a restart.
+  if (starts.length < 3) return [];
   return [
     {
       basis: 'guess',

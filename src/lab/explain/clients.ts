@@ -92,7 +92,7 @@ export async function toldCauses(question: Question, running: RunningBroker, kaf
   const errors = running.clientErrors.all
     .filter(({ lastMs }) => nowMs - lastMs < FORGOTTEN_MS)
     .map((one) => ({ ...one, topic: one.topic ?? image.topicsById.get(one.topicId ?? '')?.name }))
-    .sort((a, b) => rankOf(a, subject) - rankOf(b, subject));
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const tieOfClient = tiesTo(subject, errors, running);
   const found = errors.flatMap((error) => {
     const tie = tieOf(error, subject, tieOfClient(error), running);
@@ -107,11 +107,8 @@ export async function toldCauses(question: Question, running: RunningBroker, kaf
   return all.filter((one, index) => all.findIndex(({ cause }) => cause === one.cause) === index);
 }
 
-/** Errors that stop a client come first. For a group, those of producers come last. */
-function rankOf(error: ClientError, { group }: Subject): number {
-  if (group !== undefined && error.api === 'produce') return 2;
-  return isPassing(error) || RECOVERED.has(error.errorCode ?? ErrorCode.NONE) ? 1 : 0;
-}
+/** Errors that stop a client come first. */
+const rankOf = (error: ClientError): number => (isPassing(error) || RECOVERED.has(error.errorCode ?? ErrorCode.NONE) ? 1 : 0);
 
 async function subjectOf(
   { group, topic, transactionalId }: Question,
@@ -189,8 +186,6 @@ function tieToGroup(
     const isOfConsumer = OF_MEMBERS.has(api) || READING.has(api) || api === 'findCoordinator' || api === 'addOffsetsToTxn';
     return isOfConsumer && groupId === group ? 'known' : undefined;
   }
-  // Records that are refused never reach the group.
-  if (api === 'produce') return topics.includes(topic) ? 'known' : undefined;
   if (api !== 'metadata' && !READING.has(api)) return undefined;
   const areTopicsKnown = clientIds.length > 0 && topics.length > 0;
   return !areTopicsKnown || topics.includes(topic) || askedGroup === group ? ofClient : undefined;

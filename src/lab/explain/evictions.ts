@@ -1,6 +1,5 @@
 /** Says which members of a group have missed a deadline. */
 import { type Cause, clientsOf, times } from '../../inspect/explain/cause.ts';
-import type { Evictions } from '../../inspect/explain/inquiry.ts';
 import { SILENT_REMEDY } from '../../inspect/explain/membership.ts';
 import type { Evicted } from '../../machine/group/input.ts';
 
@@ -25,19 +24,9 @@ const DEADLINES = {
   },
 };
 
-export function evictionsIn(all: readonly Evicted[], nowMs: number): Evictions {
-  const recent = all.filter(({ timeMs }) => nowMs - timeMs <= RECENT_MS);
-  const isCurrent = recent.length > 1 || recent[0]?.missed === 'poll';
-  return {
-    current: causesOf(isCurrent ? recent : []),
-    single: causesOf(isCurrent ? [] : recent),
-    earlier: causesOf(all.filter((one) => !recent.includes(one))),
-  };
-}
-
-function causesOf(all: readonly Evicted[]): readonly Cause[] {
+export function evictionsIn(all: readonly Evicted[], nowMs: number): readonly Cause[] {
   return Object.entries(DEADLINES).flatMap(([deadline, { cause, setting, remedy }]) => {
-    const evicted = all.filter(({ missed }) => missed === deadline);
+    const evicted = all.filter(({ missed, timeMs }) => missed === deadline && nowMs - timeMs <= RECENT_MS);
     const last = evicted.at(-1);
     if (last === undefined) return [];
     const what = deadline === 'poll' ? `${clientsOf(evicted)} left with this reason` : `The broker removed ${clientsOf(evicted)}`;

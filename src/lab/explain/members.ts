@@ -77,16 +77,16 @@ export async function watchMembers(
     remove();
   }
   const missed = new Set(unfetched());
+  const connected = new Set([...heard, ...[...connections()].flatMap((one) => [...(notesOf(one).memberIds ?? [])])]);
   const isGone = (member: Member): boolean =>
     !isConnected(member) ||
-    (!heard.has(member.memberId) && missed.size > 0 && placesOf(member).every((place) => missed.has(place)));
+    (!connected.has(member.memberId) && missed.size > 0 && placesOf(member).every((place) => missed.has(place)));
   const gone = members.filter((member) => placesOf(member).length > 0 && isGone(member));
   for (const place of [...doubtful, ...gone.flatMap(placesOf)]) found.delete(place);
   const own = [...connections()].filter((one) => notesOf(one).lookedUp !== undefined && isMember(one.clientId, one.remoteHost));
   const fetching = own.filter(({ id }) => [...found.values()].some(({ connection }) => connection === id));
   // Some clients fetch on one connection, and ask for offsets on another.
   const lookedUp = commonEnd((fetching.length > 0 ? fetching : own).map((one) => notesOf(one).lookedUp));
-  const connected = new Set([...heard, ...[...connections()].flatMap((one) => [...(notesOf(one).memberIds ?? [])])]);
   const isWaiting = [...connections()].some(
     (one) => one.isFetching && !fetchers.has(one.id) && isMember(one.clientId, one.remoteHost),
   );
@@ -131,7 +131,7 @@ function causeOfGone(gone: readonly Member[]): readonly Cause[] {
     {
       basis: 'seen',
       cause: `${some(gone.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${some(gone.flatMap(placesOf))}`,
-      evidence: 'It has no connection or sends no heartbeats, and it keeps its partitions until its session expires',
+      evidence: 'Its connection has ended, and it keeps its partitions until its session expires',
       remedy: 'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',
     },
   ];
