@@ -8,6 +8,8 @@ import { brokenLinks, filesIn, linksOfCode, linksOfPage } from './support/links.
 const MAX_GUIDE_WORDS = 800;
 const INDEX = 'docs/README.md';
 
+const codeFiles = ['src', 'clients', 'packaging'].flatMap(filesIn).filter((path) => /\.(?:tsx?|mjs|java|py)$/.test(path));
+
 const isPage = (path: string): boolean => path.endsWith('.md');
 const wordsIn = (path: string): number => readFileSync(path, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
 
@@ -20,10 +22,18 @@ describe('docs/', () => {
   });
 
   it('has the pages and headings that messages and comments name', () => {
-    const code = ['src', 'clients', 'packaging'].flatMap(filesIn).filter((path) => /\.(?:tsx?|mjs|java|py)$/.test(path));
-    const links = code.flatMap(linksOfCode);
+    const links = codeFiles.flatMap(linksOfCode);
     expect(links).to.deep.include({ from: 'src/broker/options.ts', path: 'docs/reference/testing.md', anchor: 'requests' });
     expect(brokenLinks(links)).to.deep.equal([]);
+  });
+
+  it('quotes only messages that exist in the headings of troubleshooting.md', () => {
+    const messages = readFileSync('docs/troubleshooting.md', 'utf8').match(/(?<=^### `).*(?=`$)/gm) ?? [];
+    expect(messages).to.include('Port ... is in use by another process');
+    const texts = codeFiles.map((path) => readFileSync(path, 'utf8'));
+    const exists = (message: string): boolean =>
+      texts.some((text) => message.split('...').every((part) => text.includes(part.trim())));
+    expect(messages.filter((message) => !exists(message))).to.deep.equal([]);
   });
 
   it('lists every page in its index', () => {

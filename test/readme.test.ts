@@ -7,6 +7,7 @@ import { expect } from 'chai';
 import { allCommands } from '../src/cli/commands.ts';
 import { clientResults } from './support/client-results.ts';
 import { WITH_EFFECTS, withOptions } from './support/declared-members.ts';
+import { withErrors } from './support/errors-part.ts';
 import { withCommandFlags, withSomeFlags } from './support/flag-tables.ts';
 import { withMetrics } from './support/metrics-table.ts';
 import { withRequests } from './support/requests-table.ts';
@@ -32,6 +33,8 @@ describe('docs/', () => {
 
   it('lists the requests that the broker advertises in requests.md', () =>
     hasItsTables('docs/reference/requests.md', withRequests));
+
+  it('lists the advice on each error code in troubleshooting.md', () => hasItsTables('docs/troubleshooting.md', withErrors));
 
   it('lists the supported settings in settings.md', () => hasItsTables('docs/reference/settings.md', withSettings));
 
