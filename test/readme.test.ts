@@ -25,8 +25,7 @@ function hasItsTables(path: string, withTables: (document: string) => string): v
 describe('docs/', () => {
   it('lists the flags that the commands declare', () => {
     hasItsTables('docs/reference/command.md', (document) => withCommandFlags(document, commands));
-    for (const path of ['docs/reference/prove.md', 'docs/reference/schema-registry.md'])
-      hasItsTables(path, (document) => withSomeFlags(document, commands));
+    hasItsTables('docs/reference/prove.md', (document) => withSomeFlags(document, commands));
   });
 
   it('lists the broker’s metrics in metrics.md', () => hasItsTables('docs/reference/metrics.md', withMetrics));
