@@ -3,6 +3,7 @@ import { mock } from 'node:test';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
+import { MetadataLog } from '../../src/host/metadata/metadata-log.ts';
 import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
@@ -202,6 +203,27 @@ describe('a cluster', () => {
 
   it('is reset only after a request that is on its way to the controller', async () => {
     expect(await topicsAfterReset(() => client.call('createTopics', creation('late', 1), 7, 'test'))).to.deep.equal([]);
+  });
+
+  it('is reset only after a request that the controller still has when its broker has given up', async () => {
+    const { controller, partitions } = (cluster.brokers[0] as Node).services;
+    const impatient = new PlainClient(address(cluster.brokers[0]?.bootstrapServers ?? ''));
+    let proceed: (() => void) | undefined;
+    let created: Promise<unknown> | undefined;
+    const original = MetadataLog.prototype.submit as (...given: unknown[]) => Promise<unknown>;
+    const slow = mock.method(MetadataLog.prototype, 'submit', function (this: MetadataLog, ...given: unknown[]) {
+      if (given[0] !== 'createTopics') return original.apply(this, given);
+      slow.mock.restore();
+      impatient.close();
+      created = new Promise<void>((resolve) => (proceed = resolve)).then(() => original.apply(this, given));
+      return created;
+    });
+    Object.defineProperty(controller, 'outage', { value: 'the controller does not answer', configurable: true });
+    await impatient.call('createTopics', creation('late', 1), 7, 'test').catch(() => undefined);
+    await Promise.allSettled(partitions.unfinished);
+    Reflect.deleteProperty(controller, 'outage');
+    await Promise.all([cluster.reset(), patiently().then(proceed), created]);
+    expect([...cluster.controller.services.image.topicsByName.keys()]).to.deep.equal([]);
   });
 
   for (const [what, ask] of Object.entries({

@@ -53,6 +53,11 @@ export interface Controller {
    * Rejects with ControllerUnavailable: after request.timeout.ms, or during an outage once `isImpatient` returns true.
    */
   forward?(requestData: Buffer, by: ForwardedBy | OwnRequest, isImpatient: () => boolean): Promise<Buffer>;
+  /**
+   * Set only if the controller is another node, which may still carry out a request that this node has given up. Resolves when
+   * it has handled or dropped all of these. Rejects with ControllerUnavailable.
+   */
+  afterAbandoned?(): Promise<void>;
 }
 
 export type MetadataListener = (changes: readonly MetadataChange[]) => void | Promise<void>;

@@ -62,6 +62,7 @@ export class RemoteController implements Controller, Metadata {
   readonly #requests: Requests;
   /** The pending call that all callers share until its request is sent. */
   #upToDate: Promise<void> | undefined;
+  #hasAbandoned = false;
 
   constructor(o: RemoteControllerOptions) {
     this.#o = o;
@@ -125,6 +126,13 @@ export class RemoteController implements Controller, Metadata {
       throw new ControllerUnavailable(`the controller refuses a forwarded request`, answer.errorCode as ErrorCode);
     }
     return answer.responseData;
+  }
+
+  /** The controller answers the requests of a connection in their order, and starts none of a closed connection. */
+  async afterAbandoned(): Promise<void> {
+    if (!this.#hasAbandoned) return;
+    this.#hasAbandoned = false;
+    await this.upToDate();
   }
 
   upToDate(): Promise<void> {
@@ -237,15 +245,20 @@ export class RemoteController implements Controller, Metadata {
   ): Promise<T> {
     const { channel, timeoutMs } = this.#o;
     const deadline = this.#monotonic() + timeoutMs;
-    for (;;) {
-      signal?.throwIfAborted();
-      const answer = await abortable(channel.requestFromLeader(send), signal);
-      if (answer !== undefined && (await errorOf(answer)) !== ErrorCode.NOT_CONTROLLER) return answer;
-      // A stopped channel returns immediately, so further attempts would block the event loop.
-      if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
-      if (this.#monotonic() >= deadline)
-        throw new ControllerUnavailable(this.outage ?? `no controller has responded for ${timeoutMs} ms`);
-      if (answer !== undefined) await channel.refused();
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        const answer = await abortable(channel.requestFromLeader(send), signal);
+        if (answer !== undefined && (await errorOf(answer)) !== ErrorCode.NOT_CONTROLLER) return answer;
+        // A stopped channel returns immediately, so further attempts would block the event loop.
+        if (channel.isStopped) throw new ControllerUnavailable('this broker is stopping');
+        if (this.#monotonic() >= deadline)
+          throw new ControllerUnavailable(this.outage ?? `no controller has responded for ${timeoutMs} ms`);
+        if (answer !== undefined) await channel.refused();
+      }
+    } catch (error) {
+      this.#hasAbandoned = true;
+      throw error;
     }
   }
 

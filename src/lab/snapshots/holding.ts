@@ -4,10 +4,12 @@
  * The change also waits for the work that earlier requests have begun, so a handler whose work continues in a later turn has to
  * pass it to `partitions.track`.
  */
+import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { RequestHead } from '../../wire/header.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import { giveWay } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { requestOf } from '../decoding.ts';
@@ -50,7 +52,13 @@ async function allWritten({ services: { partitions, clock, controller } }: Runni
   }
   // The reply to a decision waits for all earlier ones.
   if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));
+  else await controller.afterAbandoned?.().catch(refuse);
   await Promise.all(Array.from(partitions.all(), written));
+}
+
+function refuse(error: unknown): never {
+  if (!(error instanceof ControllerUnavailable)) throw error;
+  throw new Refusal('conflict', `an earlier request may still change the metadata: ${error.message}; try again`);
 }
 
 /** Producers get the response to their last write before the partition is deleted. */
