@@ -371,8 +371,9 @@ function coordinatorsOver(
     older: olderRelease?.behaviour,
     onRefusedProtocol: refusedProtocols(image, loggers.of(COORDINATORS)),
     onFenced: (transactionalId, topic, index, error) => {
-      // A former coordinator writes markers until it learns of its successor, which completes the transaction.
-      const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'error';
+      // A former coordinator writes markers until it learns of its successor, which completes the transaction. The producer
+      // epoch is checked first, so its error may have the same cause. Otherwise it means that the transaction cannot end.
+      const level = error === ErrorCode.TRANSACTION_COORDINATOR_FENCED ? 'info' : 'warn';
       markers[level](
         `${partitionName(topic, index)} refuses the transaction marker of ${transactionalId}: ${ERROR_NAMES.get(error) ?? error}`,
       );

@@ -8,6 +8,7 @@ import { APIS } from '../../src/wire/generated/apis.ts';
 import type { RequestHead } from '../../src/wire/header.ts';
 import { address, NoAnswer, PlainClient } from '../support/plain-client.ts';
 import { handlersOf } from '../support/handlers.ts';
+import { found } from '../support/voting-cluster.ts';
 
 const BROKER_LOGGER = 8;
 const [SET, DELETE] = [0, 1];
@@ -97,6 +98,28 @@ describe('Loggers', () => {
     lines.length = 0;
     expect(await ask(head, connection)).to.equal(undefined);
     expect(lines).to.deep.equal(['debug answered Metadata']);
+  });
+
+  it('warn of a transaction marker with an old producer epoch, which a former coordinator may send', async () => {
+    const { lines, log } = collected();
+    await using broker = await Broker.start({ log, topics: { orders: 1 } });
+    const ask = handlersOf(broker);
+    const transactionalId = 'payments';
+    await ask('findCoordinator', 3, { key: transactionalId, keyType: 1 });
+    const { producerId, producerEpoch } = await found(async () => {
+      const answer = await ask('initProducerId', 2, { transactionalId, transactionTimeoutMs: 60_000 });
+      return answer.errorCode === 0 && answer;
+    });
+    const producer = { v3AndBelowProducerId: producerId, v3AndBelowProducerEpoch: producerEpoch };
+    const v3AndBelowTopics = [{ name: 'orders', partitions: [0] }];
+    await ask('addPartitionsToTxn', 3, { v3AndBelowTransactionalId: transactionalId, ...producer, v3AndBelowTopics });
+    const topics = [{ name: 'orders', partitionIndexes: [0] }];
+    const ofSuccessor = { producerId, producerEpoch: producerEpoch + 1, transactionResult: false, coordinatorEpoch: 1, topics };
+    await ask('writeTxnMarkers', 1, { markers: [ofSuccessor] });
+    await ask('endTxn', 3, { transactionalId, producerId, producerEpoch, committed: false });
+    expect(await found(() => lines.find((line) => line.includes('marker')))).to.equal(
+      'warn orders-0 refuses the transaction marker of payments: INVALID_PRODUCER_EPOCH',
+    );
   });
 
   it('change immediately when clients change their level', async () => {
