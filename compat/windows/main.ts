@@ -1,0 +1,183 @@
+/**
+ * Tests a broker that runs in Wine or in an emulator, with clients that run on this machine.
+ * `node build/compat/windows/main.js COMMAND...`, where COMMAND runs `blumfeld` in any folder.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { Kafka } from 'kafkajs';
+import { loadConsole } from '../../packaging/trial.ts';
+import { client, CompressionTypes, join as joinGroup } from '../../test/support/kafkajs.ts';
+import { Checks } from '../checks.ts';
+import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
+import { until } from '../until.ts';
+
+const DATA = 'Kafka data/first broker';
+const LOCAL = ['--host', '127.0.0.1', '--port', '0', '--control', '0'];
+const START = ['start', ...LOCAL, '--data-dir', DATA, '--override', 'log.cleaner.backoff.ms=50'];
+const CODECS = ['None', 'GZIP', 'Snappy', 'LZ4', 'ZSTD'] as const;
+
+interface Running {
+  readonly child: ChildProcess;
+  output(): string;
+}
+
+interface Ready extends Running {
+  readonly line: string;
+  readonly kafka: Kafka;
+}
+
+const [program = '', ...firstArguments] = process.argv.slice(2);
+const checks = new Checks();
+const folder = temporaryFolder('other system');
+const children: ChildProcess[] = [];
+const hasEnded = (child: ChildProcess): boolean => child.exitCode !== null || child.signalCode !== null;
+
+/** In Wine, Node.js cannot write to a pipe of Linux, so the output goes to a file. */
+function run(...args: string[]): Running {
+  const path = join(folder, `output-${children.length}.txt`);
+  const file = openSync(path, 'a');
+  const child = spawn(program, [...firstArguments, ...args], { cwd: folder, stdio: ['ignore', file, file] });
+  closeSync(file);
+  children.push(child);
+  return { child, output: () => readFileSync(path, 'utf8') };
+}
+
+async function finished(...args: string[]): Promise<{ readonly code: number | null; readonly output: string }> {
+  const running = run(...args);
+  await until(`the end of blumfeld ${args[0]}`, () => hasEnded(running.child));
+  return { code: running.child.exitCode, output: running.output() };
+}
+
+async function started(...args: string[]): Promise<Ready> {
+  const running = run(...args);
+  const [line, servers = ''] = await until('the ready line', () => {
+    if (hasEnded(running.child)) throw new Error(`the broker ended: ${running.output()}`);
+    return /^blumfeld is ready on (\S+), .*(?=\r?\n)/m.exec(running.output()) ?? undefined;
+  });
+  return { ...running, line, kafka: client(...servers.split(',')) };
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  if (hasEnded(child)) return;
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+}
+
+async function control({ line }: Ready, method: string, path: string): Promise<void> {
+  const [, url, token] = /control at (\S+)\/\?token=(\S+)/.exec(line) ?? [];
+  const response = await fetch(`${url}/api/${path}`, { method, headers: { authorization: `Bearer ${token}` } });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
+}
+
+async function create(
+  { kafka }: Ready,
+  topic: string,
+  configs: Record<string, string> = {},
+  replicationFactor = 1,
+): Promise<void> {
+  const admin = kafka.admin();
+  const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }));
+  await admin.createTopics({ topics: [{ topic, numPartitions: 1, replicationFactor, configEntries }] });
+  await admin.disconnect();
+}
+
+async function write({ kafka }: Ready, topic: string, value: string, compression = CompressionTypes.None): Promise<void> {
+  const producer = kafka.producer();
+  await producer.connect();
+  await producer.send({ topic, compression, messages: [{ key: 'key', value }] });
+  await producer.disconnect();
+}
+
+/** Returns the values up to the topic's end, which a new consumer group reads. */
+async function read({ kafka }: Ready, topic: string): Promise<string[]> {
+  const admin = kafka.admin();
+  const [end] = await admin.fetchTopicOffsets(topic);
+  await admin.disconnect();
+  const member = await joinGroup(kafka, `readers-${performance.now()}`, { topics: [topic] });
+  try {
+    await until(`the end of ${topic}`, () => Number(member.received.at(-1)?.offset) + 1 === Number(end?.high));
+    return member.received.map(({ value }) => String(value));
+  } finally {
+    await member.stop();
+  }
+}
+
+async function check(name: string, test: () => Promise<void>): Promise<void> {
+  await test().then(
+    () => checks.check(name, undefined),
+    (error: unknown) => checks.broke(name, error),
+  );
+}
+
+async function singleBroker(): Promise<void> {
+  let broker = await started(...START);
+  await check('it stores records of each compression type in a directory whose name has spaces', async () => {
+    // The broker has to decompress each batch, and to compress it again.
+    await create(broker, 'orders', { 'compression.type': 'zstd' });
+    for (const codec of CODECS) await write(broker, 'orders', codec, CompressionTypes[codec]);
+    expect(await read(broker, 'orders')).to.deep.equal(CODECS);
+    expect(existsSync(join(folder, DATA, 'orders-0/00000000000000000000.log'))).to.equal(true);
+  });
+  await check('it serves the console', () => loadConsole(broker.line));
+  await check('a second broker refuses the directory', async () => {
+    const { code, output } = await finished(...START);
+    expect(output).to.match(/first broker.* in use/);
+    expect(code).to.equal(1);
+  });
+  await check('it compacts a topic', async () => {
+    await create(broker, 'state', { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' });
+    await write(broker, 'state', 'old');
+    await until('the removal of the old value', async () => {
+      await write(broker, 'state', 'new');
+      return !(await read(broker, 'state')).includes('old');
+    });
+  });
+  await check('it restores a snapshot', async () => {
+    await control(broker, 'PUT', 'snapshots/before');
+    await write(broker, 'orders', 'later');
+    await control(broker, 'POST', 'snapshots/before/restore');
+    expect(await read(broker, 'orders')).to.deep.equal(CODECS);
+  });
+  await check('it deletes a topic whose files are open, and creates it again', async () => {
+    const admin = broker.kafka.admin();
+    await admin.deleteTopics({ topics: ['state'] });
+    await admin.disconnect();
+    await create(broker, 'state');
+    await write(broker, 'state', 'again');
+    expect(await read(broker, 'state')).to.deep.equal(['again']);
+  });
+  await check('it keeps the acknowledged records after a kill', async () => {
+    await write(broker, 'orders', 'last');
+    await kill(broker.child);
+    broker = await started(...START);
+    expect(await read(broker, 'orders')).to.deep.equal([...CODECS, 'last']);
+  });
+  await kill(broker.child);
+  await check('`verify` finds no damage in the directory', async () => {
+    const { code, output } = await finished('verify', DATA);
+    expect(code, output).to.equal(0);
+  });
+}
+
+async function cluster(): Promise<void> {
+  const brokers = await started('cluster', ...LOCAL, '--brokers', '2', '--data-dir', 'Kafka data/cluster');
+  await create(brokers, 'orders', { 'min.insync.replicas': '2' }, 2);
+  await write(brokers, 'orders', 'one');
+  expect(await read(brokers, 'orders')).to.deep.equal(['one']);
+}
+
+try {
+  mkdirSync(join(folder, 'Kafka data'));
+  await singleBroker().catch((error: unknown) => checks.broke('it starts', error));
+  if (process.env['NO_CLUSTER'] === undefined) await check('a cluster replicates a record', cluster);
+} finally {
+  for (const child of children) await kill(child);
+  removeFolder(folder);
+}
+checks.end();
+// The clients of a failed check may still be connected.
+process.exit();
