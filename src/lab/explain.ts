@@ -47,7 +47,7 @@ export async function explain(
 
 /** The answer of a broker that is not the coordinator: only the errors that it has sent to clients. */
 export async function explainErrors(question: Question, running: RunningBroker): Promise<Explanation> {
-  return explained(await toldCauses(question, running, kafkaOf(running)));
+  return explained((await toldCauses(question, running, kafkaOf(running))).filter(({ basis }) => basis === 'told'));
 }
 
 function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests: readonly RecordedRequest[]): Insight {

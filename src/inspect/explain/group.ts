@@ -112,13 +112,14 @@ function isUnclear({ group, seen, progress }: Observed): boolean {
 
 /** What can go wrong whether or not the group makes progress. */
 function troublesOf(observed: Observed, isStalled: boolean, inquiry: Inquiry) {
-  const { group, history } = observed;
+  const { group, progress, history } = observed;
   const fromMs = recentFromMs(inquiry);
   const departures = departuresIn(history, fromMs);
   const evictions = inquiry.insight?.evictions(group.groupId) ?? [];
   const deadlines = evictions.length > 0 ? [] : missedDeadlines(departures, history, isStalled ? 1 : 2);
   const [churn] = evictions.length > 0 ? [] : comingAndGoing(departures, observed, isStalled || deadlines.length > 0);
-  return { causes: [...evictions, ...lostOffsets(observed), ...goingBack(history, fromMs)], deadlines, churn };
+  const ofOffsets = [...lostOffsets(observed), ...goingBack(history, fromMs), ...deletedOffsets(history, fromMs, progress)];
+  return { causes: [...evictions, ...ofOffsets], deadlines, churn };
 }
 
 /** Returns certain causes and guesses. */

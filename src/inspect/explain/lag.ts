@@ -32,8 +32,9 @@ export function lostOffsets({ group, progress }: Observation): readonly Cause[] 
   });
 }
 
-export function deletedOffsets({ deletions }: History, fromMs: number): readonly Cause[] {
-  const recent = [...deletions].filter(([, timeMs]) => timeMs > fromMs);
+/** `read`: the partitions that the group still reads, if it exists. */
+export function deletedOffsets({ deletions }: History, fromMs: number, read?: readonly Progress[]): readonly Cause[] {
+  const recent = [...deletions].filter(([place, timeMs]) => timeMs > fromMs && read?.map(placeOf).includes(place) !== false);
   return recent.slice(-1).map(([, timeMs]) => ({
     basis: 'seen',
     cause: `The committed offsets of ${some(recent.map(([place]) => place))} expired or were deleted, so auto.offset.reset decides where the group continues`,

@@ -96,6 +96,8 @@ export function stalledIn({ progress, paces, seen }: Observation): readonly Watc
   });
 }
 
+const SHORTEST_MS = 500;
+
 function rateOf(perSecond: number): string {
   const isSlow = perSecond < 1;
   return `${counted(Math.round(isSlow ? perSecond * 60 : perSecond), 'record')} a ${isSlow ? 'minute' : 'second'}`;
@@ -111,6 +113,8 @@ export function progressSentence(observation: Observation, stalled: readonly Wat
   });
   const written = perSecond(sumOf(progress, ({ endOffset, before }) => (endOffset ?? 0) - (before.endOffset ?? endOffset ?? 0)));
   const unread = counted(lagOf(progress), 'unread record');
+  // A broker that throttles a member says so at once, without an observation.
+  if (watchedMs < SHORTEST_MS && progress.some(isBehind)) return `The group has ${unread}`;
   if (stalled.length > 0 && read === 0) return `The group made no progress in ${seconds(watchedMs)}, and has ${unread}`;
   if (stalled.length > 0) return `The group reads about ${rateOf(read)}, but made no progress in ${placesOf(stalled)}`;
   if (progress.some(hasBacklog))
