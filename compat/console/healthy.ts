@@ -3,8 +3,9 @@
  *
  *   node build/compat/console/healthy.js PROGRAMS [JARS]
  *
- * PROGRAMS is the output of `applications/programs`. With JARS, the broker is Apache Kafka. Each program takes the broker's address
- * and NAME:WORK_MS:STYLE for each consumer. It reads the topic NAME in the group NAME, and prints NAME for each record.
+ * PROGRAMS is the output of `applications/programs`. With JARS, the broker is Apache Kafka. Each program takes the address of
+ * the broker, and NAME:WORK_MS:STYLE for each consumer. That reads the topic NAME in the group NAME, and prints NAME for each
+ * record.
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
