@@ -7,11 +7,13 @@ import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync, type Plugin } from 'esbuild';
+import { version } from '../src/broker/version.ts';
 import { compileParts } from './compiled.ts';
 import { bundleConsole } from './console.ts';
 import { deferredApis } from './deferred-apis.ts';
 import { bundleLibrary } from './library.ts';
 import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
+import { originOf } from './origin.ts';
 import { bundleParts } from './parts.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -58,7 +60,12 @@ const entryPoints = {
   library: join(here, 'classes.js'),
 };
 const ofParts = await bundleParts(
-  { ...COMMON, entryPoints, plugins: [CODEC_HALVES, deferredApis()] },
+  {
+    ...COMMON,
+    entryPoints,
+    define: { buildOrigin: JSON.stringify(originOf(join(here, '../..'), version())) },
+    plugins: [CODEC_HALVES, deferredApis()],
+  },
   { first: 'start', second: 'client' },
   parts,
 );

@@ -11,10 +11,13 @@ import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { runsHere, TARGETS } from './binary/executable.ts';
 import { checkVersions } from './clients/versions.ts';
+import { originOf } from './origin.ts';
 import { packed } from './packed.ts';
 import { type Command, tried } from './trial.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
+const origin = originOf('.', version);
+const versionLine = origin === '' ? `blumfeld ${version}` : `blumfeld ${version} (${origin})`;
 const folder = resolve('build/release');
 const named = (end: string): string => join(folder, `blumfeld-${version}${end}`);
 const START = ['start', '--port', '0', '--data-dir', 'data'];
@@ -29,7 +32,7 @@ function say(path: string, result: string): void {
 
 async function attempt(path: string, broker: Command, client: Command, published?: string): Promise<void> {
   const said = execFileSync(client[0], [...client.slice(1), '--version'], { encoding: 'utf8' }).trim();
-  if (said !== `blumfeld ${version}`) throw new Error(`${basename(path)} is ${said}, not of version ${version}`);
+  if (said !== versionLine) throw new Error(`${basename(path)} is ${said}, and not ${versionLine}`);
   say(path, `tried, ready after ${(await tried(broker, client, published)).toFixed(0)} ms`);
 }
 
@@ -69,6 +72,8 @@ async function checksumOf(path: string): Promise<string> {
 }
 
 checkVersions(version);
+// A commit or a tag changes no source file, so make has not bundled again.
+run(process.execPath, 'build/packaging/bundle.js');
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
 const [program, image] = [packed(folder), named('-image.tar')];
@@ -103,4 +108,5 @@ process.stdout.write(sums.join(''));
 
 const steps = /^`make release` ends with[^]*?^```sh\n([^]*?)^```$/m.exec(readFileSync('CONTRIBUTING.md', 'utf8'))?.[1];
 if (steps === undefined) throw new Error('CONTRIBUTING.md does not contain the steps that publish a release');
+if (origin !== '') process.stdout.write(`\nThese files are ${origin}. Build the tag v${version} before you publish.\n`);
 process.stdout.write(`\nTo publish version ${version}:\n\n${steps.replaceAll('VERSION', version)}`);

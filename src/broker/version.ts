@@ -13,3 +13,11 @@ export function version(): string {
   }
   return 'unknown';
 }
+
+/** The bundler defines it. It is empty in a release. */
+declare const buildOrigin: string | undefined;
+
+export function versionLine(): string {
+  const origin = typeof buildOrigin === 'string' ? buildOrigin : '';
+  return origin === '' ? `blumfeld ${version()}` : `blumfeld ${version()} (${origin})`;
+}

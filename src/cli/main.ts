@@ -24,8 +24,8 @@ async function main([command, ...rest]: readonly string[]): Promise<number> {
       return (await import('./completion.ts')).completion(rest, await allCommands());
     case '--version':
     case '-v': {
-      const { version } = await import('../broker/version.ts');
-      process.stdout.write(`blumfeld ${version()}\n`);
+      const { versionLine } = await import('../broker/version.ts');
+      process.stdout.write(`${versionLine()}\n`);
       return 0;
     }
     case '--licenses': {

@@ -4,7 +4,8 @@
  *
  * Each archive in `test/fixtures` contains twenty orders in two partitions, a committed and an aborted transaction, a compacted
  * topic, and the offsets of a group. From b212504 on, it also contains a snapshot of the laboratory. From 98233ab on, it also
- * contains schemas of each format. The subject `later-value` was registered after the snapshot.
+ * contains schemas of each format. The subject `later-value` was registered after the snapshot. `voters-95400d4` has the same
+ * data on three brokers, with three controllers that have elected a second leader.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,6 +14,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Kafka, logLevel } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
+import { Cluster } from '../../src/broker/cluster.ts';
 
 describe('A data directory of an earlier release', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-released-'));
@@ -25,8 +27,8 @@ describe('A data directory of an earlier release', () => {
   }
 
   /** Returns the committed records and the metadata that clients see. */
-  async function told(broker: Broker, groupId: string) {
-    const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+  async function told(broker: Broker | Cluster, groupId: string) {
+    const kafka = new Kafka({ brokers: broker.bootstrapServers.split(','), logLevel: logLevel.NOTHING });
     const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId, maxWaitTimeInMs: 100 })];
     await Promise.all([admin.connect(), consumer.connect()]);
     await consumer.subscribe({ topics: ['orders', 'latest'], fromBeginning: true });
@@ -52,6 +54,7 @@ describe('A data directory of an earlier release', () => {
     ['released-abf5448', 'data'],
     ['released-b212504', 'data'],
     ['released-98233ab', 'data'],
+    ['released-95400d4', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);
@@ -64,7 +67,7 @@ describe('A data directory of an earlier release', () => {
     });
   }
 
-  for (const archive of ['released-b212504', 'released-98233ab'])
+  for (const archive of ['released-b212504', 'released-98233ab', 'released-95400d4'])
     it(`still has its snapshots: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       const broker = await Broker.start({ port: 0, dataDir, topics: { later: 1 }, logLevel: 'error' });
@@ -76,9 +79,27 @@ describe('A data directory of an earlier release', () => {
       await broker.stop();
     });
 
-  it('still has its schemas, also in the snapshot', async () => {
-    const dataDir = join(unpacked('released-98233ab'), 'data');
-    await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
+  for (const archive of ['released-98233ab', 'released-95400d4'])
+    it(`still has its schemas, also in the snapshot: ${archive}`, async () => {
+      const dataDir = join(unpacked(archive), 'data');
+      await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
+      await expectSchemas(broker);
+    });
+
+  it('has all data of three voters, also after the loss of their leader and in the snapshot', async () => {
+    const dataDir = join(unpacked('voters-95400d4'), 'data');
+    await using cluster = await Cluster.start({ brokers: 3, controllers: 3, dataDir, schemaRegistry: true, logLevel: 'error' });
+    expect(await told(cluster, 'start')).to.deep.equal(wanted);
+    const leader = await cluster.activeController();
+    await leader.kill();
+    expect((await cluster.activeController()).id).not.to.equal(leader.id);
+    expect(await told(cluster, 'successor')).to.deep.equal(wanted);
+    await leader.restart();
+    await expectSchemas(cluster);
+    expect(await told(cluster, 'snapshot')).to.deep.equal(wanted);
+  });
+
+  async function expectSchemas(broker: Broker | Cluster): Promise<void> {
     const get = async (path: string): Promise<unknown> => (await fetch(`${broker.schemaRegistryUrl}${path}`)).json();
     const schemas = async (): Promise<unknown[]> =>
       ((await get('/schemas')) as Record<string, unknown>[]).map((one) =>
@@ -97,5 +118,5 @@ describe('A data directory of an earlier release', () => {
     await broker.restore('seeded');
     expect(await schemas()).to.deep.equal(seeded);
     expect(await get('/config/orders-value')).to.include({ compatibilityLevel: 'FULL' });
-  });
+  }
 });

@@ -271,7 +271,7 @@ describe('blumfeld start', () => {
     );
     expect([help?.code, version?.code, unknown?.code, near?.code]).to.deep.equal([0, 0, 1, 1]);
     expect(help?.stdout).to.contain('blumfeld start').and.to.contain('blumfeld dump');
-    expect(version?.stdout).to.match(/^blumfeld \d+\.\d+\.\d+\n$/);
+    expect(version?.stdout).to.match(/^blumfeld \d+\.\d+\.\d+( \(built from .*\))?\n$/);
     expect(unknown?.stderr).to.equal('Unknown command fly; see blumfeld --help\n');
     expect(file?.stderr).to.contain('did you mean start server.properties? ');
     expect(near?.stderr).to.equal('Unknown command strat; did you mean start? See blumfeld --help\n');

@@ -1,0 +1,47 @@
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { checkVersions, filesWithVersion } from '../packaging/clients/versions.ts';
+import { originOf } from '../packaging/origin.ts';
+
+describe('The version', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'blumfeld-version-'));
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  it('is the same in package.json, the libraries and the manual', () => {
+    const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+    const paths = existsSync('.git') ? filesWithVersion() : undefined;
+    expect(() => checkVersions(version, paths)).not.to.throw();
+    expect(() => checkVersions('0.0.1', paths)).to.throw(`clients/java/pom.xml has version ${version}, and package.json 0.0.1`);
+  });
+
+  it('names the commit of a build, unless this commit is the unchanged release', () => {
+    const checkout = join(folder, 'checkout');
+    const identity = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgSign=false'];
+    const git = (...args: string[]): Buffer => execFileSync('git', [...identity, ...args], { cwd: checkout, stdio: 'pipe' });
+    const archived = (): string => {
+      const place = mkdtempSync(join(checkout, 'archive-'));
+      execFileSync('tar', ['x', '-C', place], { input: git('archive', 'HEAD') });
+      return originOf(place, '1.2.3');
+    };
+    mkdirSync(join(checkout, 'packaging'), { recursive: true });
+    cpSync('.gitattributes', join(checkout, '.gitattributes'));
+    appendFileSync(join(checkout, 'packaging/archived-commit.txt'), '$Format:%h %D$\n');
+    expect(originOf(checkout, '1.2.3')).to.equal('built from an unknown commit');
+
+    git('init');
+    git('add', '.');
+    git('commit', '-m', 'first');
+    git('tag', 'v1.2.30');
+    const commit = git('rev-parse', '--short', 'HEAD').toString().trim();
+    const other = `built from commit ${commit}, not from the release`;
+    expect([originOf(checkout, '1.2.3'), archived()]).to.deep.equal([other, other]);
+
+    git('tag', 'v1.2.3');
+    expect([originOf(checkout, '1.2.3'), archived()]).to.deep.equal(['', '']);
+    appendFileSync(join(checkout, '.gitattributes'), '\n');
+    expect(originOf(checkout, '1.2.3')).to.equal(`built from commit ${commit} with changes, not from the release`);
+  });
+});
