@@ -191,7 +191,11 @@ const FURTHER: Record<string, { readonly types: readonly string[] }> = {
 /** Every room may import the values of these files, which access no system. Apart from them, world/ exports only interfaces. */
 const SHARED_VALUES = new Set(['src/world/files.ts', 'src/world/pause.ts', 'src/world/slices.ts', 'src/world/work-thread.ts']);
 /** The console decodes some messages that the broker cannot decode, compares them with the same filters, and explains errors. */
-const VALUES_FOR_CONSOLE = new Set(['src/inspect/filter/message-filter.ts', 'src/inspect/explain/errors.ts']);
+const VALUES_FOR_CONSOLE = new Set([
+  'src/inspect/filter/field-paths.ts',
+  'src/inspect/filter/message-filter.ts',
+  'src/inspect/explain/errors.ts',
+]);
 
 function misdirected(one: Import): boolean {
   if (!one.to.startsWith('src/')) return !/^(?:node:|[@a-z])/.test(one.to) || /(?:^|\/)(?:test|protocol|compat)\//.test(one.to);

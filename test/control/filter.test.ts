@@ -1,7 +1,8 @@
 /** Filters for messages, which the broker and the console share. */
 import { expect } from 'chai';
 import { InvalidExpression } from '../../src/inspect/filter/expression.ts';
-import { type Filtered, filterOf } from '../../src/inspect/filter/message-filter.ts';
+import { missingInAll } from '../../src/inspect/filter/field-paths.ts';
+import { censusOf, fieldsOf, type Filtered, filterOf } from '../../src/inspect/filter/message-filter.ts';
 
 const ORDER = {
   total: 120.5,
@@ -39,6 +40,14 @@ describe('an expression on the fields of a message', () => {
     "value['ship to'].city == 'M\u00fcnchen'": true,
     'value.items[1].name === "ball"': true,
     'value.items.length == 2': true,
+    'value.items.name == "ball"': true,
+    'value.items.name == "bell"': false,
+    '"ball" == value.items.name && value.items.name == "bowl"': true,
+    'value.items.name != "ball"': false,
+    'value.items.name != "bell"': true,
+    'value.items.name contains "OW" && value.items.name > "bb"': true,
+    'value.items.name && !value.items.none': true,
+    'value.items[2].name == null': true,
     'value.items contains "BOWL"': false,
     'value.tags contains "gift"': true,
     'value contains "BOWL"': true,
@@ -87,11 +96,51 @@ describe('an expression on the fields of a message', () => {
     expect(where('value.id == 9007199254740993', { ...MESSAGE, value })).to.equal(true);
   });
 
+  it('follows a path through arrays within arrays, however deep', () => {
+    const value = '{"boxes":[{"items":[]},{"items":[[{"sizes":[3,4]}],null]}],"none":[]}';
+    expect(where('value.boxes.items.sizes[1] == 4 && value.boxes.items.sizes contains 3', { ...MESSAGE, value })).to.equal(true);
+    expect(where('value.none.sku == null && value.none.sku != "A"', { ...MESSAGE, value })).to.equal(true);
+    expect(where('value.a == 1', { ...MESSAGE, value: `${'['.repeat(100_000)}{"a":1}${']'.repeat(100_000)}` })).to.equal(true);
+  });
+
   it('treats a value that is not JSON as text', () => {
     expect(where('value == "hello"', { ...MESSAGE, value: 'hello' })).to.equal(true);
     expect(where('value > 5', { ...MESSAGE, value: '17' })).to.equal(true);
     expect(where('value.total > 5', { ...MESSAGE, value: '{"total": 17' })).to.equal(false);
     expect(where('value == null', { ...MESSAGE, value: null })).to.equal(true);
+  });
+});
+
+describe('the missing fields of an expression', () => {
+  function missingIn(expression: string, ...values: unknown[]) {
+    const census = censusOf({ where: expression });
+    for (const value of values) census?.note(fieldsOf({ ...MESSAGE, value: JSON.stringify(value) }));
+    return census?.missing;
+  }
+
+  it('are those that no message has, not even as null or in one item', () => {
+    const expression = 'false && value.note == 1 && value.items.sku == 1 && value.late && offset > 1';
+    expect(missingIn(expression, { note: null, items: [{}, { sku: 1 }] }, { late: 0 })).to.deep.equal([]);
+    expect(missingIn('value["gift wrap"]', ORDER)).to.deep.equal([{ field: 'value["gift wrap"]', nearest: undefined }]);
+    expect(missingIn('value.total')).to.equal(undefined);
+  });
+
+  for (const [field, nearest] of Object.entries({
+    'value.totl': 'value.total',
+    'value.item.name': 'value.items.name',
+    'value.city': 'value["ship to"].city',
+    'headers.Source': 'headers.source',
+  }))
+    it(`suggest ${nearest} for ${field}`, () => expect(missingIn(field, ORDER)).to.deep.equal([{ field, nearest }]));
+
+  it('suggest nothing from the schema of an envelope', () => {
+    const envelope = { schema: { name: 'Order' }, payload: { after: { name: 'Ada' } } };
+    expect(missingIn('value.name', envelope)?.[0]?.nearest).to.equal('value.payload.after.name');
+  });
+
+  it('of several pages are those of each page that has examined a record', () => {
+    const pages = [[{ field: 'value.a' }, { field: 'value.b' }], undefined, [{ field: 'value.b', nearest: 'value.bb' }]];
+    expect(missingInAll(pages)).to.deep.equal([{ field: 'value.b', nearest: 'value.bb' }]);
   });
 });
 

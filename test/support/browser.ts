@@ -60,3 +60,9 @@ export async function visit(browser: Browser, address: string, options: BrowserC
   await page.goto(address);
   return { page, complaints };
 }
+
+/** `item`: the beginning of its text. */
+export async function chooseInMenu(page: Page, menu: string, item: string): Promise<void> {
+  await page.getByRole('button', { name: menu }).click();
+  await page.getByRole('menu', { name: menu }).getByText(item).first().click();
+}

@@ -5,15 +5,15 @@ import type { GroupDescription } from '../../control/operations/groups.ts';
 import { addressOf } from '../address.ts';
 import { at } from '../control-client.ts';
 import { count, counted } from '../formatting.ts';
-import { Chart } from '../parts/chart.tsx';
 import { Page, viewsOf } from '../parts/page.tsx';
 import { Problem } from '../parts/states.tsx';
 import { line } from '../plain.ts';
 import { useWatched } from '../watching.ts';
-import { type LagHistory, withSample, NO_HISTORY } from './lag-history.ts';
+import { type Sample, withSample } from './group-history.ts';
 import { GroupState } from './group-state.tsx';
 import { Members } from './members.tsx';
 import { Offsets } from './offsets.tsx';
+import { Progress } from './progress.tsx';
 import { ResetOffsets } from './reset-offsets.tsx';
 import { LikelyCauses } from './likely-causes.tsx';
 
@@ -25,7 +25,7 @@ interface GroupPageProps {
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   const { value, error, refresh } = useWatched<GroupDescription>(at`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
-  const history = useLagHistory(value);
+  const history = useHistory(value);
   const members = value === undefined ? 'Members' : counted(value.members.length, 'member');
   return (
     <Page
@@ -35,7 +35,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
         value !== undefined && (
           <>
             <GroupState state={value.state} />
-            {value.offsets.length > 0 && <span>{lagOf(value)}</span>}
+            {value.offsets.length > 0 && <span>lag {lagOf(value)}</span>}
             <span>{value.type.toLowerCase()} group</span>
             {value.protocol !== '' && <span>assignor {line(value.protocol)}</span>}
           </>
@@ -46,20 +46,10 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
     >
       {error !== undefined && <Problem error={error} />}
       {value !== undefined && view === '' && (
-        <div class="split lag">
-          <aside class="causes" aria-label="Explanation" tabIndex={0}>
-            <LikelyCauses groupId={groupId} />
-          </aside>
-          <div class="offsets">
-            <Offsets group={value} />
-            {history.timesMs.length > 1 && (
-              <Chart
-                label={`Lag of ${line(groupId)} for each partition over the last minutes`}
-                timesMs={history.timesMs}
-                lines={history.lines}
-              />
-            )}
-          </div>
+        <div class="lag">
+          <LikelyCauses groupId={groupId} />
+          {value.offsets.length > 0 && <Progress history={history} lag={lagOf(value)} />}
+          <Offsets group={value} />
         </div>
       )}
       {value !== undefined && view === 'members' && <Members group={value} />}
@@ -70,17 +60,14 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
 
 function lagOf({ offsets }: GroupDescription): string {
   const known = offsets.flatMap(({ lag }) => lag ?? []);
-  if (known.length === 0) return 'lag unknown';
-  return `${known.length < offsets.length ? 'at least ' : ''}${count(known.reduce((sum, lag) => sum + lag))} behind`;
+  if (known.length === 0) return 'unknown';
+  return `${known.length < offsets.length ? 'at least ' : ''}${count(known.reduce((sum, lag) => sum + lag))}`;
 }
 
-function useLagHistory(group: GroupDescription | undefined): LagHistory {
-  const history = useRef(NO_HISTORY);
+function useHistory(group: GroupDescription | undefined): readonly Sample[] {
+  const history = useRef<readonly Sample[]>([]);
   return useMemo(() => {
-    if (group !== undefined) {
-      const lags = new Map(group.offsets.map(({ topic, partition, lag }) => [`${topic}-${partition}`, lag]));
-      history.current = withSample(history.current, Date.now(), lags);
-    }
+    if (group !== undefined) history.current = withSample(history.current, Date.now(), group.offsets);
     return history.current;
   }, [group]);
 }

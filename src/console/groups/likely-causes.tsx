@@ -1,5 +1,5 @@
 /** The broker's explanation of why a group receives no records, or receives them late. The most likely cause comes first. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Action, Explanation } from '../../inspect/explain/cause.ts';
 import { ask, at } from '../control-client.ts';
@@ -21,37 +21,77 @@ const sentence = (text: string): string => plain(/[.!?]$/.test(text) ? text : `$
 export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element {
   const { value, error, refresh } = useWatched<Explanation>(at`explain?group=${groupId}`, EVERY_MS);
   const [chosen, setChosen] = useState<Action | undefined>();
-  if (value === undefined) return error === undefined ? <p class="well">Looking for causes …</p> : <Problem error={error} />;
+  const [first, ...others] = value?.causes ?? [];
+  const text = plain(value?.text ?? '') || 'No broker has an explanation at the moment.';
   return (
-    <>
-      {value.causes.length === 0 ? (
-        <p class="well">{plain(value.text) || 'No broker has an explanation at the moment.'}</p>
+    <section class="causes" aria-label="Likely causes">
+      {value === undefined ? (
+        error === undefined ? (
+          <p class="dim">Looking for causes …</p>
+        ) : (
+          <Problem error={error} />
+        )
+      ) : first === undefined ? (
+        <details>
+          <summary>
+            <span>{text}</span>
+          </summary>
+        </details>
       ) : (
-        <section class="why" aria-label="Likely causes">
-          {value.causes.map(({ basis, cause, evidence, possibilities, remedy, action }, index) => (
-            <div key={cause} class={index === 0 ? 'first-cause' : undefined}>
-              <strong>{sentence(cause)}</strong> {BASES[basis]}: {sentence(evidence)}{' '}
-              {possibilities !== undefined && (
-                <>
-                  The reason is not visible. Possibilities, the most common first:
-                  <ol>
-                    {possibilities.map((one) => (
-                      <li key={one}>{sentence(one)}</li>
-                    ))}
-                  </ol>
-                </>
-              )}
-              <span class="remedy">{sentence(remedy)}</span>
-              {action !== undefined && !isReadOnly && <button onClick={() => setChosen(action)}>{line(action.label)}</button>}
-            </div>
+        <CauseLine cause={first} more={others.length} onChoose={setChosen}>
+          {others.map((cause) => (
+            <CauseLine key={cause.cause} cause={cause} more={0} onChoose={setChosen} />
           ))}
-          {value.doubt !== undefined && <div>{plain(value.doubt)}</div>}
-          {value.checked !== undefined && <div>Checked: {sentence(value.checked.join('; '))}</div>}
-          {value.unseen !== undefined && <div>Not visible: {sentence(value.unseen.join('; '))}</div>}
-        </section>
+          {value.doubt !== undefined && <p class="dim">{plain(value.doubt)}</p>}
+          {value.checked !== undefined && <p class="dim">Checked: {sentence(value.checked.join('; '))}</p>}
+          {value.unseen !== undefined && <p class="dim">Not visible: {sentence(value.unseen.join('; '))}</p>}
+        </CauseLine>
       )}
       {chosen !== undefined && <Remedy action={chosen} groupId={groupId} onClose={() => setChosen(undefined)} onDone={refresh} />}
-    </>
+    </section>
+  );
+}
+
+interface CauseLineProps {
+  readonly cause: Explanation['causes'][number];
+  /** Number of further causes among the children. */
+  readonly more: number;
+  onChoose(action: Action): void;
+  readonly children?: ComponentChildren;
+}
+
+function CauseLine({
+  cause: { basis, cause, evidence, possibilities, remedy, action },
+  more,
+  onChoose,
+  children,
+}: CauseLineProps): JSX.Element {
+  return (
+    <details>
+      <summary>
+        <span>{sentence(cause)}</span>
+        {basis === 'guess' && <span class="tag dim">a guess</span>}
+        {more > 0 && <span class="tag dim">{more} more</span>}
+      </summary>
+      <div>
+        <p>
+          {BASES[basis]}: {sentence(evidence)}
+        </p>
+        {possibilities !== undefined && (
+          <div>
+            The reason is not visible. Possibilities, the most common first:
+            <ol>
+              {possibilities.map((one) => (
+                <li key={one}>{sentence(one)}</li>
+              ))}
+            </ol>
+          </div>
+        )}
+        <p class="remedy">{sentence(remedy)}</p>
+        {action !== undefined && !isReadOnly && <button onClick={() => onChoose(action)}>{line(action.label)}</button>}
+        {children}
+      </div>
+    </details>
   );
 }
 

@@ -6,6 +6,9 @@ import { type Column, Grid } from '../parts/grid.tsx';
 import { Empty } from '../parts/states.tsx';
 import { line } from '../plain.ts';
 
+/** Brokers write an address as Java does, with a slash before it. */
+export const hostOf = (clientHost: string): string => clientHost.replace(/^\//, '');
+
 export function Members({ group }: { readonly group: GroupDescription }): JSX.Element {
   return (
     <Grid
@@ -46,7 +49,7 @@ const COLUMNS: readonly Column<GroupMember>[] = [
     grows: 1,
     isExtra: true,
     sortBy: ({ clientHost }) => clientHost,
-    cell: ({ clientHost }) => line(clientHost),
+    cell: ({ clientHost }) => line(hostOf(clientHost)),
   },
   {
     title: 'Instance id',

@@ -7,11 +7,14 @@ import { orDash } from '../parts/or-dash.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { Empty } from '../parts/states.tsx';
 import { line } from '../plain.ts';
+import { hostOf } from './members.tsx';
 
 type GroupOffset = GroupDescription['offsets'][number];
 
 export function Offsets({ group }: { readonly group: GroupDescription }): JSX.Element {
-  const clients = new Map(group.members.map(({ memberId, clientId, clientHost }) => [memberId, `${clientId} ${clientHost}`]));
+  const clients = new Map(
+    group.members.map(({ memberId, clientId, clientHost }) => [memberId, `${clientId} ${hostOf(clientHost)}`]),
+  );
   const reader: Column<GroupOffset> = {
     title: 'Member',
     grows: 2,

@@ -11,7 +11,8 @@ import { line, plain } from '../plain.ts';
 import { useDecoded } from '../schemas/decoded.ts';
 import { detectFormat, hexDump, isJson } from './format.ts';
 import type { Encoded } from './message.ts';
-import { JsonTree, parsed } from '../parts/json-tree.tsx';
+import { parsed } from '../parts/exact-json.ts';
+import { type FieldChoice, JsonTree } from '../parts/json-tree.tsx';
 import { save } from './download.ts';
 
 type View = 'tree' | 'text' | 'hex';
@@ -23,6 +24,7 @@ interface ContentProps {
   readonly header?: string;
   /** File name for saving, without its extension. */
   readonly name: string;
+  readonly choice?: FieldChoice;
 }
 
 const ENDINGS: Readonly<Record<string, string>> = { json: 'json', text: 'txt' };
@@ -31,7 +33,7 @@ const HEX_WIDTH = 570;
 const SHOWN_LETTERS = 200_000;
 const TEXT = new TextDecoder();
 
-export function Content({ title, encoded, header, name }: ContentProps): JSX.Element {
+export function Content({ title, encoded, header, name, choice }: ContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
   const isWide = useIsWide(section, HEX_WIDTH);
   const { base64, schemaHeader, format } = encoded;
@@ -87,7 +89,7 @@ export function Content({ title, encoded, header, name }: ContentProps): JSX.Ele
           {plain(format === undefined ? decoded.problem : `Does not fit ${formatText(format)}: ${decoded.problem}`)}
         </p>
       )}
-      {!isNothing && view === 'tree' && <JsonTree value={parsed(text)} />}
+      {!isNothing && view === 'tree' && <JsonTree value={parsed(text)} choice={choice} />}
       {!isNothing && view !== 'tree' && (
         <pre tabIndex={0} dir="auto" class={view === 'hex' ? 'hex' : undefined}>
           {plain(text.slice(0, SHOWN_LETTERS))}

@@ -6,6 +6,7 @@ import { fromField, toField } from '../formatting.ts';
 import { choose, here } from '../here.ts';
 import { isReadOnly } from '../served-as.ts';
 import { Select } from '../parts/fields.tsx';
+import type { FieldColumn } from './field-columns.ts';
 import { PartitionChoice } from './partition-choice.tsx';
 import { SaveButton } from './save-button.tsx';
 import { SavedFilters } from './saved-filters.tsx';
@@ -14,6 +15,7 @@ import type { Choice } from './source.ts';
 interface MessageFiltersProps {
   readonly topic: TopicDescription;
   readonly choice: Choice;
+  readonly columns: readonly FieldColumn[];
   onProduce(): void;
   onReadAgain(): void;
   readonly isPaused: boolean;
@@ -23,7 +25,7 @@ interface MessageFiltersProps {
 }
 
 export function MessageFilters(props: MessageFiltersProps): JSX.Element {
-  const { topic, choice, onProduce, onReadAgain, isPaused, onPause, children } = props;
+  const { topic, choice, columns, onProduce, onReadAgain, isPaused, onPause, children } = props;
   const { from = 'newest', live } = here.value.query;
   const isLive = live !== undefined;
   return (
@@ -42,7 +44,7 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
           </button>
         )}
         {!isLive && <button onClick={onReadAgain}>Refresh</button>}
-        {topic.records > 0 && <SaveButton choice={choice} />}
+        {topic.records > 0 && <SaveButton choice={choice} columns={columns} />}
         {!isReadOnly && (
           <button class="main" onClick={onProduce}>
             Produce

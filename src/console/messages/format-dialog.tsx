@@ -15,7 +15,16 @@ import { chooseFormat } from './chosen-formats.ts';
 import { FORMAT_TITLES, WRAPPER_TITLES } from './format-titles.ts';
 import { samplesOf } from './guess.ts';
 import type { Encoded } from './message.ts';
-import { filesOf, messagesOf, readFiles, referencesOf, type SchemaFile, withMainFirst } from './schema-files.ts';
+import {
+  filesOf,
+  isProtobuf,
+  joined,
+  messagesOf,
+  readFiles,
+  referencesOf,
+  type SchemaFile,
+  withMainFirst,
+} from './schema-files.ts';
 
 interface FormatDialogProps {
   readonly topic: string;
@@ -61,9 +70,11 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
 
   const open = async (chosen: readonly File[]): Promise<void> => {
     try {
-      const read = await withMainFirst(await readFiles(chosen), before?.file);
-      setName(/\.proto$/i.test(read[0]?.name ?? '') ? 'protobuf' : 'avro');
-      setFiles(read);
+      const added = await readFiles(chosen);
+      // Only .proto files tell what they import. A new one that no file imports becomes the main file.
+      const keepsMain = !isProtobuf(added[0]) || added.some((one) => one.name === before?.file);
+      setFiles(await withMainFirst(joined(files, added), keepsMain ? before?.file : undefined));
+      setName(isProtobuf(added[0]) ? 'protobuf' : 'avro');
     } catch (error) {
       setTrial({ verdict: messageOf(error), isBad: true });
     }
@@ -79,7 +90,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
         change={async () => chooseFormat(topic, part, format)}
         onClose={onClose}
       >
-        <div class="fields wraps">
+        <div class="fields">
           <SelectField<DataFormat['name']> label="Format" value={name} options={NAMES} onChange={setName} />
           <SelectField<WrapperName | ''>
             label="Inside"
@@ -87,20 +98,20 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
             options={{ '': 'nothing', ...WRAPPER_TITLES }}
             onChange={(wrapper) => setWrappers(wrapper === '' ? [] : [wrapper])}
           />
-          {messages.length > 1 && (
-            <SelectField
-              label="Message"
-              value={messages.find((one) => one === message) ?? trial?.format?.message ?? ''}
-              options={messages.map((one) => [one, line(one)] as const)}
-              onChange={setMessage}
-            />
-          )}
         </div>
+        {messages.length > 1 && (
+          <SelectField
+            label="Message"
+            value={messages.find((one) => one === message) ?? trial?.format?.message ?? ''}
+            options={messages.map((one) => [one, line(one)] as const)}
+            onChange={setMessage}
+          />
+        )}
         {ending !== undefined && (
           <>
             <Field
               label="Files"
-              hint="The schema and the files that it imports. They stay in this browser: a link contains only the name."
+              hint="The schema and the files that it imports, at once or one after another. They stay in this browser: a link contains only the name."
             >
               {(named) => (
                 <input
@@ -108,10 +119,29 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
                   type="file"
                   multiple
                   accept=".proto,.avsc"
-                  onChange={({ currentTarget }) => currentTarget.files?.length && void open([...currentTarget.files])}
+                  onChange={({ currentTarget }) => {
+                    if (currentTarget.files?.length) void open([...currentTarget.files]);
+                    // The list below names the files, and the same file can be chosen again after a change.
+                    currentTarget.value = '';
+                  }}
                 />
               )}
             </Field>
+            {files.some((one) => one.name !== '') && (
+              <div class="chips" role="group" aria-label="Chosen schemas">
+                {files.map((one) => (
+                  <button
+                    key={one.name}
+                    type="button"
+                    aria-label={`Remove ${line(one.name || file)}`}
+                    onClick={() => setFiles(files.filter((other) => other !== one))}
+                  >
+                    <bdi class="mono name">{line(one.name || file)}</bdi>
+                    <span class="dim">✕</span>
+                  </button>
+                ))}
+              </div>
+            )}
             {others.length > 0 && (
               <SelectField
                 label="Main file"

@@ -3,9 +3,11 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { counted, moment, zone } from '../formatting.ts';
 import { Detail } from '../parts/detail.tsx';
-import { JsonTree } from '../parts/json-tree.tsx';
+import { type FieldChoice, JsonTree } from '../parts/json-tree.tsx';
 import { plain } from '../plain.ts';
+import { isColumn, toggleColumn } from './chosen-columns.tsx';
 import { Content } from './content.tsx';
+import { columnFor } from './field-columns.ts';
 import { encodedPart, type Formats, type Message, placeOf } from './message.ts';
 import { Produce } from './produce-dialog.ts';
 import { SendBack } from './send-back.tsx';
@@ -37,6 +39,10 @@ export function MessageDetail({ topic, formats, partitions, id, known }: Message
       (caught: unknown) => setError(caught as Error),
     );
   }, [id]);
+  const columnsOf = (part: 'key' | 'value'): FieldChoice => ({
+    isChosen: (steps) => isColumn(columnFor(part, steps)),
+    toggle: (steps) => toggleColumn(topic, columnFor(part, steps)),
+  });
   return (
     <Detail
       label="Record"
@@ -64,8 +70,18 @@ export function MessageDetail({ topic, formats, partitions, id, known }: Message
               <JsonTree value={message.decoded} />
             </section>
           )}
-          <Content title="Key" encoded={encodedPart(message, 'key', { topic, formats })} name={`${topic}-${id}-key`} />
-          <Content title="Value" encoded={encodedPart(message, 'value', { topic, formats })} name={`${topic}-${id}`} />
+          <Content
+            title="Key"
+            encoded={encodedPart(message, 'key', { topic, formats })}
+            name={`${topic}-${id}-key`}
+            choice={columnsOf('key')}
+          />
+          <Content
+            title="Value"
+            encoded={encodedPart(message, 'value', { topic, formats })}
+            name={`${topic}-${id}`}
+            choice={columnsOf('value')}
+          />
           <section>
             <h3>{message.headers.length === 0 ? 'No headers' : counted(message.headers.length, 'header')}</h3>
             {message.headers.map((header, index) => (

@@ -1,4 +1,5 @@
 /** The messages of one view: the pages that are loaded while the user scrolls, and new messages while the view is live. */
+import { type MissingField, missingInAll } from '../../inspect/filter/field-paths.ts';
 import { unreachableSinceMs } from '../control-client.ts';
 import { Rows } from '../rows.ts';
 import { idOf, type Message } from './message.ts';
@@ -29,6 +30,8 @@ export class MessageReader {
   /** Number of messages that the filters could not decide on. */
   undecodable = 0;
   firstUndecodable: Undecodable | undefined;
+  /** The fields of the expression that no searched message has. */
+  missingFields: readonly MissingField[] | undefined;
   /** The brokers that have not responded in time, so that the list lacks their records. */
   silentIds: string | undefined;
   /** True once the first page is loaded. */
@@ -98,6 +101,7 @@ export class MessageReader {
     this.hasBegun = true;
     for (const { value } of messages) this.#letters += value?.length ?? 0;
     this.searched += searched;
+    this.missingFields = missingInAll([this.missingFields, page.missingFields]);
     this.#next = next;
     this.#count(undecodable);
     this.isFull = next !== undefined && (this.rows.isFull || this.#letters >= MOST_LETTERS);
@@ -145,6 +149,8 @@ export class MessageReader {
 
   /** Adds messages, except those that are already among the newest `looked` rows because a page contained them. */
   #comeIn(messages: readonly Message[], looked: number): void {
+    // The live stream does not tell which fields its messages have.
+    if (messages.length > 0) this.missingFields = [];
     const known = this.#newest(looked);
     this.rows.addAbove(messages.filter((message) => !known.has(idOf(message))));
   }

@@ -9,16 +9,19 @@ import { type Column, Grid, type Holding } from '../parts/grid.tsx';
 import { Moment } from '../parts/moment.tsx';
 import { Empty, Problem } from '../parts/states.tsx';
 import { Waiting } from '../parts/waiting.tsx';
+import { line } from '../plain.ts';
+import { ChosenColumns, useChosenColumns } from './chosen-columns.tsx';
 import { useChosenFormat } from './chosen-formats.ts';
+import { type FieldColumn, titleOf } from './field-columns.ts';
 import { MessageFilters } from './filters.tsx';
 import { FormatChoice, FormatNotices } from './format-choice.tsx';
 import { encodedPart, type Formats, type FormattedTopic, idOf, type Message, PARTS } from './message.ts';
 import { MessageDetail } from './message-detail.tsx';
-import { Preview } from './preview.tsx';
+import { FieldPreview, Preview } from './preview.tsx';
 import { Produce } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
 import { Uncommitted } from './open-transactions.tsx';
-import { NotCompared, NotSearched, SearchProgress } from './search-progress.tsx';
+import { MissingFields, NotCompared, NotSearched, SearchProgress } from './search-progress.tsx';
 import type { Choice } from './source.ts';
 
 export function MessagesView({ topic }: { readonly topic: TopicDescription }): JSX.Element {
@@ -27,7 +30,9 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     () => (topic.isInternal ? {} : { key: chosen.key.format, value: chosen.value.format }),
     [chosen.key.format, chosen.value.format],
   );
-  const columns = useMemo(() => columnsOf({ topic: topic.name, formats }), [topic.name, formats]);
+  const fields = useChosenColumns(topic.name);
+  const hasColumns = fields.some(({ path }) => path?.root === 'value');
+  const columns = useMemo(() => columnsOf({ topic: topic.name, formats }, fields), [topic.name, formats, fields]);
   const { partition, from = 'newest', key, exactKey, value, header, where, uncommitted, live, open } = here.value.query;
   const [, changed] = useReducer((version: number) => version + 1, 0);
   const [isProducing, setProducing] = useState(false);
@@ -48,8 +53,9 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       header,
       where,
       isUncommitted,
+      hasColumns,
     }),
-    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive],
+    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive, hasColumns],
   );
   const reading = useMemo(() => new MessageReader(choice, isLive, () => changed(undefined)), [choice, times]);
   useEffect(() => setPaused(false), [isLive]);
@@ -73,14 +79,17 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
         isPaused={isPaused}
         onPause={setPaused}
         choice={choice}
+        columns={fields}
       >
         {!topic.isInternal &&
           PARTS.map((part) => <FormatChoice key={part} topic={topic.name} part={part} chosen={chosen[part]} />)}
       </MessageFilters>
+      <ChosenColumns topic={topic.name} columns={fields} />
       {!topic.isInternal && <FormatNotices choice={choice} chosen={chosen} reading={reading} />}
       <Uncommitted topic={topic} isShown={isUncommitted} />
       <SearchProgress reading={reading} total={recordsIn(topic, partition)} />
       <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
+      <MissingFields fields={reading.missingFields} />
       <NotSearched unsearched={reading.unsearched} />
       {reading.silentIds !== undefined && topic.uncounted === undefined && (
         <p class="notice warn" role="status">
@@ -163,14 +172,16 @@ function Nothing({ reading, topic, isLive }: NothingProps): JSX.Element | null {
 }
 
 function showAll(): void {
-  const { keyFormat, valueFormat } = here.value.query;
-  go(addressOf(here.value.path, { keyFormat, valueFormat }), { replace: true });
+  const { keyFormat, valueFormat, columns } = here.value.query;
+  go(addressOf(here.value.path, { keyFormat, valueFormat, columns }), { replace: true });
 }
 
 const partOf = (decoded: unknown, part: 'key' | 'value'): unknown =>
   (decoded as Readonly<Record<string, unknown>> | undefined)?.[part];
 
-const columnsOf = (topic: FormattedTopic): readonly Column<Message>[] => [
+const TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
+
+const columnsOf = (topic: FormattedTopic, fields: readonly FieldColumn[]): readonly Column<Message>[] => [
   {
     title: 'Time',
     cell: ({ timestamp }) => <Moment ms={timestamp} />,
@@ -187,9 +198,16 @@ const columnsOf = (topic: FormattedTopic): readonly Column<Message>[] => [
     grows: 1,
     cell: (message) => <Preview encoded={encodedPart(message, 'key', topic)} decoded={partOf(message.decoded, 'key')} />,
   },
+  ...fields.flatMap((field): Column<Message>[] => {
+    const { path } = field;
+    if (path === undefined) return [];
+    const cell = (message: Message): JSX.Element => <FieldPreview encoded={encodedPart(message, path.root, topic)} path={path} />;
+    return [{ title: line(titleOf(field, fields, TITLES)), grows: 1, cell }];
+  }),
   {
     title: 'Value',
     grows: 4,
+    isExtra: fields.length > 0,
     cell: (message) => (
       <>
         {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}

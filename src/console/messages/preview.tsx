@@ -1,10 +1,13 @@
 /** Shows the beginning of a key or value on one line. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isText } from '../../registry/records/plain/data-format.ts';
 import { bytes as size } from '../formatting.ts';
 import { line } from '../plain.ts';
 import { useDecoded } from '../schemas/decoded.ts';
+import { payloadIn } from './envelope.ts';
+import { fieldText } from './field-columns.ts';
 import { type FormattedBytes, detectFormat, hex } from './format.ts';
 import type { Encoded } from './message.ts';
 
@@ -20,8 +23,36 @@ export function Preview({ encoded, decoded }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
+  const payload = format === undefined ? payloadIn(content.text, encoded.wholeSize === undefined) : undefined;
+  if (payload !== undefined)
+    return (
+      <>
+        <span class="tag before dim" title="The schema of the Kafka Connect envelope is left out">
+          payload
+        </span>
+        <Text text={payload} />
+      </>
+    );
   if (base64 === null || (format ?? content.schema) === undefined) return <Detected content={content} />;
   return <Decoded encoded={encoded} content={content} />;
+}
+
+/** Shows one field of a key or value. */
+export function FieldPreview({ encoded, path }: { readonly encoded: Encoded; readonly path: FieldPath }): JSX.Element | null {
+  const { base64, schemaHeader, format, wholeSize } = encoded;
+  const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
+  const { text: json = content.text, jsonNames, problem } = useDecoded(encoded, content);
+  const text = useMemo(() => fieldText(json, path, jsonNames), [json, path]);
+  if (text !== undefined) return <Text text={text} />;
+  if (wholeSize !== undefined)
+    return (
+      <span class="dim" title="Open the record to see this field">
+        too long
+      </span>
+    );
+  if (problem !== undefined) return <span class="dim">not decoded</span>;
+  const isDecoding = base64 !== null && json === '' && (format ?? content.schema) !== undefined;
+  return isDecoding ? null : <span class="dim">–</span>;
 }
 
 const shortened = (text: string): string => line(text.slice(0, SHOWN_LETTERS));

@@ -5,13 +5,17 @@ import { messageOf } from '../../basics/thrown.ts';
 import { count, counted } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { Select } from '../parts/fields.tsx';
+import { Menu } from '../parts/menu.tsx';
+import type { FieldColumn } from './field-columns.ts';
 import type { FileType, Saved } from './saving.ts';
 import type { Choice } from './source.ts';
 
-const TYPES = { '': 'Save …', csv: 'As CSV', jsonl: 'As JSON lines' };
+interface SaveButtonProps {
+  readonly choice: Choice;
+  readonly columns: readonly FieldColumn[];
+}
 
-export function SaveButton({ choice }: { readonly choice: Choice }): JSX.Element {
+export function SaveButton({ choice, columns }: SaveButtonProps): JSX.Element {
   const [saved, setSaved] = useState<number | undefined>();
   const [incomplete, setIncomplete] = useState<Saved | undefined>();
   const stop = useRef<AbortController | undefined>(undefined);
@@ -21,7 +25,7 @@ export function SaveButton({ choice }: { readonly choice: Choice }): JSX.Element
     stop.current = stopping;
     setSaved(0);
     try {
-      const result = await (await import('./saving.ts')).saveMessages(choice, type, stopping.signal, setSaved);
+      const result = await (await import('./saving.ts')).saveMessages({ ...choice, columns }, type, stopping.signal, setSaved);
       if (result.leftOut + result.undecoded > 0) setIncomplete(result);
     } catch (error) {
       if (!stopping.signal.aborted) notify(messageOf(error));
@@ -31,11 +35,13 @@ export function SaveButton({ choice }: { readonly choice: Choice }): JSX.Element
   if (saved !== undefined) return <button onClick={() => stop.current?.abort()}>Stop saving ({count(saved)})</button>;
   return (
     <>
-      <Select<keyof typeof TYPES>
-        aria-label="Save the messages"
-        value=""
-        options={TYPES}
-        onChange={(type) => type && void start(type)}
+      <Menu
+        title="Save"
+        label="Save the messages"
+        items={[
+          { text: 'As CSV', run: () => void start('csv') },
+          { text: 'As JSON lines', run: () => void start('jsonl') },
+        ]}
       />
       {incomplete !== undefined && <Incomplete saved={incomplete} onClose={() => setIncomplete(undefined)} />}
     </>

@@ -5,12 +5,12 @@ import { addressOf } from '../address.ts';
 import { go, here } from '../here.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { Select, TextField } from '../parts/fields.tsx';
+import { TextField } from '../parts/fields.tsx';
+import { Menu, type MenuItem } from '../parts/menu.tsx';
 import { storedMap } from '../stored-map.ts';
 
 type Filters = Readonly<Record<string, string>>;
 
-const [SAVE, DELETE, NAME] = ['save', 'delete', 'name '];
 const storedName = (topic: string): string => `blumfeld.filters.${topic}`;
 
 const storedFor = (topic: string): ReadonlyMap<string, Filters> => storedMap(storedName(topic));
@@ -25,7 +25,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const [name, setName] = useState('');
   const { path, query } = here.value;
   // These parts of the address are not filters. They stay as they are when saved filters are applied.
-  const { from, live, keyFormat, valueFormat, open: _, ...filters } = query;
+  const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
   const current = [...saved.keys()].find((one) => isSame(saved.get(one) ?? {}, filters));
   const isFiltered = Object.keys(filters).length > 0;
   if (saved.size === 0 && !isFiltered) return null;
@@ -34,24 +34,21 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
     localStorage.setItem(storedName(topic), JSON.stringify([...changed]));
     setSaved(changed);
   };
-  const choose = (option: string): void => {
-    if (option === SAVE) setNaming(true);
-    else if (option === DELETE) store(new Map([...saved].filter(([one]) => one !== current)));
-    else go(addressOf(path, { from, live, keyFormat, valueFormat, ...saved.get(option.slice(NAME.length)) }));
-  };
+  const items: MenuItem[] = [...saved].map(([text, its]) => ({
+    text,
+    isChecked: text === current,
+    run: () => go(addressOf(path, { from, live, keyFormat, valueFormat, columns, ...its })),
+  }));
+  if (current !== undefined)
+    items.push({
+      text: `Delete “${current}”`,
+      isDangerous: true,
+      run: () => store(new Map([...saved].filter(([one]) => one !== current))),
+    });
+  else if (isFiltered) items.push({ text: 'Save these filters …', run: () => setNaming(true) });
   return (
     <>
-      <Select
-        aria-label="Saved filters"
-        value={current === undefined ? '' : NAME + current}
-        options={[
-          ['', saved.size === 0 ? 'Filters …' : 'Saved filters'],
-          ...[...saved.keys()].map((one) => [NAME + one, one] as const),
-          ...(isFiltered && current === undefined ? [[SAVE, 'Save these filters …'] as const] : []),
-          ...(current === undefined ? [] : [[DELETE, `Delete “${current}”`] as const]),
-        ]}
-        onChange={choose}
-      />
+      <Menu title={current ?? 'Saved filters'} label="Saved filters" items={items} />
       {isNaming && (
         <Dialog title="Save these filters" onClose={() => setNaming(false)}>
           <ChangeForm

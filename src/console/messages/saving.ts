@@ -1,11 +1,13 @@
 /** Saves the messages of a search as a table, or as the JSON lines that `blumfeld consume --json` prints. */
 import { bytesOf } from '../../basics/browser-base64.ts';
 import { parsedJson } from '../../basics/json.ts';
+import type { JsonNames } from '../../registry/records/codec.ts';
 import { formatText } from '../../registry/records/plain/data-format.ts';
 import { numberInHeader } from '../../registry/records/plain/known-headers.ts';
 import { utf8Of } from '../../registry/records/utf8.ts';
 import { decodedContent } from '../schemas/decoded.ts';
 import { save } from './download.ts';
+import { type FieldColumn, fieldText } from './field-columns.ts';
 import { detectFormat, hex } from './format.ts';
 import { type Encoded, encodedPart, type FormattedTopic, type Message, PARTS } from './message.ts';
 import { type Choice, pageOf } from './source.ts';
@@ -23,6 +25,11 @@ export interface Saved {
   readonly undecoded: number;
 }
 
+interface Columns {
+  /** A table has these columns after its usual ones. */
+  readonly columns: readonly FieldColumn[];
+}
+
 interface Line {
   readonly text: string;
   readonly isUndecoded: boolean;
@@ -33,7 +40,7 @@ interface Line {
  * can move to the disk. `progress` gets the number of messages so far.
  */
 export async function saveMessages(
-  chosen: Choice,
+  chosen: Choice & Columns,
   type: FileType,
   signal: AbortSignal,
   progress: (messages: number) => void,
@@ -42,7 +49,8 @@ export async function saveMessages(
   // Records are produced in the order of the lines, so the oldest one comes first.
   const choice = !isTable && chosen.from === 'newest' ? { ...chosen, from: 'earliest' } : chosen;
   const lineOf = isTable ? rowOf : jsonLineOf;
-  const parts = isTable ? [new Blob([table([['time', 'partition', 'offset', 'key', 'value', 'headers']])])] : [];
+  const fields = choice.columns.flatMap(({ text, path }) => (path === undefined ? [] : [text]));
+  const parts = isTable ? [new Blob([table([['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields]])])] : [];
   const saved = { messages: 0, leftOut: 0, undecoded: 0 };
   let next: string | undefined;
   do {
@@ -60,7 +68,7 @@ export async function saveMessages(
   return saved;
 }
 
-async function rowOf(message: Message, topic: FormattedTopic): Promise<Line> {
+async function rowOf(message: Message, topic: FormattedTopic & Columns): Promise<Line> {
   const { timestamp, partition, offset, headers } = message;
   const time = new Date(timestamp);
   const parts = await Promise.all(PARTS.map((part) => partOf(encodedPart(message, part, topic), true)));
@@ -74,6 +82,10 @@ async function rowOf(message: Message, topic: FormattedTopic): Promise<Line> {
     String(offset),
     ...parts.map(({ text }) => text()),
     (await Promise.all(pairs)).join('; '),
+    ...topic.columns.flatMap(({ path }) => {
+      const part = path && parts[PARTS.indexOf(path.root)];
+      return path && part ? [fieldText(part.text(), path, part.jsonNames) ?? ''] : [];
+    }),
   ];
   return { text: table([cells]), isUndecoded: parts.some(({ isUndecoded }) => isUndecoded) };
 }
@@ -117,6 +129,7 @@ const jsonBytes = (base64: string | null): string | null | { readonly base64: st
 
 interface Part {
   readonly json: string | undefined;
+  readonly jsonNames: JsonNames | undefined;
   readonly problem: string | undefined;
   readonly isUndecoded: boolean;
   text(): string;
@@ -124,11 +137,12 @@ interface Part {
 
 async function partOf(encoded: Encoded, isReadable: boolean): Promise<Part> {
   const content = detectFormat(encoded.base64, encoded.schemaHeader);
-  const { json, text, problem } = await decodedContent(encoded, { content, isReadable });
+  const { json, jsonNames, text, problem } = await decodedContent(encoded, { content, isReadable });
   const isUndecoded = problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
   const { bytes } = content;
   return {
     json,
+    jsonNames,
     problem,
     isUndecoded,
     text: () => text ?? (isUndecoded || content.text === '' ? hex(bytes, bytes.length) : content.text),

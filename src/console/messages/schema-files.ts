@@ -28,6 +28,19 @@ export async function readFiles(files: readonly File[]): Promise<readonly Schema
   return Promise.all(files.map(async (file) => ({ name: file.name, schema: await textIn(file) })));
 }
 
+export const isProtobuf = (file: SchemaFile | undefined): boolean => /\.proto$/i.test(file?.name ?? '');
+
+/** A new file replaces one with the same name, and those of the other format. A pasted schema has no name, and stays. */
+export const joined = (earlier: readonly SchemaFile[], added: readonly SchemaFile[]): readonly SchemaFile[] => {
+  const kept = earlier.filter(
+    (one) =>
+      one.schema.trim() !== '' &&
+      !added.some(({ name }) => name === one.name) &&
+      (one.name === '' || isProtobuf(one) === isProtobuf(added[0])),
+  );
+  return [...added, ...kept];
+};
+
 /** Some tools of Windows write UTF-16. */
 async function textIn(file: File): Promise<string> {
   const content = new Uint8Array(await file.arrayBuffer());

@@ -1,8 +1,9 @@
 /** Shows the progress of a search, stops or continues it, and reports the records that it could not compare. */
 import type { JSX } from 'preact';
+import type { MissingField } from '../../inspect/filter/field-paths.ts';
 import { addressOf } from '../address.ts';
 import { count, counted } from '../formatting.ts';
-import { here } from '../here.ts';
+import { choose, here } from '../here.ts';
 import { line } from '../plain.ts';
 import { idOf } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
@@ -54,6 +55,33 @@ export function NotCompared({ undecodable, first }: NotComparedProps): JSX.Eleme
         : <bdi>{line(first.problem).slice(0, SHOWN_LETTERS)}</bdi>
       </span>
     </div>
+  );
+}
+
+export function MissingFields({ fields = [] }: { readonly fields: readonly MissingField[] | undefined }): JSX.Element {
+  const { where = '' } = here.value.query;
+  return (
+    <>
+      {fields.map(({ field, nearest }) => {
+        const [before, after, ...more] = where.split(field);
+        return (
+          <div key={field} class="notice warn" role="status">
+            <span>
+              No searched record has the field <bdi class="mono">{line(field)}</bdi>.
+              {nearest !== undefined && (
+                <>
+                  {' '}
+                  The nearest one is <bdi class="mono">{line(nearest)}</bdi>.
+                </>
+              )}
+            </span>
+            {nearest !== undefined && after !== undefined && more.length === 0 && (
+              <button onClick={() => choose({ where: `${before}${nearest}${after}` })}>Use it</button>
+            )}
+          </div>
+        );
+      })}
+    </>
   );
 }
 

@@ -1,9 +1,11 @@
 /** Requests messages from the control interface: by page, one by one, or live. */
 import type { MessageList } from '../../control/operations/messages.ts';
+import { missingInAll } from '../../inspect/filter/field-paths.ts';
 import type { Filters } from '../../inspect/filter/message-filter.ts';
 import { ask, at } from '../control-client.ts';
 import { follow } from '../live-streams.ts';
 import { hasRegistry } from '../schemas/registry.ts';
+import { beginsWithSchema } from './envelope.ts';
 import { detectFormat } from './format.ts';
 import { type Copy, type FormattedTopic, type Message, PARTS, schemaHeaderOf } from './message.ts';
 import type { Compared } from './undecided.ts';
@@ -15,9 +17,11 @@ export interface Choice extends Filters, FormattedTopic {
   readonly from: string;
   /** Whether the list also contains records of open and aborted transactions. */
   readonly isUncommitted?: boolean;
+  /** Whether the list shows fields of the values, which it can read only in whole values. */
+  readonly hasColumns?: boolean;
 }
 
-type MessagePage = Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] };
+type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> & Pick<Compared, 'messages' | 'missingFields'>;
 
 interface Bunch {
   readonly messages: readonly Message[];
@@ -31,9 +35,13 @@ interface Bunch {
 const SHORT_BYTES = 384;
 /** Limit for topics with schemas, because truncated values cannot be decoded. */
 const WHOLE_BYTES = 8192;
-/** Limit for the pages of a chosen format, whose values may be compressed documents. */
+/** Limit for the pages of a chosen format, whose values may be compressed documents, and for those with columns or envelopes. */
 const FORMATTED_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
+const topicsWithEnvelopes = new Set<string>();
+
+const needsLongValues = ({ topic, formats, hasColumns }: Choice): boolean =>
+  formats?.value !== undefined || hasColumns === true || topicsWithEnvelopes.has(topic);
 
 const queryOf = async (choice: Choice) => {
   const { partition, key, exactKey, value, header, where, isUncommitted } = choice;
@@ -53,8 +61,8 @@ const queryOf = async (choice: Choice) => {
   };
 };
 
-const lengthIn = ({ topic, formats }: Choice): number =>
-  formats?.value !== undefined || topicsWithSchemas.has(topic) ? WHOLE_BYTES : SHORT_BYTES;
+const lengthIn = (choice: Choice): number =>
+  needsLongValues(choice) || topicsWithSchemas.has(choice.topic) ? WHOLE_BYTES : SHORT_BYTES;
 
 async function matching(messages: readonly Message[], choice: Choice): Promise<Compared> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
@@ -83,14 +91,14 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
   const { limit, next, signal, isWhole = false } = options;
   const place = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
   const query = await queryOf(choice);
-  const isFormatted = choice.formats?.value !== undefined;
-  const maxValueBytes = isFormatted ? FORMATTED_BYTES : lengthIn(choice);
+  const isLong = needsLongValues(choice);
+  const maxValueBytes = isLong ? FORMATTED_BYTES : lengthIn(choice);
   const page = await ask<MessagePage>(at`topics/${topic}/messages`, {
     query: {
       ...query,
       maxValueBytes: isWhole ? undefined : maxValueBytes,
       // Values that only the console can compare with the filters are never truncated.
-      maxBytes: isWhole || isFormatted || query.undecided !== undefined ? PAGE_BYTES : undefined,
+      maxBytes: isWhole || isLong || query.undecided !== undefined ? PAGE_BYTES : undefined,
       ...place,
       limit,
       next,
@@ -98,12 +106,21 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
     signal,
     onSilent: options.onSilent ?? refuseSilent,
   });
-  const isCut = (message: Message): boolean =>
-    message.valueSize !== undefined && detectFormat(message.value, schemaHeaderOf(message, 'value')).schema !== undefined;
-  if (isFormatted || topicsWithSchemas.has(topic) || !page.messages.some(isCut))
-    return { ...page, ...(await matching(page.messages, choice)) };
-  topicsWithSchemas.add(topic);
-  return pageOf(choice, options);
+  if (!isLong && learnsOfCutValues(topic, page.messages)) return pageOf(choice, options);
+  const compared = await matching(page.messages, choice);
+  return { ...page, ...compared, missingFields: missingInAll([page.missingFields, compared.missingFields]) };
+}
+
+/** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */
+function learnsOfCutValues(topic: string, messages: readonly Message[]): boolean {
+  const known = topicsWithSchemas.size + topicsWithEnvelopes.size;
+  for (const message of messages) {
+    if (message.valueSize === undefined) continue;
+    const { schema, text } = detectFormat(message.value, schemaHeaderOf(message, 'value'));
+    if (schema !== undefined) topicsWithSchemas.add(topic);
+    else if (beginsWithSchema(text)) topicsWithEnvelopes.add(topic);
+  }
+  return topicsWithSchemas.size + topicsWithEnvelopes.size > known;
 }
 
 export async function wholeMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {

@@ -1,6 +1,7 @@
 /** Compares messages with the filters where the broker cannot: keys and values with a schema, or in a chosen format. */
 import { jsonOfText, textOfJson } from '../../registry/records/plain/data-format.ts';
-import { type Filtered, filterOf, type Filters, readsPart } from '../../inspect/filter/message-filter.ts';
+import type { FieldCensus, MissingField } from '../../inspect/filter/field-paths.ts';
+import { censusOf, fieldsOf, type Filtered, filterOf, type Filters, readsPart } from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodedContent } from '../schemas/decoded.ts';
 import { decode, encode } from '../schemas/decoding.ts';
@@ -17,6 +18,7 @@ export interface Undecodable extends Pick<Message, 'partition' | 'offset'> {
 export interface Compared {
   readonly messages: readonly Message[];
   readonly undecodable: readonly Undecodable[];
+  readonly missingFields?: readonly MissingField[] | undefined;
 }
 
 type Search = Filters & FormattedTopic;
@@ -26,18 +28,27 @@ const TEXT = new TextDecoder();
 export async function compared(all: readonly Message[], search: Search): Promise<Compared> {
   const matches = filterOf({ ...search, exactKey: undefined });
   const isWanted = await keyTestOf(search);
+  const census = censusOf(search);
   const outcomes = await Promise.all(
     all.map((message) =>
-      message.isUndecided === true ? outcomeOf(message, search, (one) => isWanted(one) && matches(one)) : Promise.resolve(true),
+      message.isUndecided === true
+        ? outcomeOf(message, search, (one) => isWanted(one) && matches(one), census)
+        : Promise.resolve(true),
     ),
   );
   return {
     messages: all.filter((_, index) => outcomes[index] === true),
     undecodable: outcomes.filter((outcome) => typeof outcome === 'object'),
+    missingFields: census?.missing,
   };
 }
 
-async function outcomeOf(message: Message, search: Search, matches: (one: Filtered) => boolean): Promise<boolean | Undecodable> {
+async function outcomeOf(
+  message: Message,
+  search: Search,
+  matches: (one: Filtered) => boolean,
+  census: FieldCensus | undefined,
+): Promise<boolean | Undecodable> {
   const { partition, offset, timestamp, headers } = message;
   const [key, value] = await Promise.all([contentOf(message, 'key', search), contentOf(message, 'value', search)]);
   let undecodable: Undecodable | undefined;
@@ -46,7 +57,7 @@ async function outcomeOf(message: Message, search: Search, matches: (one: Filter
     if (problem !== undefined) undecodable ??= { partition, offset, part, problem };
     return text ?? null;
   };
-  const isMatching = matches({
+  const filtered: Filtered = {
     partition,
     offset,
     timestamp,
@@ -60,7 +71,9 @@ async function outcomeOf(message: Message, search: Search, matches: (one: Filter
     get headers() {
       return headers.map((header) => ({ key: header.key, value: headerText(header) }));
     },
-  });
+  };
+  const isMatching = matches(filtered);
+  if (key.problem === undefined && value.problem === undefined) census?.note(fieldsOf(filtered));
   return undecodable ?? isMatching;
 }
 

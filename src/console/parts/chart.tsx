@@ -10,7 +10,8 @@ interface ChartProps {
   readonly lines: ReadonlyMap<string, readonly (number | null)[]>;
 }
 
-const HEIGHT = 130;
+/** The stylesheet sets the height of a chart with its legend. */
+const LEGEND_HEIGHT = 28;
 const LEAST_SECONDS = 60;
 /** Colours that are distinct in both themes. If a chart has more lines than colours, the colours repeat. */
 const COLOURS = ['#4c7cf3', '#d9822b', '#2e9e6b', '#c2489b', '#8a6fe8', '#b8921c', '#2a9db0', '#d4504f'];
@@ -27,7 +28,7 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
     const element = place.current;
     if (element === null) return;
     let isGone = false;
-    const observer = new ResizeObserver(() => chart.current?.setSize({ width: element.clientWidth, height: HEIGHT }));
+    const observer = new ResizeObserver(() => chart.current?.setSize(sizeOf(element)));
     void import('uplot').then(({ default: UPlot }) => {
       if (isGone) return;
       chart.current = new UPlot(optionsOf(names, element), latest.current, element);
@@ -50,6 +51,8 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   );
 }
 
+const sizeOf = ({ clientWidth, clientHeight }: HTMLElement) => ({ width: clientWidth, height: clientHeight - LEGEND_HEIGHT });
+
 function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Options {
   const style = getComputedStyle(element);
   const axis: uPlot.Axis = {
@@ -58,8 +61,7 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
     ticks: { show: false },
   };
   return {
-    width: element.clientWidth,
-    height: HEIGHT,
+    ...sizeOf(element),
     cursor: { drag: { x: false, y: false } },
     legend: { show: names.length <= COLOURS.length },
     scales: {
@@ -67,8 +69,8 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
       y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] },
     },
     axes: [
-      { ...axis, space: 80, values: (_, splits) => splits.map((seconds) => clockTime(seconds * 1000).slice(0, 8)) },
-      { ...axis, size: 64, values: (_, splits) => splits.map((value) => (Number.isInteger(value) ? count(value) : '')) },
+      { ...axis, size: 28, space: 80, values: (_, splits) => splits.map((seconds) => clockTime(seconds * 1000).slice(0, 8)) },
+      { ...axis, size: 56, values: (_, splits) => splits.map((value) => (Number.isInteger(value) ? count(value) : '')) },
     ],
     series: [
       { value: '{HH}:{mm}:{ss}' },
@@ -77,7 +79,7 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
         stroke: COLOURS[index % COLOURS.length] ?? '',
         width: 1.5,
         points: { show: false },
-        value: (_: uPlot, value: number | null) => (value === null ? '–' : count(value)),
+        value: (_: uPlot, value: number | null) => (value === null ? '' : count(value)),
       })),
     ],
   };

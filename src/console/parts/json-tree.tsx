@@ -1,51 +1,67 @@
-/** A collapsible JSON tree. Numbers keep their original digits, because JavaScript rounds 64-bit integers. */
+/** A collapsible JSON tree. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
 import { plain } from '../plain.ts';
-
-class ExactNumber {
-  readonly digits: string;
-
-  constructor(digits: string) {
-    this.digits = digits;
-  }
-}
-
-type Revive = (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
-
-const keepDigits: Revive = (_, value, context) =>
-  typeof value === 'number' && context?.source !== undefined ? new ExactNumber(context.source) : value;
-
-export const parsed = (text: string): unknown => JSON.parse(text, keepDigits);
+import { ExactNumber } from './exact-json.ts';
 
 const OPEN_DEPTH = 3;
 const SHOWN_CHILDREN = 200;
 
-export function JsonTree({ value }: { readonly value: unknown }): JSX.Element {
+/** The names of members and the indexes of arrays that lead to a value. */
+type Steps = readonly (string | number)[];
+
+/** Makes the fields of a tree clickable. */
+export interface FieldChoice {
+  isChosen(steps: Steps): boolean;
+  toggle(steps: Steps): void;
+}
+
+export function JsonTree({ value, choice }: { readonly value: unknown; readonly choice?: FieldChoice | undefined }): JSX.Element {
   return (
     <div class="tree mono">
-      <Node name={undefined} value={value} depth={0} />
+      <Node steps={[]} value={value} levels={OPEN_DEPTH} choice={choice} />
     </div>
   );
 }
 
 interface NodeProps {
-  readonly name: string | undefined;
+  readonly steps: Steps;
   readonly value: unknown;
-  readonly depth: number;
+  /** Number of levels that are open at first. */
+  readonly levels: number;
+  readonly choice: FieldChoice | undefined;
 }
 
-function Node({ name, value, depth }: NodeProps): JSX.Element {
-  const [isOpen, setOpen] = useState(depth < OPEN_DEPTH);
+function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
+  const [isOpen, setOpen] = useState(levels > 0);
   const [most, setMost] = useState(SHOWN_CHILDREN);
-  const label = name === undefined ? null : <span class="member">{plain(name)}: </span>;
+  const name = steps.length === 0 ? undefined : plain(String(steps.at(-1)));
+  const label = name === undefined ? null : <span class="member">{name}: </span>;
   if (typeof value !== 'object' || value === null || value instanceof ExactNumber)
     return (
       <div class="leaf">
-        {label}
+        {choice === undefined || name === undefined ? (
+          label
+        ) : (
+          <>
+            <button
+              class="member"
+              title={choice.isChosen(steps) ? 'Hide this column' : 'Show this field as a column'}
+              aria-pressed={choice.isChosen(steps)}
+              onClick={() => choice.toggle(steps)}
+            >
+              {name}
+            </button>
+            <span class="member">: </span>
+          </>
+        )}
         <Leaf value={value} />
       </div>
     );
+  // The envelope does not count as a level.
+  const isEnvelope = steps.length === 0 && isConnectEnvelope(value);
+  const levelsOf = (child: string): number => (!isEnvelope ? levels - 1 : child === 'schema' ? 0 : levels);
   const isList = Array.isArray(value);
   const children: readonly (readonly [string, unknown])[] = Object.entries(value);
   const [left, right] = isList ? ['[', ']'] : ['{', '}'];
@@ -69,7 +85,13 @@ function Node({ name, value, depth }: NodeProps): JSX.Element {
       {isOpen && (
         <div class="branch">
           {children.slice(0, most).map(([child, inner]) => (
-            <Node key={child} name={child} value={inner} depth={depth + 1} />
+            <Node
+              key={child}
+              steps={[...steps, isList ? Number(child) : child]}
+              value={inner}
+              levels={levelsOf(child)}
+              choice={choice}
+            />
           ))}
           {children.length > most && (
             <button class="quiet" onClick={() => setMost(most * 10)}>

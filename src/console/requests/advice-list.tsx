@@ -18,9 +18,7 @@ export function AdviceList({ requests }: { readonly requests: readonly SeenReque
   return (
     <section class="why" aria-label="Advice for production">
       {advice.map((one) => (
-        <div key={one} class="first-cause">
-          {one}
-        </div>
+        <div key={one}>{one}</div>
       ))}
     </section>
   );

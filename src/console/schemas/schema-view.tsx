@@ -11,6 +11,7 @@ import { Select } from '../parts/fields.tsx';
 import { Problem } from '../parts/states.tsx';
 import { plain } from '../plain.ts';
 import { useWatched } from '../watching.ts';
+import { piecesOf } from './syntax.ts';
 
 interface SchemaViewProps {
   readonly subject: SubjectDescription;
@@ -55,12 +56,33 @@ export function SchemaView({ subject, shown }: SchemaViewProps): JSX.Element {
       {error !== undefined && <Problem error={error} />}
       {since === '' ? (
         <pre class="schema" tabIndex={0} role="region" aria-label={`Schema of version ${shown.version}`}>
-          {plain(text)}
+          <Coloured text={text} schemaType={shown.schemaType} />
         </pre>
       ) : (
-        before !== undefined && <Changes before={readable(before.schemaType, before.schema)} after={text} />
+        before !== undefined && (
+          <Changes before={readable(before.schemaType, before.schema)} after={text} schemaType={shown.schemaType} />
+        )
       )}
     </>
+  );
+}
+
+function Coloured({ text, schemaType }: { readonly text: string; readonly schemaType: string }): JSX.Element {
+  return useMemo(
+    () => (
+      <>
+        {piecesOf(plain(text), schemaType).map((piece, index) =>
+          piece.kind === undefined ? (
+            piece.text
+          ) : (
+            <span key={index} class={piece.kind}>
+              {piece.text}
+            </span>
+          ),
+        )}
+      </>
+    ),
+    [text, schemaType],
   );
 }
 
@@ -72,7 +94,13 @@ interface Stretch {
   readonly isFolded: boolean;
 }
 
-function Changes({ before, after }: { readonly before: string; readonly after: string }): JSX.Element {
+interface ChangesProps {
+  readonly before: string;
+  readonly after: string;
+  readonly schemaType: string;
+}
+
+function Changes({ before, after, schemaType }: ChangesProps): JSX.Element {
   const lines = useMemo(() => comparedLines(before, after), [before, after]);
   const stretches = useMemo(() => stretchesOf(lines), [lines]);
   const [added, removed] = (['added', 'removed'] as const).map((kind) => lines.filter(({ change }) => change === kind).length);
@@ -85,14 +113,20 @@ function Changes({ before, after }: { readonly before: string; readonly after: s
       </p>
       <pre class="schema" tabIndex={0} role="region" aria-label="Differences">
         {stretches.map((stretch, index) => (
-          <Lines key={`${before.length} ${after.length} ${index}`} stretch={stretch} />
+          <Lines key={`${before.length} ${after.length} ${index}`} stretch={stretch} schemaType={schemaType} />
         ))}
       </pre>
     </>
   );
 }
 
-function Lines({ stretch: { lines, isFolded } }: { readonly stretch: Stretch }): JSX.Element {
+function Lines({
+  stretch: { lines, isFolded },
+  schemaType,
+}: {
+  readonly stretch: Stretch;
+  readonly schemaType: string;
+}): JSX.Element {
   const [isOpen, setOpen] = useState(!isFolded);
   if (!isOpen)
     return (
@@ -108,7 +142,7 @@ function Lines({ stretch: { lines, isFolded } }: { readonly stretch: Stretch }):
         ) : change === 'removed' ? (
           <del key={index}>- {plain(text)}</del>
         ) : (
-          `  ${plain(text)}\n`
+          <Coloured key={index} text={`  ${text}\n`} schemaType={schemaType} />
         ),
       )}
     </>

@@ -70,14 +70,14 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
       actions={
         value !== undefined && (
           <>
-            <Menu<Change>
+            <Menu
+              title="Change"
               label="Change the subject"
-              options={[
-                ['level', 'Compatibility level'],
-                ['version', `Delete version ${version}`],
-                ['subject', 'Delete the subject'],
+              items={[
+                { text: 'Compatibility level …', run: () => setChange('level') },
+                { text: `Delete version ${version} …`, isDangerous: true, run: () => setChange('version') },
+                { text: 'Delete the subject …', isDangerous: true, run: () => setChange('subject') },
               ]}
-              onChoose={setChange}
             />
             <button class="main" onClick={() => setChange('register')}>
               Register a version

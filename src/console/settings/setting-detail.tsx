@@ -12,6 +12,7 @@ import { LosingChange } from '../parts/losing-change.tsx';
 import { plain } from '../plain.ts';
 import { isReadOnly as isConsoleReadOnly } from '../served-as.ts';
 import type { Setting } from './setting.ts';
+import { helpOf } from './help.ts';
 import { inWords } from './in-words.ts';
 import { originOf } from './origin.ts';
 
@@ -29,7 +30,7 @@ const OWN: ReadonlySet<string> = new Set(['DYNAMIC_TOPIC_CONFIG', 'DYNAMIC_GROUP
 const DELETING = /^(log\.)?(retention\.(ms|minutes|hours|bytes)|cleanup\.policy)$/;
 
 export function SettingDetail({ kind, of, setting, onChanged }: SettingDetailProps): JSX.Element {
-  const { name, isReadOnly, isSensitive, type, defaultValue, validValues, documentation, synonyms, source } = setting;
+  const { name, isReadOnly, isSensitive, type, defaultValue, validValues, synonyms, source } = setting;
   const [value, setValue] = useState(setting.value ?? '');
   const isRemovable = OWN.has(source) && !isReadOnly;
   const deletes = DELETING.test(name) ? at`expiring?kind=${kind}&name=${of}&setting=${name}` : undefined;
@@ -45,7 +46,7 @@ export function SettingDetail({ kind, of, setting, onChanged }: SettingDetailPro
   return (
     <Detail label={name} title={<span class="mono">{name}</span>}>
       <div class="detail-body prose">
-        <p>{documentation}</p>
+        <p>{helpOf(setting)}</p>
         {isReadOnly ? (
           <p class="dim">This setting is read-only: the broker reads it at startup.</p>
         ) : (

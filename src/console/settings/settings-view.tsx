@@ -10,6 +10,7 @@ import { line } from '../plain.ts';
 import type { SettingsList } from '../../control/operations/settings.ts';
 import type { Setting } from './setting.ts';
 import { useWatched } from '../watching.ts';
+import { helpOf } from './help.ts';
 import { inWords } from './in-words.ts';
 import { SettingDetail } from './setting-detail.tsx';
 import { originOf } from './origin.ts';
@@ -28,7 +29,7 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
   const settings = (value?.settings ?? []).filter(
     (one) =>
       (changed === undefined || originOf(one).isChanged) &&
-      (one.name.includes(wanted) || one.documentation.toLowerCase().includes(wanted)),
+      (one.name.includes(wanted) || helpOf(one).toLowerCase().includes(wanted)),
   );
   const opened = value?.settings.find((one) => one.name === open);
   return (
@@ -93,6 +94,6 @@ const COLUMNS: readonly Column<Setting>[] = [
     title: 'Description',
     grows: 4,
     isExtra: true,
-    cell: ({ documentation }) => <span class="dim">{documentation}</span>,
+    cell: (setting) => <span class="dim">{helpOf(setting)}</span>,
   },
 ];

@@ -25,13 +25,6 @@ interface TopicPageProps {
 
 type Change = 'letters' | 'partitions' | 'records' | 'topic';
 
-const CHANGES = [
-  ['partitions', 'Add partitions'],
-  ['letters', 'Send dead letters back'],
-  ['records', 'Delete records'],
-  ['topic', 'Delete the topic'],
-] as const;
-
 const VIEWS = { '': 'Messages', partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
 
 export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
@@ -56,7 +49,18 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
       }
       actions={
         value !== undefined &&
-        !value.isInternal && <Menu<Change> label="Change the topic" options={CHANGES} onChoose={setChange} />
+        !value.isInternal && (
+          <Menu
+            title="Change"
+            label="Change the topic"
+            items={[
+              { text: 'Add partitions …', run: () => setChange('partitions') },
+              { text: 'Send dead letters back …', run: () => setChange('letters') },
+              { text: 'Delete records …', isDangerous: true, run: () => setChange('records') },
+              { text: 'Delete the topic …', isDangerous: true, run: () => setChange('topic') },
+            ]}
+          />
+        )
       }
       tabs={viewsOf(['topics', topic], view, VIEWS)}
     >

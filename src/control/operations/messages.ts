@@ -8,12 +8,13 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import { followedHere, merged } from '../../lab/messages.ts';
 import { besideClients } from '../../lab/messages/beside-clients.ts';
 import { type Followed, foundLater } from '../../inspect/messages/following.ts';
-import { type Page, pageOf } from '../../inspect/messages/pages.ts';
+import { pageOf } from '../../inspect/messages/pages.ts';
 import type { Found } from '../../inspect/messages/records.ts';
 import { remotePartitions } from '../../inspect/messages/remote-partitions.ts';
 import { shown } from '../../inspect/shown.ts';
 import type { DecodedRecord, RecordDecoder } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
+import { missingInAll } from '../../inspect/filter/field-paths.ts';
 import { FILTER_WORK } from '../../inspect/filter/filter-work.ts';
 import { type Choice, chosenBy, type FilterThread, undecidedIn } from '../../inspect/filter/found-filter.ts';
 import { readsPart } from '../../inspect/filter/message-filter.ts';
@@ -78,6 +79,15 @@ export const MessageList = Type.Object({
     Type.String({ description: 'The value of the parameter `next` for the next page; absent on the last page' }),
   ),
   searched: Type.Integer({ description: 'Number of records that were examined' }),
+  missingFields: Type.Optional(
+    Type.Array(
+      Type.Object({
+        field: Type.String(),
+        nearest: Type.Optional(Type.String({ description: 'A field of the records with a similar name' })),
+      }),
+      { description: 'The fields in `where` that no examined record has. Absent if no record was compared with `where`' },
+    ),
+  ),
 });
 
 const FILTERS = {
@@ -93,7 +103,8 @@ const FILTERS = {
     Type.String({
       description:
         'Only messages for which this expression is true, such as `value.total > 100 && headers.source == "web"`. ' +
-        'It can read `key`, `value`, `headers`, `partition`, `offset` and `timestamp`, with the fields of JSON objects',
+        'It can read `key`, `value`, `headers`, `partition`, `offset` and `timestamp`, with the fields of JSON objects. ' +
+        'A path through an array matches any item',
     }),
   ),
   isolation: Type.Optional(Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')])),
@@ -167,6 +178,7 @@ export const MESSAGE_OPERATIONS = [
         messages: together(lists),
         ...(next === '' ? {} : { next }),
         searched: answers.reduce((sum, { searched }) => sum + searched, 0),
+        missingFields: missingInAll(answers.map(({ missingFields }) => missingFields)),
       };
     },
   }),
@@ -219,7 +231,7 @@ const sourceOf = (kafka: Kafka, signal: AbortSignal): Source => ({
 async function listOf(source: Source, parameters: PageParameters & Form, pace: Pace) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
-  const { found, next, searched } = await pageFor(source, parameters, isForward, pace);
+  const { found, next, searched, missingFields } = await pageFor(source, parameters, isForward, pace);
   const messages: Message[] = [];
   const decoded = await decodedIn(found, parameters, source);
   for (const [index, one] of found.entries()) {
@@ -227,7 +239,7 @@ async function listOf(source: Source, parameters: PageParameters & Form, pace: P
     if (pace.isDue()) await pace.rest();
   }
   const isNewestLast = from === undefined && !isForward;
-  return { messages: isNewestLast ? messages.toReversed() : messages, next, searched };
+  return { messages: isNewestLast ? messages.toReversed() : messages, next, searched, missingFields };
 }
 
 async function* liveLines(
@@ -237,7 +249,7 @@ async function* liveLines(
 ): AsyncGenerator<{ messages: Message[]; skipped: number; unsearched?: number }> {
   const followed = await source.partitions(parameters.topic, partitionsIn(parameters.partition));
   const { clock } = followed;
-  const matches = chosenBy(parameters, source.filterThread);
+  const matches = chosenBy(parameters, source.filterThread)?.matches;
   const most = matches === undefined ? MOST_OF_LINE : MOST_FILTERED;
   let isFirst = true;
   for await (const { found, skipped, workMs } of foundLater(followed, { signal, most })) {
@@ -273,10 +285,11 @@ type PageParameters = Choice & {
   readonly isolation?: 'read_committed' | 'read_uncommitted' | undefined;
 };
 
-async function pageFor(source: Source, parameters: PageParameters, isForward: boolean, pace: Pace): Promise<Page> {
+async function pageFor(source: Source, parameters: PageParameters, isForward: boolean, pace: Pace) {
   const { topic, partition, from, fromTimeMs, next, limit = LIMIT, maxBytes, isolation = 'read_committed' } = parameters;
   const { partitions } = await source.partitions(topic, partitionsIn(partition));
-  return pageOf({
+  const chooser = chosenBy(parameters, source.filterThread);
+  const page = await pageOf({
     partitions,
     isNewestFirst: !isForward,
     from: async ({ log }) => {
@@ -288,8 +301,9 @@ async function pageFor(source: Source, parameters: PageParameters, isForward: bo
     maxBytes,
     isolation,
     pace,
-    matches: chosenBy(parameters, source.filterThread),
+    matches: chooser?.matches,
   });
+  return { ...page, missingFields: chooser?.census?.missing };
 }
 
 async function decodedIn(

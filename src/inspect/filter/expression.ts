@@ -5,21 +5,10 @@
  *     expression: comparisons with `&&`, `||`, `!` and parentheses
  *     comparison: a field or literal, alone or followed by `==`, `!=`, `<`, `<=`, `>`, `>=` or `contains` and another one
  *     field:      `key`, `value`, `headers`, `partition`, `offset` or `timestamp`, and members: `.total`, `[0]`, `["a b"]`
+ *
+ * A comparison of a path through an array is true if it is true for any item. `!=` is true if no item is equal.
  */
-import type { JsonNames } from '../../registry/records/codec.ts';
-
-/** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
-export type NamesOfParts = { readonly [Part in 'key' | 'value']?: JsonNames | undefined };
-
-export interface Fields {
-  readonly key: unknown;
-  readonly value: unknown;
-  readonly headers: unknown;
-  readonly partition: number;
-  readonly offset: number;
-  readonly timestamp: number;
-  readonly jsonNames: NamesOfParts | undefined;
-}
+import { fieldAt, type FieldPath, type Fields, NAME, ROOTS, Several } from './field-paths.ts';
 
 /** The message describes the error and its position, for people to read. */
 export class InvalidExpression extends Error {}
@@ -32,7 +21,6 @@ interface Token {
   readonly at: number;
 }
 
-const ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['true', true],
   ['false', false],
@@ -40,16 +28,23 @@ const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 ]);
 const MOST_LENGTH = 4000;
 const MOST_NESTED = 100;
-/** Names may contain hyphens, because JSON and headers often do, and there is no subtraction. */
-const TOKEN =
-  /\s*(?:(?<name>[\p{L}_$][\p{L}\p{N}_$-]*)|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))/uy;
+const TOKEN = new RegExp(
+  String.raw`\s*(?:(?<name>${NAME.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
+  'uy',
+);
 
-export function expression(source: string): (fields: Fields) => boolean {
+interface Expression {
+  readonly matches: (fields: Fields) => boolean;
+  /** The fields that it names. */
+  readonly paths: readonly FieldPath[];
+}
+
+export function expression(source: string): Expression {
   if (source.length > MOST_LENGTH) throw new InvalidExpression(`an expression has at most ${MOST_LENGTH} characters`);
   const parser = new Parser(tokensOf(source));
   const evaluate = parser.either();
   parser.end();
-  return (fields) => isTrue(evaluate(fields));
+  return { matches: (fields) => isTrue(evaluate(fields)), paths: parser.paths };
 }
 
 function tokensOf(source: string): readonly Token[] {
@@ -79,6 +74,7 @@ function hintFor(source: string, at: number): string {
 }
 
 class Parser {
+  readonly paths: FieldPath[] = [];
   readonly #tokens: readonly Token[];
   #index = 0;
   /** Number of open parentheses. */
@@ -148,19 +144,18 @@ class Parser {
     return this.#members(root);
   }
 
-  #members(root: (typeof ROOTS)[number]): Evaluate {
-    const part = root === 'key' || root === 'value' ? root : undefined;
-    let whole: Evaluate = (fields) => fields[root];
+  #members(root: FieldPath['root']): Evaluate {
+    const names: string[] = [];
+    const path = { root, names };
+    this.paths.push(path);
     for (;;) {
-      const outer = whole;
       const isIndex = this.#takes('[');
-      if (!isIndex && !this.#takes('.')) return whole;
+      if (!isIndex && !this.#takes('.')) return (fields) => fieldAt(fields, path);
       const { kind, text } = this.#next;
       if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) this.#refuse('the name of a field');
       this.#index++;
       if (isIndex && !this.#takes(']')) this.#refuse(']');
-      const name = kind === 'text' ? unquoted(text) : text;
-      whole = (fields) => memberOf(outer(fields), name, part && fields.jsonNames?.[part]);
+      names.push(kind === 'text' ? unquoted(text) : text);
     }
   }
 
@@ -193,29 +188,32 @@ const constant =
 const unquoted = (text: string): string =>
   text.slice(1, -1).replaceAll(/\\(.)/gs, (_, letter: string) => ({ n: '\n', t: '\t', r: '\r' })[letter] ?? letter);
 
-const isTrue = (value: unknown): boolean => Boolean(value);
-
-/** Only own properties, so that `value.constructor` is a field like any other. */
-function memberOf(value: unknown, name: string, jsonNames: JsonNames = []): unknown {
-  if (value === null || value === undefined) return undefined;
-  const holder = Object(value) as Readonly<Record<string, unknown>>;
-  if (Object.hasOwn(holder, name)) return holder[name];
-  const pair = jsonNames.find(([declared, inJson]) => declared === name && Object.hasOwn(holder, inJson));
-  return pair && holder[pair[1]];
-}
+const isTrue = (value: unknown): boolean => (value instanceof Several ? value.values.some(Boolean) : Boolean(value));
 
 type Amount = number | bigint;
+type Compare = (one: unknown, other: unknown) => boolean;
 
-const COMPARISONS: ReadonlyMap<string, (one: unknown, other: unknown) => boolean> = new Map([
-  ['==', equal],
-  ['===', equal],
-  ['!=', (one: unknown, other: unknown) => !equal(one, other)],
-  ['!==', (one: unknown, other: unknown) => !equal(one, other)],
-  ['<', (one: unknown, other: unknown) => ordered(one, other, (a, b) => a < b)],
-  ['<=', (one: unknown, other: unknown) => ordered(one, other, (a, b) => a <= b)],
-  ['>', (one: unknown, other: unknown) => ordered(one, other, (a, b) => a > b)],
-  ['>=', (one: unknown, other: unknown) => ordered(one, other, (a, b) => a >= b)],
-  ['contains', (one: unknown, other: unknown) => contains(one, other)],
+function forAnyItem(compare: Compare): Compare {
+  const some: Compare = (one, other) => {
+    if (one instanceof Several) return one.values.some((value) => some(value, other));
+    return other instanceof Several ? other.values.some((value) => compare(one, value)) : compare(one, other);
+  };
+  return some;
+}
+
+const anyEqual = forAnyItem(equal);
+const noneEqual: Compare = (one, other) => !anyEqual(one, other);
+
+const COMPARISONS: ReadonlyMap<string, Compare> = new Map([
+  ['==', anyEqual],
+  ['===', anyEqual],
+  ['!=', noneEqual],
+  ['!==', noneEqual],
+  ['<', forAnyItem((one, other) => ordered(one, other, (a, b) => a < b))],
+  ['<=', forAnyItem((one, other) => ordered(one, other, (a, b) => a <= b))],
+  ['>', forAnyItem((one, other) => ordered(one, other, (a, b) => a > b))],
+  ['>=', forAnyItem((one, other) => ordered(one, other, (a, b) => a >= b))],
+  ['contains', forAnyItem(contains)],
 ]);
 
 /** Headers and keys are always text, so a text equals the number or boolean that it contains. A missing field equals null. */

@@ -9,7 +9,7 @@ export const FILTER_WORK = 'filterWork';
 export function serveFilterWork(port: Port): void {
   serveWork(port, FILTER_WORK, async (work: FilterWork, { given }): Promise<FilterOutcome> => {
     try {
-      return { matches: (await import('./found-filter.ts')).doFilterWork(work, given) };
+      return (await import('./found-filter.ts')).doFilterWork(work, given);
     } catch (failure) {
       return { failure };
     }

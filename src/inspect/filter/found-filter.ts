@@ -8,7 +8,8 @@ import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { WorkThread } from '../../world/work-thread.ts';
 import { InvalidExpression } from './expression.ts';
-import { type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
+import type { FieldCensus, MissingField } from './field-paths.ts';
+import { censusOf, fieldsOf, type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
 
 export interface Choice extends Filters {
   readonly topic: string;
@@ -24,7 +25,12 @@ export interface FilterWork extends Pick<KafkaRecord, 'offset' | 'timestamp'> {
   readonly headerKeys: readonly string[];
 }
 
-export type FilterOutcome = { readonly matches: boolean } | { readonly failure: unknown };
+interface Examined {
+  readonly matches: boolean;
+  readonly missingFields: readonly MissingField[] | undefined;
+}
+
+export type FilterOutcome = Examined | { readonly failure: unknown };
 
 export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
 
@@ -33,44 +39,61 @@ type Placed = Pick<Found, 'partition' | 'record'>;
 /** Filters take some milliseconds for a record of this size. */
 const LARGE_BYTES = 128 * 1024;
 
-/** Returns undefined if there is no filter. The result is a promise only for a large record, which the thread examines. */
-export function chosenBy(choice: Choice, thread?: FilterThread): ((found: Found) => boolean | Promise<boolean>) | undefined {
-  if (!hasFilter(choice)) return undefined;
-  const matches = matcherOf(choice);
-  if (thread === undefined) return matches;
-  return (found) => (contentBytesOf(found.record) < LARGE_BYTES ? matches(found) : matchesIn(thread, choice, found));
+interface Chooser {
+  /** The result is a promise only for a large record, which the thread examines. */
+  readonly matches: (found: Placed) => boolean | Promise<boolean>;
+  /** Knows which fields of the expression none of the compared records has. */
+  readonly census: FieldCensus | undefined;
 }
 
-async function matchesIn(thread: FilterThread, choice: Choice, { partition, record }: Placed): Promise<boolean> {
+/** Returns undefined if there is no filter. */
+export function chosenBy(choice: Choice, thread?: FilterThread): Chooser | undefined {
+  if (!hasFilter(choice)) return undefined;
+  const { matches, census } = matcherOf(choice);
+  if (thread === undefined) return { matches, census };
+  const matchesLater = async (found: Placed): Promise<boolean> => {
+    const examined = await examinedIn(thread, choice, found);
+    census?.include(examined.missingFields);
+    return examined.matches;
+  };
+  return { matches: (found) => (contentBytesOf(found.record) < LARGE_BYTES ? matches(found) : matchesLater(found)), census };
+}
+
+async function examinedIn(thread: FilterThread, choice: Choice, { partition, record }: Placed): Promise<Examined> {
   const { offset, timestamp, key, value, headers } = record;
   const work = { choice, partition, offset, timestamp, headerKeys: headers.map((one) => one.key) };
   const done = await thread.doWithBytes(work, [key, value, ...headers.map((one) => one.value)]);
   if (done === undefined)
     throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
   if ('failure' in done.result) throw done.result.failure as Error;
-  return done.result.matches;
+  return done.result;
 }
 
-export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): boolean {
+export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]): Examined {
   const { choice, partition, offset, timestamp, headerKeys } = work;
   const [key = null, value = null, ...values] = bytes;
   const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
-  return matcherOf(choice)({ partition, record: { offset, timestamp, key, value, headers } });
+  const { matches, census } = matcherOf(choice);
+  return { matches: matches({ partition, record: { offset, timestamp, key, value, headers } }), missingFields: census?.missing };
 }
 
-function matcherOf(choice: Choice): (found: Placed) => boolean {
-  const { topic, key, exactKey, value, header, undecided } = choice;
-  const matches = checkedFilterOf(choice);
-  if (undecided === undefined) return (found) => matches(new DecodedText(topic, found));
+function matcherOf(choice: Choice) {
+  const { topic, key, exactKey, value, header } = choice;
+  const ofAll = checkedFilterOf(choice);
   const ofKey = filterOf({ key, exactKey, header });
   const ofValue = filterOf({ value, header });
   const ofHeaders = filterOf({ header });
-  return (found) => {
+  const census = censusOf(choice);
+  const matches = (found: Placed): boolean => {
     const text = new DecodedText(topic, found);
-    if (!undecidedIn(found.record, choice)) return matches(text);
+    if (!undecidedIn(found.record, choice)) {
+      census?.note(fieldsOf(text));
+      return ofAll(text);
+    }
     if (!isEncoded(found.record, 'key', choice)) return ofKey(text);
     return isEncoded(found.record, 'value', choice) ? ofHeaders(text) : ofValue(text);
   };
+  return { matches, census };
 }
 
 function checkedFilterOf(filters: Filters): (message: Filtered) => boolean {

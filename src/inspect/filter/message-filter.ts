@@ -3,7 +3,8 @@
  * can decode.
  */
 import { replaceLongIntegers } from '../../registry/formats/json-text.ts';
-import { expression, type Fields, type NamesOfParts, numberOf } from './expression.ts';
+import { expression, numberOf } from './expression.ts';
+import { FieldCensus, type FieldPath, type Fields, type NamesOfParts } from './field-paths.ts';
 
 export interface Filters {
   /** Text in the key, ignoring case. */
@@ -47,11 +48,20 @@ export function filterOf({ key, exactKey, value, header, where }: Filters): (mes
     tests.push(({ headers }) => headers.some((one) => has(one.key) || has(one.value)));
   }
   if (where !== undefined) {
-    const matches = expression(where);
-    tests.push((message) => matches(new DecodedFields(message)));
+    const { matches } = expression(where);
+    tests.push((message) => matches(fieldsOf(message)));
   }
   return (message) => tests.every((test) => test(message));
 }
+
+/** Throws an `InvalidExpression` if the source is not valid. */
+export const pathsIn = (source: string): readonly FieldPath[] => expression(source).paths;
+
+/** For the fields of the expression, if there is one. */
+export const censusOf = ({ where }: Filters): FieldCensus | undefined =>
+  where === undefined ? undefined : new FieldCensus(pathsIn(where));
+
+export const fieldsOf = (message: Filtered): Fields => new DecodedFields(message);
 
 function having(part: string, textOf: (message: Filtered) => string | null): (message: Filtered) => boolean {
   const has = includes(part);
@@ -71,20 +81,22 @@ function includes(part: string): (text: string | null) => boolean {
 const unescaped = (text: string): string =>
   text.replaceAll(/\\u([\da-f]{4})/gi, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
 
-/** Parses only the fields that an expression reads. */
+/** Parses only the fields that an expression reads, and each of them once. */
 class DecodedFields implements Fields {
   readonly #message: Filtered;
+  #key: unknown;
+  #value: unknown;
 
   constructor(message: Filtered) {
     this.#message = message;
   }
 
   get key(): unknown {
-    return parsed(this.#message.key);
+    return (this.#key ??= parsed(this.#message.key));
   }
 
   get value(): unknown {
-    return parsed(this.#message.value);
+    return (this.#value ??= parsed(this.#message.value));
   }
 
   /** If a header occurs several times, the last one counts, as in `Headers.lastHeader` of the Java client. */

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { Browser } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
-import { startBrowser, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { type ConsoleCommand, startConsole, untilGroupsAreListed } from '../../support/console-command.ts';
 import { client } from '../../support/kafkajs.ts';
 
@@ -123,7 +123,7 @@ describe('the console of any Kafka cluster', function () {
       expect(await page.getByRole('alert').count()).to.equal(0);
       await page.goto(`${url}/topics/orders/partitions`);
       await page.getByText('No leader responds for 1 partition').waitFor();
-      await page.getByLabel('Change the topic').selectOption('topic');
+      await chooseInMenu(page, 'Change the topic', 'Delete the topic');
       const dialog = page.getByRole('dialog');
       expect(await dialog.innerText())
         .to.include('No leader reports their number')
@@ -131,7 +131,7 @@ describe('the console of any Kafka cluster', function () {
       expect(await dialog.getByRole('button', { name: 'Delete the topic' }).isDisabled()).to.equal(true);
       await dialog.getByText('Other groups may lose their offsets').waitFor();
       await dialog.getByRole('button', { name: 'Cancel' }).click();
-      await page.getByLabel('Change the topic').selectOption('records');
+      await chooseInMenu(page, 'Change the topic', 'Delete records');
       expect(await dialog.innerText())
         .to.include('No leader responds for partition 0')
         .and.not.include('0 records');

@@ -5,7 +5,7 @@ import { Broker } from '../../../src/broker/broker.ts';
 import type { GroupDescription } from '../../../src/control/operations/groups.ts';
 import type { SettingsList } from '../../../src/control/operations/settings.ts';
 import type { TopicList } from '../../../src/control/operations/topics.ts';
-import { startBrowser, type Visit, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, type Visit, visit } from '../../support/browser.ts';
 import { startConsole } from '../../support/console-command.ts';
 import { type Control, controlOf } from '../../support/control.ts';
 import { client, join } from '../../support/kafkajs.ts';
@@ -98,7 +98,7 @@ for (const isAnyKafka of [false, true]) {
         headers: [{ key: 'dead-letter-topic', value: 'invoiced' }],
       });
       await control.ask('POST', 'topics', { name: 'invoiced' });
-      await page.getByLabel('Change the topic').selectOption('letters');
+      await chooseInMenu(page, 'Change the topic', 'Send dead letters back');
       const all = page.getByRole('dialog', { name: 'Send the dead letters of orders.failed back' });
       await all.getByText('2 records came from orders, 1 record came from invoiced.').waitFor();
       await all.getByRole('button', { name: 'Send 3 records back' }).click();
@@ -122,7 +122,7 @@ for (const isAnyKafka of [false, true]) {
         if (++requests === 2) await dialog.getByRole('button', { name: 'Cancel' }).click();
         await route.continue();
       });
-      const openDialog = () => page.getByLabel('Change the topic').selectOption('letters');
+      const openDialog = () => chooseInMenu(page, 'Change the topic', 'Send dead letters back');
       await openDialog();
       await dialog.getByRole('button', { name: 'Send 4 records back' }).click();
       await dialog.waitFor({ state: 'detached' });
@@ -150,6 +150,7 @@ for (const isAnyKafka of [false, true]) {
       await broker.waitFor({ group: 'billing', lag: 0 });
       const { page, complaints } = await open('/groups/billing');
       await page.getByText('The group has read all of invoices-0').waitFor();
+      await page.getByRole('region', { name: 'Likely causes' }).locator('summary').first().click();
       await page.getByRole('button', { name: 'Read invoices from the beginning' }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByText('which then reads 1 record of invoices.').waitFor();
@@ -189,6 +190,7 @@ for (const isAnyKafka of [false, true]) {
 
     async function abortsOnceNamed(): Promise<void> {
       const { page, complaints } = await open('/groups/accounting');
+      await page.getByRole('region', { name: 'Likely causes' }).locator('summary').first().click();
       await page.getByRole('button', { name: 'Abort the transaction' }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByText('Discards the records of this transaction, at most 1001.').waitFor();

@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
 import type { MessageList } from '../../../src/control/operations/messages.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { startBrowser, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { runClient } from '../../support/client-command.ts';
 import { startConsole } from '../../support/console-command.ts';
 import { controlOf } from '../../support/control.ts';
@@ -81,7 +81,7 @@ describe('formats without a registry in a browser', function () {
   }
   async function saved(page: Page, type: string): Promise<string> {
     const saving = page.waitForEvent('download');
-    await page.getByRole('combobox', { name: 'Save the messages' }).selectOption(type);
+    await chooseInMenu(page, 'Save the messages', type === 'csv' ? 'As CSV' : 'As JSON lines');
     return readFileSync(await (await saving).path(), 'utf8');
   }
 
@@ -186,15 +186,15 @@ describe('formats without a registry in a browser', function () {
       await page.getByText('The link names order.proto, which this browser does not have').waitFor();
       await page.getByRole('button', { name: 'Choose the file' }).click();
       const file = (name: string, text: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
-      await page.getByLabel('Files').setInputFiles([file('order.proto', ORDER_PROTO)]);
+      await page.getByLabel('Files').setInputFiles([file('order.proto', `\ufeff${ORDER_PROTO}`)]);
       await page.getByText(/imports were not found: common\/money\.proto/).waitFor();
-      await page
-        .getByLabel('Files')
-        .setInputFiles([file('money.proto', MONEY_PROTO), file('order.proto', `\ufeff${ORDER_PROTO}`)]);
+      await page.getByLabel('Files').setInputFiles([file('money.proto', MONEY_PROTO)]);
       await page.getByText(/The format fits the newest 2 values/).waitFor();
       await page.getByRole('button', { name: 'Use this format' }).click();
       await filter(page, 'Expression', 'value.order_id == 2');
       await page.getByText('1 message of 2 searched').waitFor();
+      await filter(page, 'Expression', 'value.order_id == 2 || value.cents == 1');
+      await page.getByText('No searched record has the field value.cents. The nearest one is value.price.cents.').waitFor();
       await page.reload();
       await row(page, /"orderId":2,"price":\{"cents":99\}/).waitFor();
       await page.getByRole('combobox', { name: 'Format of the keys' }).selectOption('long');

@@ -104,10 +104,15 @@ describe('the layout of the console', function () {
       const row = page.getByRole('row', { name: 'orders 0' });
       const place = await row.boundingBox();
       release();
-      const remedy = page.locator('.remedy').first();
-      await remedy.waitFor();
-      await page.locator('.chart canvas').waitFor();
+      const cause = page.getByRole('region', { name: 'Likely causes' }).locator('summary').first();
+      await cause.waitFor();
+      await page.getByRole('region', { name: 'Rates' }).getByText('0/s written').waitFor();
+      expect((await page.getByRole('region', { name: 'Lag' }).locator('canvas').boundingBox())?.height).to.be.above(180);
       expect(await row.boundingBox()).to.deep.equal(place);
+      const remedy = page.locator('.remedy').first();
+      expect(await remedy.isVisible()).to.equal(false);
+      await cause.click();
+      await remedy.waitFor();
       const colourOf = (selector: string): Promise<string> =>
         page.evaluate(`getComputedStyle(document.querySelector('${selector}')).color`);
       expect(await colourOf('.remedy')).to.equal(await colourOf('main'));

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import type { Browser, Locator } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
-import { startBrowser, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
 import { handlersOf } from '../../support/handlers.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
@@ -187,16 +187,17 @@ describe('lists in the console', function () {
     await page.getByLabel('Value contains').fill('b');
     await page.keyboard.press('Enter');
     await page.getByText('1 message of 4 searched').waitFor();
-    await page.getByLabel('Saved filters').selectOption('Save these filters …');
+    await chooseInMenu(page, 'Saved filters', 'Save these filters …');
     await page.getByLabel('Name').fill('only b');
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     await page.goto(at('/topics/clicks'));
     await page.getByText('4 messages').waitFor();
-    await page.getByLabel('Saved filters').selectOption('only b');
+    await chooseInMenu(page, 'Saved filters', 'only b');
     await page.getByText('1 message of 4 searched').waitFor();
     expect(await page.getByLabel('Value contains').inputValue()).to.equal('b');
-    await page.getByLabel('Saved filters').selectOption('Delete “only b”');
-    await page.getByLabel('Saved filters').getByText('Save these filters …').waitFor({ state: 'attached' });
+    await chooseInMenu(page, 'Saved filters', 'Delete “only b”');
+    await page.getByRole('button', { name: 'Saved filters' }).click();
+    expect(await page.getByRole('menu').innerText()).to.equal('Save these filters …');
 
     await page.goto(at('/topics/clicks/settings'));
     await page.getByRole('row', { name: 'retention.ms 7 days 604800000' }).waitFor();

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Browser } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
 import type { SubjectDescription } from '../../../src/control/operations/schemas.ts';
-import { startBrowser, type Visit, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, type Visit, visit } from '../../support/browser.ts';
 import { type Control, controlOf } from '../../support/control.ts';
 
 const field = (name: string, more: object = { default: '' }): object => ({ name, type: 'string', ...more });
@@ -115,18 +115,17 @@ describe('schemas in the console', function () {
     await register('old-value', record('Old', [field('a')]));
     await register('old-value', record('Old', [field('a'), field('b')]));
     const { page, complaints } = await open('/schemas/old-value');
-    const change = page.getByLabel('Change the subject');
-    await change.selectOption('level');
+    await chooseInMenu(page, 'Change the subject', 'Compatibility level');
     await page.getByRole('dialog').getByLabel('Level').selectOption('NONE');
     await page.getByRole('dialog').getByRole('button', { name: 'Change' }).click();
     await page.getByRole('status').filter({ hasText: 'Compatibility level of old-value: NONE' }).waitFor();
     expect((await describe()).level).to.equal('NONE');
 
-    await change.selectOption('version');
+    await chooseInMenu(page, 'Change the subject', 'Delete version');
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
     await page.getByRole('status').filter({ hasText: 'Deleted version 2 of old-value' }).waitFor();
     expect((await describe()).versions.map(({ isDeleted }) => isDeleted)).to.deep.equal([false, true]);
-    await change.selectOption('subject');
+    await chooseInMenu(page, 'Change the subject', 'Delete the subject');
     await page.getByLabel('Delete permanently').check();
     await page.getByText('2 versions will be lost permanently.').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();

@@ -6,7 +6,7 @@ import type { Browser } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
 import { sourcesOf } from '../../../src/broker/options.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { startBrowser, visit } from '../../support/browser.ts';
+import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
 import { handlersOf } from '../../support/handlers.ts';
 import { client } from '../../support/kafkajs.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
@@ -109,7 +109,7 @@ describe('a search in the console', function () {
     ]);
     const { page, complaints } = await visit(browser, at('/topics/payments?from=earliest'));
     const saving = page.waitForEvent('download');
-    await page.getByRole('combobox', { name: 'Save the messages' }).selectOption('csv');
+    await chooseInMenu(page, 'Save the messages', 'As CSV');
     const lines = readFileSync(await (await saving).path(), 'utf8').split('\r\n');
     expect(lines).to.have.length(6003);
     expect(lines[0]).to.equal('time,partition,offset,key,value,headers');

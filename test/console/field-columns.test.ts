@@ -1,0 +1,63 @@
+import { expect } from 'chai';
+import { payloadIn } from '../../src/console/messages/envelope.ts';
+import { columnFor, columnsIn, fieldText, titleOf } from '../../src/console/messages/field-columns.ts';
+
+const textOf = (json: unknown, column: string): string | undefined => {
+  const path = columnsIn(column)[0]?.path;
+  return path === undefined ? expect.fail(`${column} is no column`) : fieldText(JSON.stringify(json), path);
+};
+
+describe('a column for a field', () => {
+  it('survives an address, whatever the name of the field is', () => {
+    for (const name of ['total', 'ship to', 'a,b', 'say "hi", \\n', 'line\nbreak', '17', '', '__proto__', 'a.b']) {
+      const column = columnFor('value', ['outer', name]);
+      expect(columnsIn(`key.id,${column},value.last`).map(({ text }) => text)).to.deep.equal(['key.id', column, 'value.last']);
+      expect(textOf({ outer: { [name]: 'found' } }, column), column).to.equal('found');
+    }
+  });
+
+  it('shows the field of all items of an array', () => {
+    const order = { items: [{ sku: 'A', length: 7 }, {}, { sku: 'B' }], tags: ['new', 1] };
+    expect(textOf(order, columnFor('value', ['items', 2, 'sku']))).to.equal('A, B');
+    expect(textOf(order, columnFor('value', ['tags', 0]))).to.equal('["new",1]');
+    expect(textOf(order, columnFor('value', ['items', 0, 'length']))).to.equal('7');
+  });
+
+  it('tells null from a missing field', () => {
+    expect([textOf({ a: null }, 'value.a'), textOf({}, 'value.a'), textOf('text', 'value.a')]).to.deep.equal([
+      'null',
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('has no path if an address names something else', () => {
+    expect(columnsIn('total,offset,value.a == 1,value.').map(({ path }) => path)).to.deep.equal(
+      Array<undefined>(4).fill(undefined),
+    );
+  });
+
+  it('has the last name as its title, unless that is ambiguous', () => {
+    const columns = columnsIn('value.before.id,value.after.id,value.op,value.Time');
+    expect(columns.map((one) => titleOf(one, columns, ['Time']))).to.deep.equal([
+      'value.before.id',
+      'value.after.id',
+      'op',
+      'value.Time',
+    ]);
+  });
+});
+
+describe('the payload of a Kafka Connect envelope', () => {
+  const envelope = '{"schema":{"name":"} \\",\\"payload\\":","default":{"a":1,"payload":2}},"payload":{"id":7}}';
+
+  it('follows the whole schema', () => {
+    expect(payloadIn(envelope, true)).to.equal('{"id":7}');
+    expect(payloadIn(envelope.slice(0, -3), false)).to.equal('{"id":');
+  });
+
+  it('is missing in other texts', () => {
+    for (const text of [envelope.slice(0, 30), '{"schema":{},"other":1}', '{"payload":1}', ''])
+      expect(payloadIn(text, true), text).to.equal(undefined);
+  });
+});
