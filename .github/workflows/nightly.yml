@@ -1,0 +1,32 @@
+name: nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  folders:
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "names=$(node -p "JSON.stringify(fs.readdirSync('compat').filter((name) => fs.existsSync('compat/' + name + '/suites')))")" >> "$GITHUB_OUTPUT"
+  compat:
+    needs: folders
+    strategy:
+      fail-fast: false
+      matrix:
+        folder: ${{ fromJSON(needs.folders.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/languages
+      - run: make build
+      # Only root can install Debian's packages and create network namespaces.
+      - run: sudo --preserve-env env "PATH=$PATH" compat/run "$FOLDER"
+        env:
+          FOLDER: ${{ matrix.folder }}

@@ -1,0 +1,33 @@
+name: test
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  linux:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/languages
+      - run: .ci/run
+  short:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-14, windows-2022]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: npm ci
+      - run: npm run build
+      - run: node build/bin/main.cjs --version
+      - run: npx esbuild test/fixtures/programs/third-release.mts test/fixtures/programs/fourth-release.mts --target=es2022 --outdir=build/programs
+      - run: node build/programs/third-release.js
+      - run: node build/programs/fourth-release.js
