@@ -140,8 +140,9 @@ export class SimulatedNode {
   }
 
   private ready(broker: Broker): void {
-    this.broker = broker;
-    this.state = 'up';
+    // Checkers skip a failing node. They learn what the power cut has cost at the next start, before clients write again.
+    if (this.isFailing && this.lastEnd === 'power cut' && this.world.isSingle) return this.die('kill', 0);
+    Object.assign(this, { broker, state: 'up' });
     this.sicken(0);
     this.note('is ready');
     this.hooks.onReady(this);
