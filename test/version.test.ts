@@ -11,7 +11,7 @@ describe('The version', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('is the same in package.json, the libraries and the manual', () => {
-    const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+    const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
     const paths = existsSync('.git') ? filesWithVersion() : undefined;
     expect(() => checkVersions(version, paths)).not.to.throw();
     expect(() => checkVersions('0.0.1', paths)).to.throw(`clients/java/pom.xml has version ${version}, and package.json 0.0.1`);
