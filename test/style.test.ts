@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 
 /** The cases in older code. Lower this number when you remove some, and never raise it. */
-const NESTED_CONDITIONALS = 117;
+const NESTED_CONDITIONALS = 111;
 
 const LINTER = ['node_modules/oxlint/bin/oxlint', '--config=test/style.oxlintrc.json', '--format=unix'];
 const IGNORED = ['src/wire/generated', 'test/fixtures', 'node_modules', '*.as.ts', '*.{js,mjs,cjs}'];

@@ -60,7 +60,9 @@ describe('administrative operations', () => {
     it(`return the same response to ${question.path} over TCP and in process`, async () => {
       const answer = await run(client, question);
       expect(answer).to.deep.equal(await run(own, question));
-      expect(JSON.stringify(answer)).to.match(/billing|orders|alice|retention.ms|isEnabled|controllerId|transactions|messages/);
+      expect(JSON.stringify(answer)).to.match(
+        /billing|orders|alice|retention.ms|isEnabled|isInSync|controllerId|transactions|messages/,
+      );
     });
 
   for (const change of CHANGES.filter(({ method }) => method === 'DELETE').toReversed())

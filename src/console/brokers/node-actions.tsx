@@ -38,7 +38,8 @@ export function NodeActions({ node: { nodeId, roles, state }, onDone }: NodeActi
     }
     setRunning(undefined);
   };
-  const offered: readonly Action[] = running !== undefined ? [running] : state === 'down' ? ['Start'] : ['Stop', 'Kill'];
+  const possible: readonly Action[] = state === 'down' ? ['Start'] : ['Stop', 'Kill'];
+  const offered = running === undefined ? possible : [running];
   return (
     <>
       {offered.map((action, index) => (

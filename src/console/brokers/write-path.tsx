@@ -107,8 +107,11 @@ function Replica({ replica, partition: { leader, highWatermark }, scale }: Repli
   const isLeader = nodeId === leader;
   const stored = endOffset === null ? 0 : boxesBefore(endOffset, scale);
   const watermark = highWatermark === null || endOffset === null ? undefined : boxesBefore(highWatermark, scale);
-  const kindOf = (box: number): string | undefined =>
-    box >= stored ? undefined : watermark === undefined ? 'is-stored' : box < watermark ? 'is-committed' : 'is-pending';
+  const kindOf = (box: number): string | undefined => {
+    if (box >= stored) return undefined;
+    if (watermark === undefined) return 'is-stored';
+    return box < watermark ? 'is-committed' : 'is-pending';
+  };
   return (
     <div
       class={`replica${isLeader ? ' is-leader' : ''}${endOffset === null ? ' is-silent' : ''}`}

@@ -61,7 +61,10 @@ function Node({ steps, value, levels, choice }: NodeProps): JSX.Element {
     );
   // The envelope does not count as a level.
   const isEnvelope = steps.length === 0 && isConnectEnvelope(value);
-  const levelsOf = (child: string): number => (!isEnvelope ? levels - 1 : child === 'schema' ? 0 : levels);
+  const levelsOf = (child: string): number => {
+    if (!isEnvelope) return levels - 1;
+    return child === 'schema' ? 0 : levels;
+  };
   const isList = Array.isArray(value);
   const children: readonly (readonly [string, unknown])[] = Object.entries(value);
   const [left, right] = isList ? ['[', ']'] : ['{', '}'];

@@ -25,7 +25,8 @@ export function State(): JSX.Element | null {
   if (error !== undefined) return shown('dim', ['state unknown'], error.message);
   if (value === undefined) return null;
   const problems = problemsOf(value);
-  const level = problems.length === 0 ? 'good' : problems.some((one) => one.level === 'bad') ? 'bad' : 'warn';
+  const worst = problems.some((one) => one.level === 'bad') ? 'bad' : 'warn';
+  const level = problems.length === 0 ? 'good' : worst;
   return shown(level, problems.length === 0 ? ['ready'] : problems.map(({ text }) => text), value.controllerProblem);
 }
 
