@@ -134,7 +134,7 @@ function votersIn({ leaderId, currentVoters, nodes }: Awaited<ReturnType<typeof 
     const [listener] = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
     const fetches = nowMs - Number(lastFetchTimestamp) < SILENT_VOTER_MS;
     const silentState: NodeState = nowMs < 0 ? 'unknown' : 'down';
-    const state = nodeId === leaderId || (nowMs >= 0 && fetches) ? 'running' : silentState;
+    const state: NodeState = nodeId === leaderId || (nowMs >= 0 && fetches) ? 'running' : silentState;
     const endOffset = logEndOffset < 0 ? null : Number(logEndOffset);
     const lag = endOffset === null || leader === undefined ? null : Math.max(0, Number(leader.logEndOffset) - endOffset);
     return { nodeId, state, address: listener === undefined ? null : hostAndPort(listener), endOffset, lag };
