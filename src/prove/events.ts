@@ -65,12 +65,13 @@ const hold: Place['fault'] = (point) => point.hold();
 const WORK: readonly Place[] = [{ apis: ['Produce', ...COMMITS], fault: hold }];
 const WRITE: Place = { apis: ['Produce'], about: 'while a write was under way', fault: hold };
 const COMMIT: Place = { apis: COMMITS, about: 'while a commit was under way', fault: hold };
+const BETWEEN: Place = { apis: [], about: 'between requests, while input was in work', fault: hold };
 const ANYWHERE: readonly Place[] = [
   WRITE,
   COMMIT,
   { ...WRITE, isStored: true, about: 'right after the broker had stored a write' },
   { ...COMMIT, isStored: true, about: 'right after the broker had stored a commit' },
-  { apis: [], about: 'between requests, while input was in work', fault: hold },
+  BETWEEN,
 ];
 const onWrite = (fault: Place['fault']): readonly Place[] => [{ apis: ['Produce'], fault }];
 
@@ -262,9 +263,14 @@ async function widen(trial: Trial, after: readonly InputRecord[]): Promise<reado
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
 export const apiOf = ({ apis }: Place, counts: Quiet['counts']): string | undefined => apis.find((api) => counts.has(api));
 
-/** The places that the application reaches. Only the input of a service shows that work is under way between requests. */
-export const placesOf = ({ places }: Event, { counts, kind }: Pick<Quiet, 'counts' | 'kind'>): readonly Place[] =>
-  places.filter((place) => (place.apis.length === 0 ? kind === 'service' : apiOf(place, counts) !== undefined));
+/**
+ * The places that the application reaches. Only the input of a service shows that work is under way between requests. A sink
+ * does its writes there, so that place also gets the strikes of the requests that the sink never sends.
+ */
+export function placesOf({ places }: Event, { counts, kind }: Pick<Quiet, 'counts' | 'kind'>): readonly Place[] {
+  const otherwise = kind === 'service' && places.includes(BETWEEN) ? [BETWEEN] : [];
+  return places.flatMap((place) => (apiOf(place, counts) === undefined ? otherwise : [place]));
+}
 
 /** Ends the process, and starts another one. */
 async function replace({ trial, quiet, place, release }: Moment, signal: NodeJS.Signals): Promise<void> {

@@ -27,7 +27,7 @@ export function plansOf(event: Event, quiet: Quiet, { seed, at, strikes, input }
     Number(xxh3(Buffer.from([seed, event.name, ...names].join())) % 1000n) / 1000;
   if (at !== undefined || quiet.kind === 'tests' || event.count === 1) {
     const from = LATEST * (at ?? 0.5);
-    const runs = event.stop === undefined ? [places] : places.map((place) => [place]);
+    const runs = event.stop === undefined ? [places] : [...new Set(places)].map((place) => [place]);
     return runs.map((some) => planIn(event, some, from, from + PORTION, () => 0));
   }
   const most = quiet.kind === 'service' ? Math.max(1, Math.floor(input.length / FEWEST_RECORDS) - 2) : Number.POSITIVE_INFINITY;

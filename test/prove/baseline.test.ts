@@ -38,6 +38,14 @@ describe('A command without any event', () => {
     expect(namesFor('JoinGroup')).to.deep.equal([]);
   });
 
+  it('is struck between requests instead of at writes, if it is a service that writes no records', () => {
+    const betweenFor = (...apis: readonly string[]): number =>
+      placesOf(EVENTS[0]!, { kind: 'service', counts: new Map(apis.map((api) => [api, 1])) }).filter(
+        (place) => place.apis.length === 0,
+      ).length;
+    expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 3]);
+  });
+
   it('has to end', () => {
     expect(reasonFor(undefined, '2 passing', 'Fetch')).to.match(/^the process stays .* a client is probably still open$/);
     expect(reasonFor(undefined, 'ready', 'Fetch')).to.match(/^the command does not end.*--input TOPIC=FILE$/);
