@@ -151,7 +151,8 @@ def transact():
         for message in batch:
             handle(message)
         if not has("offsets-outside"):
-            producer.send_offsets_to_transaction(offsets_after(batch), generation)
+            # Without a time limit, this call never returns after the producer has lost its only broker (librdkafka issue 5511).
+            producer.send_offsets_to_transaction(offsets_after(batch), generation, 5)
         producer.commit_transaction()
     except Exception:
         with suppress(KafkaException):
