@@ -1,9 +1,12 @@
 /** Problems that `explain` finds in the offsets, records and history of a cluster, with and without its broker's help. */
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
+import { findGroup, progressOf } from '../../src/admin/groups.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import type { Cause, Explanation } from '../../src/inspect/explain/cause.ts';
+import { NO_HISTORY, type Stay } from '../../src/inspect/explain/history.ts';
+import { pacesOf } from '../../src/inspect/explain/progress.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';
 import { explainWithKafka } from '../../src/inspect/explain/with-kafka.ts';
 import { client, CompressionTypes, join, type Member } from '../support/kafkajs.ts';
@@ -125,6 +128,28 @@ describe('explain, from evidence', () => {
     let offset = 1;
     const { text } = await remotely(GROUP, () => commit(++offset));
     expect(text).to.match(/^The group reads about \d+ records? a \w+, and has 4 unread records\.$/);
+  });
+
+  it('knows the pace of a member that commits between the reads of its offsets and of its history', async () => {
+    await start();
+    await send(['{}', '{}', '{}', '{}']);
+    await memberAt(1);
+    const own = (await broker.laboratory).kafka;
+    const group = await findGroup('billing', own);
+    const progress = await progressOf(group!, own);
+    await broker.time.advance('8s', { keepMembers: true });
+    const { memberId } = progress[0]!;
+    const nowMs = own.clock.now();
+    const commits = [
+      { offset: 1, timeMs: nowMs - 4000 },
+      { offset: 3, timeMs: nowMs },
+    ];
+    const history = {
+      ...NO_HISTORY,
+      stays: [{ memberId, startMs: nowMs - 8000 } as Stay],
+      commits: new Map([['orders-0', commits]]),
+    };
+    expect([...(await pacesOf(progress, history, own))]).to.deep.equal([[memberId, { gapMs: 4000, offsets: 2 }]]);
   });
 
   describe('for a member with two partitions', () => {

@@ -74,11 +74,13 @@ export async function pacesOf(progress: readonly Progress[], history: History, k
     const previousOf = (one: Progress): number =>
       commitsIn(one).findLast(({ timeMs }) => timeMs <= previousMs)?.offset ??
       (history.isWhole ? (one.startOffset ?? 0) : (commitsIn(one)[0]?.offset ?? 0));
-    const moved = own.filter((one) => one.committedOffset > previousOf(one));
+    // The history is read after the offsets, so it may have a later commit.
+    const stepOf = (one: Progress): number => (commitsIn(one).at(-1)?.offset ?? 0) - previousOf(one);
+    const moved = own.filter((one) => stepOf(one) > 0);
     // A member that had no records for most of that time was idle, not slow.
     const newer = await offsetsAt(kafka, moved, Math.round(previousMs + gapMs / 2));
     if (moved.some((one) => newer.get(placeOf(one)) !== previousOf(one)))
-      paces.set(memberId, { gapMs, offsets: sumOf(moved, (one) => one.committedOffset - previousOf(one)) });
+      paces.set(memberId, { gapMs, offsets: sumOf(moved, stepOf) });
   }
   return paces;
 }
