@@ -77,16 +77,9 @@ function CauseLine({
         <p>
           {BASES[basis]}: {sentence(evidence)}
         </p>
-        {possibilities !== undefined && (
-          <div>
-            The reason is not visible. Possibilities, the most common first:
-            <ol>
-              {possibilities.map((one) => (
-                <li key={one}>{sentence(one)}</li>
-              ))}
-            </ol>
-          </div>
-        )}
+        {possibilities?.map((one) => (
+          <p key={one}>A guess: {sentence(one)}</p>
+        ))}
         <p class="remedy">{sentence(remedy)}</p>
         {action !== undefined && !isReadOnly && <button onClick={() => onChoose(action)}>{line(action.label)}</button>}
         {children}

@@ -15,7 +15,7 @@ const Cause = Type.Object({
   }),
   error: Type.Optional(Type.String({ description: 'The name of the error code that the client received' })),
   possibilities: Type.Optional(
-    Type.Array(Type.String(), { description: 'Reasons that the evidence cannot tell apart, the most common first' }),
+    Type.Array(Type.String(), { description: 'A guess at the reason, which the evidence does not show. It has one entry' }),
   ),
   action: Type.Optional(
     Type.Object(

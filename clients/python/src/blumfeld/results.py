@@ -56,7 +56,7 @@ class Cause:
     remedy: str
     #: `told`: a client received an error. `seen`: the cluster shows it. `guess`: it only fits the evidence
     basis: str = "seen"
-    #: Reasons that the evidence cannot tell apart, the most common first
+    #: A guess at the reason, which the evidence does not show. It has one entry
     possibilities: list[str] = field(default_factory=list)
 
     @classmethod

@@ -29,7 +29,7 @@ public final class Cause extends Answer {
         return text("basis");
     }
 
-    /** Reasons that the evidence cannot tell apart, the most common first. */
+    /** A guess at the reason, which the evidence does not show. It has one entry. */
     public List<String> possibilities() {
         return texts("possibilities");
     }
