@@ -10,6 +10,8 @@ import type { Trial } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
 const EARLY_COMMIT_MS = 700;
+/** After SIGTERM, an application that does not wait for its write ends in this time, even if it first leaves its group. */
+const UNAWAITED_WRITE_MS = 3000;
 /** The default of `auto.commit.interval.ms`. */
 const AUTO_COMMIT_MS = 5000;
 const SLOW_MS = 1000;
@@ -66,11 +68,14 @@ const WORK: readonly Place[] = [{ apis: ['Produce', ...COMMITS], fault: hold }];
 const WRITE: Place = { apis: ['Produce'], about: 'while a write was under way', fault: hold };
 const COMMIT: Place = { apis: COMMITS, about: 'while a commit was under way', fault: hold };
 const BETWEEN: Place = { apis: [], about: 'between requests, while input was in work', fault: hold };
+const STORED_COMMIT: Place = { ...COMMIT, isStored: true, about: 'right after the broker had stored a commit' };
+/** The writes of a sink cannot be held, so only chance hits them. The places that can do so get twice the strikes. */
+const HELD_WRITE: Place = { ...WRITE, otherwise: BETWEEN };
 const ANYWHERE: readonly Place[] = [
-  WRITE,
+  HELD_WRITE,
   COMMIT,
-  { ...WRITE, isStored: true, about: 'right after the broker had stored a write' },
-  { ...COMMIT, isStored: true, about: 'right after the broker had stored a commit' },
+  { ...WRITE, isStored: true, about: 'right after the broker had stored a write', otherwise: STORED_COMMIT },
+  STORED_COMMIT,
   BETWEEN,
 ];
 const onWrite = (fault: Place['fault']): readonly Place[] => [{ apis: ['Produce'], fault }];
@@ -263,24 +268,21 @@ async function widen(trial: Trial, after: readonly InputRecord[]): Promise<reado
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
 export const apiOf = ({ apis }: Place, counts: Quiet['counts']): string | undefined => apis.find((api) => counts.has(api));
 
-/**
- * The places that the application reaches. Only the input of a service shows that work is under way between requests. A sink
- * does its writes there, so that place also gets the strikes of the requests that the sink never sends.
- */
+/** The places that the application reaches. Only the input of a service shows that work is under way between requests. */
 export function placesOf({ places }: Event, { counts, kind }: Pick<Quiet, 'counts' | 'kind'>): readonly Place[] {
-  const otherwise = kind === 'service' && places.includes(BETWEEN) ? [BETWEEN] : [];
-  return places.flatMap((place) => (apiOf(place, counts) === undefined ? otherwise : [place]));
+  const isReached = (place: Place): boolean =>
+    place.apis.length === 0 ? kind === 'service' : apiOf(place, counts) !== undefined;
+  return places.map((place) => (isReached(place) ? place : (place.otherwise ?? place))).filter(isReached);
 }
 
 /** Ends the process, and starts another one. */
 async function replace({ trial, quiet, place, release }: Moment, signal: NodeJS.Signals): Promise<void> {
   // An early commit on a timer may take a whole interval.
-  if (signal === 'SIGKILL' && place === WRITE)
+  if (signal === 'SIGKILL' && place === HELD_WRITE)
     await trial.pause(EARLY_COMMIT_MS + Math.min(quiet.commitIntervalMs, AUTO_COMMIT_MS));
   const isEnding = trial.kill(signal);
-  // An application that ends at once leaves the write behind. Others wait for its answer.
-  const hasEnded =
-    signal === 'SIGKILL' || (await Promise.race([isEnding.then(() => true), trial.pause(EARLY_COMMIT_MS)])) === true;
+  const heldMs = place === HELD_WRITE ? UNAWAITED_WRITE_MS : EARLY_COMMIT_MS;
+  const hasEnded = signal === 'SIGKILL' || (await Promise.race([isEnding.then(() => true), trial.pause(heldMs)])) === true;
   if (!hasEnded) release();
   await isEnding;
   // The broker may not have noticed yet that the connection is closed.

@@ -9,6 +9,8 @@ export interface Place {
   readonly isStored?: true;
   /** Describes the place, if the event has several. */
   readonly about?: string;
+  /** Gets the strikes of this place if the application uses none of its APIs. */
+  readonly otherwise?: Place;
   /** `isAckedByAll`: whether producers wait until the leader's followers have the record, too. */
   fault(point: FaultPoint, isAckedByAll: boolean): FaultFrequency;
 }

@@ -43,7 +43,7 @@ describe('A command without any event', () => {
       placesOf(EVENTS[0]!, { kind: 'service', counts: new Map(apis.map((api) => [api, 1])) }).filter(
         (place) => place.apis.length === 0,
       ).length;
-    expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 3]);
+    expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 2]);
   });
 
   it('has to end', () => {
