@@ -127,9 +127,12 @@ export function standstill(one: Watched, stalled: readonly Watched[], { seen }: 
     return { ...found, cause: `The consumer waits for more bytes of ${places} than have arrived`, remedy };
   }
   if (seen.unfetched.has(placeOf(one)))
-    return { ...found, cause: `The consumer does not fetch ${places}: it has paused, or does not get past offset ${next}` };
+    return {
+      ...found,
+      cause: `The consumer does not fetch ${places}: it has paused, is busy with one poll, or does not get past offset ${next}`,
+    };
   if (one.committedOffset >= 0) return { ...found, cause: `The group does not get past offset ${next} of ${placeOf(one)}` };
-  const atEnd = `The consumer began at the end, because the records are older than it. ${AT_END.remedy}`;
+  const atEnd = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${AT_END.remedy}`;
   return {
     ...found,
     cause: `The group has a member for ${places}, but has committed no offset`,
