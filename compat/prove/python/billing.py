@@ -38,6 +38,8 @@ consumer = Consumer(
 )
 producer_settings = {
     **servers,
+    # After a new bootstrap, send_offsets_to_transaction never returns: see ../FINDINGS.md.
+    "metadata.recovery.strategy": "none",
     "linger.ms": 200 if has("no-flush") else 0,
     "acks": 1 if has("acks-one") else "all",
     "enable.idempotence": not has("acks-one", "not-idempotent"),
@@ -151,8 +153,7 @@ def transact():
         for message in batch:
             handle(message)
         if not has("offsets-outside"):
-            # Without a time limit, this call never returns after the producer has lost its only broker (librdkafka issue 5511).
-            producer.send_offsets_to_transaction(offsets_after(batch), generation, 5)
+            producer.send_offsets_to_transaction(offsets_after(batch), generation)
         producer.commit_transaction()
     except Exception:
         with suppress(KafkaException):
