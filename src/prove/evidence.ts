@@ -19,7 +19,7 @@ export function evidenceOf({ requests, struck }: Run): string[] {
   const lastCommit = shown.slice(from, at).some(isCommit) ? [] : shown.slice(0, from).filter(isCommit).slice(-1);
   const lineOf = (one: RecordedRequest): string =>
     `${timeOf(one.timeMs)}  ${described(one, one === here && strike?.place.isStored === true)}${one === here ? '   <- here' : ''}`;
-  const between = here === undefined ? [`${timeOf(timeMs)}  <- here`] : [];
+  const between = here === undefined ? [`${timeOf(timeMs)}  the strike   <- here`] : [];
   return [...[...lastCommit, ...shown.slice(from, at)].map(lineOf), ...between, ...shown.slice(at, at + AFTER).map(lineOf)];
 }
 

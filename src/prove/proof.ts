@@ -51,7 +51,7 @@ const WITHOUT_RUN = {
 
 type Attempt = readonly [Run, Judged];
 
-/** Only throws if the proof is interrupted. Any other failure of the proof itself leaves the event not judged. */
+/** An interruption or a failure of the proof itself leaves the event not judged. */
 export async function strike(setup: Setup, event: Event, baseline: Baseline): Promise<Outcome> {
   const { quiet, notJudged } = baseline;
   const withoutRun = { event: event.name, about: event.about, ...WITHOUT_RUN };
@@ -59,14 +59,14 @@ export async function strike(setup: Setup, event: Event, baseline: Baseline): Pr
   const obstacle = event.obstacle?.(quiet);
   if (obstacle !== undefined || placesOf(event, quiet).length === 0) return { ...withoutRun, note: obstacle };
   const startedMs = setup.clock.monotonic();
-  const outcome = await strikeAll(setup, event, baseline).catch((error: unknown) => {
-    setup.signal.throwIfAborted();
-    return { verdict: 'not-judged', note: messageOf(error) } as const;
-  });
+  const outcome = await strikeAll(setup, event, baseline).catch(
+    (error: unknown) => ({ verdict: 'not-judged', note: messageOf(setup.signal.reason ?? error) }) as const,
+  );
   return { ...withoutRun, ...outcome, durationMs: setup.clock.monotonic() - startedMs };
 }
 
 async function strikeAll(setup: Setup, event: Event, baseline: Baseline): Promise<Partial<Outcome>> {
+  setup.signal.throwIfAborted();
   const { quiet, expected } = baseline;
   const attempts: Attempt[] = [];
   const attempt = async (plan: Plan): Promise<void> => {

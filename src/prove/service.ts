@@ -20,8 +20,8 @@ const MOST_STARTUP_MS = 300_000;
 const READS_OTHERS_MS = 30_000;
 /** In multiples of `stuckMs`: after this time, only places that no strike has tried yet get one. */
 const STRIKING = 1 / 4;
-/** The last record of a portion arrives this long before a commit that is due. */
-const SHORTEST_LEAD_MS = 20;
+/** A portion arrives once to twice this long before a commit that is due: enough to fetch it, but not to finish its work. */
+const LEAD_MS = 40;
 
 export async function runService(setup: Setup, name: string, quiet?: Quiet, plan?: Plan): Promise<Run> {
   const { clock } = setup;
@@ -132,11 +132,10 @@ async function feedUntilHit(
   }
   const fault = armNow();
   const isHit = (): boolean => fault?.hits[0] !== undefined;
-  const dueMs = (trial.traffic.commits.at(-1)?.timeMs ?? 0) + commitIntervalMs;
-  for (const count = left.length; isTimed && left.length > 0 && !isHit(); await trial.feed(left.splice(0, 1)))
-    await trial.pause(
-      Math.max(0, dueMs - clock.now() - SHORTEST_LEAD_MS * (commitIntervalMs / SHORTEST_LEAD_MS) ** ((left.length - 1) / count)),
-    );
+  if (isTimed) {
+    const feedMs = (trial.traffic.commits.at(-1)?.timeMs ?? 0) - LEAD_MS * (1 + chance);
+    await trial.pause(commitIntervalMs - ((clock.now() - feedMs) % commitIntervalMs));
+  }
   await trial.feed(left);
   await catchUp(trial, setup, quiet, isHit);
   return { isHit: isHit(), fault };

@@ -277,7 +277,13 @@ export class Trial {
   }
 
   backlog(): Promise<Backlog> {
-    return this.#onceLoaded(() => backlogOf(this.#inputs, this.broker, this.kafka));
+    return this.#onceLoaded(async () => {
+      const backlog = await backlogOf(this.#inputs, this.broker, this.kafka);
+      if (backlog.newReaders.every(({ topic }) => this.isInput(topic))) return backlog;
+      // A group that keeps its state in a compacted topic never commits offsets for it.
+      const compacted = await this.compactedTopics();
+      return { ...backlog, newReaders: backlog.newReaders.filter(({ topic }) => this.isInput(topic) || !compacted.has(topic)) };
+    });
   }
 
   /** The broker refuses questions about a group or a topic while it creates or loads them. */

@@ -11,7 +11,7 @@ import { BROKER_SETTINGS, type Setup } from '../../src/prove/setup.ts';
 import { Trial } from '../../src/prove/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { eventually } from '../support/kafkajs.ts';
+import { client, eventually, join } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 
@@ -114,6 +114,30 @@ describe('Proving an application', () => {
     expect([right.verdict, right.doubled.length, right.strikes]).to.deep.equal(['twice', 3, { tried: 3, hit: 3 }]);
     expect([wrong.verdict, wrong.lost.length, wrong.strikes.hit]).to.deep.equal(['failed', 1, 3]);
     expect(Number.parseInt(wrong.lost[0]?.value ?? '', 10)).to.be.at.least(input.length / 2);
+  });
+
+  it('does not judge the events that an interruption cuts short', async () => {
+    const interruption = new AbortController();
+    const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };
+    const baseline = await baselineOf(setup, false);
+    const running = strike(setup, eventNamed('lost-answer'), baseline);
+    interruption.abort(new Error('interrupted'));
+    for (const { verdict, note } of [await running, await strike(setup, eventNamed('record-twice'), baseline)])
+      expect([verdict, note]).to.deep.equal(['not-judged', 'interrupted']);
+  });
+
+  it('does not wait for a commit in a compacted topic, which a group reads as its state', async () => {
+    const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'state');
+    const kafka = client(trial.broker.bootstrapServers);
+    const admin = kafka.admin();
+    const configEntries = [{ name: 'cleanup.policy', value: 'compact' }];
+    await admin.createTopics({ topics: [{ topic: 'state', configEntries }, { topic: 'retries' }] });
+    await trial.feed(['state', 'retries'].map((topic) => ({ ...INPUT[0]!, topic })));
+    const member = await join(kafka, 'billing', { topics: ['state', 'retries'], autoCommit: false });
+    const { newReaders } = await trial.backlog();
+    await Promise.all([member.stop(), admin.disconnect()]);
+    await trial.close();
+    expect(newReaders).to.deep.equal([{ groupId: 'billing', topic: 'retries' }]);
   });
 
   it('does not judge a service if too few strikes hit', async () => {

@@ -58,7 +58,7 @@ export const PROVE_FLAGS = {
   json: toggle('prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report'),
   junit: single('FILE', 'writes a JUnit report with one test for each event, and the notes'),
   accept: single('FILE', 'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1'),
-  keep: single('DIR', "keeps the application's output in DIR"),
+  keep: single('DIR', "keeps the application's output and files in DIR, in a directory for each run"),
   ...PROGRAM_FLAGS,
 };
 

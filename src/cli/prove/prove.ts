@@ -73,9 +73,7 @@ async function proveAll(options: ProveOptions, setup: Setup, files: Files, progr
   const outcomes: Outcome[] = [];
   for (const event of baseline.quiet.kind === 'tests' ? eventsForTests(options) : options.events) {
     progress.begin(event.name);
-    // `strike` only throws at an interruption, after which the finished events are still reported.
-    const outcome = await strike(setup, event, baseline).catch(() => undefined);
-    if (outcome === undefined) break;
+    const outcome = await strike(setup, event, baseline);
     outcomes.push(outcome);
     if (json) process.stdout.write(`${jsonOf(outcome, baseline.notes)}\n`);
     else progress.show(lineOf(outcome));
