@@ -1,9 +1,9 @@
 /**
- * Follows each row of the README's section "Install" from a fresh clone to a first passing test, and prints the durations.
+ * Follows each row of the README's section "Install", and the lines for a release's files in docs/teams.md, to a first test.
  * `node build/compat/install/main.js [PART ...]`
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { examplesIn } from '../../test/support/examples.ts';
@@ -12,6 +12,9 @@ import { Checks } from '../checks.ts';
 const LONGEST_MS = 900_000;
 const JAVA_PAGE = 'clients/java/README.md';
 const PYTHON_PAGE = 'clients/python/README.md';
+const TEAMS_PAGE = 'docs/teams.md';
+const RELEASE = 'build/release';
+const MAVEN_TEST = 'mvn --batch-mode --no-transfer-progress -DfailIfNoTests=true test';
 /** Maven's downloads are kept between runs, but not Blumfeld's packages. */
 const MAVEN_REPOSITORY = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'blumfeld/install/m2');
 
@@ -54,11 +57,11 @@ function firstExample(page: string, language: string): string {
   return example.text;
 }
 
-/** Returns a file of the projects in compat/testing, with the page's lines in place of its own dependency on Blumfeld. */
-function projectFile(path: string, dependency: RegExp, documented: string): string {
-  const text = readFileSync(join('compat/testing', path), 'utf8');
-  if (!dependency.test(text)) throw new Error(`${path} does not match ${dependency}`);
-  return text.replace(dependency, () => documented);
+/** Returns the first match in the code blocks of the guide for teams. */
+function ofTeams(pattern: RegExp): string {
+  const found = examplesIn(TEAMS_PAGE).flatMap(({ text }) => pattern.exec(text)?.[0] ?? [])[0];
+  if (found === undefined) throw new Error(`${TEAMS_PAGE} has no code that matches ${pattern}`);
+  return found;
 }
 
 function write({ project }: Place, file: string, text: string): void {
@@ -110,23 +113,28 @@ function python(place: Place): void {
   check('Python: a first test, without the clone and without Node.js', 'PATH=$PWD/venv/bin pytest', place);
 }
 
+const forgetJavaPackages = (): void => rmSync(join(MAVEN_REPOSITORY, 'io/blumfeld'), { recursive: true, force: true });
+
 function java(place: Place): void {
-  rmSync(join(MAVEN_REPOSITORY, 'io/blumfeld'), { recursive: true, force: true });
+  forgetJavaPackages();
   check('Java: the install command', installCommand('Java and Kotlin', place), place);
   check(`Java: the command in ${JAVA_PAGE}`, `cd ${place.checkout} && ${firstExample(JAVA_PAGE, 'sh')}`, place);
   rmSync(place.checkout, { recursive: true });
   write(place, 'src/test/java/OrdersTest.java', firstExample(JAVA_PAGE, 'java'));
 
-  const inMaven = /<dependency>\s*<groupId>io\.blumfeld<[^]*?<\/dependency>/;
-  write(place, 'pom.xml', projectFile('maven/pom.xml', inMaven, firstExample(JAVA_PAGE, 'xml')));
-  check('Java: a first test with Maven', 'mvn --batch-mode --no-transfer-progress -DfailIfNoTests=true test', place);
+  write(place, 'pom.xml', firstExample(JAVA_PAGE, 'xml'));
+  check('Java: a first test with Maven', MAVEN_TEST, place);
+  checkGradle('Java: a first test with Gradle and mavenLocal()', `dependencies {\n${firstExample(JAVA_PAGE, 'kotlin')}}`, place);
+}
 
-  const inGradle = /(?:.*"io\.blumfeld:.*\n)+/;
-  const build = projectFile('gradle/build.gradle', inGradle, `${firstExample(JAVA_PAGE, 'kotlin')}\n`);
-  write(place, 'build.gradle', build.replace(/.*BLUMFELD_REPOSITORY.*\n/, ''));
-  // Maven has already downloaded the other libraries.
+/** Runs the project of compat/testing/gradle, with the lines `documented` in place of its own dependency on Blumfeld. */
+function checkGradle(name: string, documented: string, place: Place): void {
+  const build = readFileSync('compat/testing/gradle/build.gradle', 'utf8').replace(/.*(?:blumfeld|BLUMFELD).*\n/g, '');
+  write(place, 'build.gradle', `${build}${documented}\n`);
+  // Gradle takes the other libraries from Maven's downloads, which lack only this one.
+  const launcher = /org\.junit\.platform:[\w:.-]+/.exec(build)?.[0];
   const gradle = `gradle --no-daemon --offline -q -g gradle-home -Dmaven.repo.local=${MAVEN_REPOSITORY} junit`;
-  check('Java: a first test with Gradle and mavenLocal()', gradle, place);
+  check(name, `mvn --batch-mode --quiet dependency:get -Dartifact=${launcher} && ${gradle}`, place);
 }
 
 function other(place: Place): void {
@@ -148,7 +156,51 @@ func TestTopics(t *testing.T) {
   check('any other language: a first test in a sub-package of Go', 'go test ./...', place);
 }
 
-const PARTS: Readonly<Record<string, (place: Place) => void>> = { prerequisites, node, python, java, other };
+function checkNodeOfTeams(way: string, dependency: string, place: Place): void {
+  const manifest = `{ "scripts": { "test": "node --test" }, "devDependencies": { ${dependency}, "kafkajs": "2.2.4" } }`;
+  write(place, 'package.json', manifest);
+  write(place, 'orders.test.mjs', firstExample('docs/node.md', 'js'));
+  check(`Node.js, ${way}: npm install, without a warning`, 'npm install > log 2>&1 && ! grep -qi warn log || ! cat log', place);
+  const job = ofTeams(/(?: *- run: .*\n)+/).match(/(?<=- run: ).*/g) ?? [];
+  check(`Node.js, ${way}: the CI job`, job.join(' && '), place);
+}
+
+function checkPythonOfTeams(way: string, dependency: string, place: Place): void {
+  execFileSync('python3', ['-m', 'venv', join(place.project, 'venv')]);
+  write(place, 'requirements.txt', `${dependency}\npytest\nconfluent-kafka\n`);
+  write(place, 'test_orders.py', firstExample(PYTHON_PAGE, 'python'));
+  check(`Python, ${way}: the CI job`, 'pip install -r requirements.txt && pytest', place);
+}
+
+function files(place: Place): void {
+  const builtAtMs = statSync(join(RELEASE, 'SHA256SUMS'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (builtAtMs < statSync('build/bin/main.cjs').mtimeMs) execFileSync('make', ['release'], { stdio: 'inherit' });
+  for (const name of readdirSync(RELEASE).filter((one) => one !== 'maven'))
+    cpSync(join(RELEASE, name), join(place.project, 'third_party', name));
+  check('the checksums of the release', 'cd third_party && sha256sum --check SHA256SUMS', place);
+  checkNodeOfTeams('from a file', ofTeams(/"blumfeld": "file:.*/), place);
+  checkPythonOfTeams('from a file', ofTeams(/\.\/.*\.whl/), place);
+  const ownWheel = 'pip install --force-reinstall third_party/*manylinux*"$(uname -m)".whl && PATH=$PWD/venv/bin pytest';
+  check('Python, from the wheel for this system, without Node.js', ownWheel, place);
+
+  const documented = ofTeams(/<repositories>[^]*<\/dependency>/);
+  const pom = firstExample(JAVA_PAGE, 'xml').replace(/<dependencies>\s*<dependency>.*/, () => documented);
+  write(place, 'pom.xml', pom);
+  write(place, 'src/test/java/OrdersTest.java', firstExample(JAVA_PAGE, 'java'));
+  forgetJavaPackages();
+  check('Java, from a file: the CI job', `unzip -q -d third_party third_party/*-maven.zip && ${MAVEN_TEST}`, place);
+  // Otherwise, Gradle could find the library among Maven's downloads.
+  forgetJavaPackages();
+  checkGradle('Java, from a file: Gradle', ofTeams(/^repositories \{[^]*/m), place);
+
+  for (const file of ['go.mod', 'go.sum']) cpSync(join('compat/go', file), join(place.project, file));
+  write(place, 'orders_test.go', firstExample('docs/go.md', 'go'));
+  const installed = `gzip --fast third_party/*-linux-x64 && (HOME=$PWD; ${ofTeams(/mkdir .*/)}) && PATH=$PWD/.local/bin:$PATH`;
+  check('Go, with the executable', `${installed} && ${firstExample('docs/go.md', 'sh')}`, place);
+  check('Go, with the npm package', ofTeams(/npx .*/), place);
+}
+
+const PARTS: Readonly<Record<string, (place: Place) => void>> = { prerequisites, node, python, java, other, files };
 
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS)) {
   await checks.inFolder(name, (folder) => {
