@@ -1,7 +1,7 @@
 /** Why a proof stops before the first event. `proof.test.ts` runs applications. */
 import { expect } from 'chai';
 import { reasonToStopTests } from '../../src/prove/baseline.ts';
-import { EVENTS, placesOf } from '../../src/prove/events.ts';
+import { type Event, EVENTS, placesOf } from '../../src/prove/events.ts';
 import type { Run } from '../../src/prove/run.ts';
 
 const COMMIT = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }] };
@@ -40,7 +40,7 @@ describe('A command without any event', () => {
 
   it('is struck between requests instead of at writes, if it is a service that writes no records', () => {
     const betweenFor = (...apis: readonly string[]): number =>
-      placesOf(EVENTS[0]!, { kind: 'service', counts: new Map(apis.map((api) => [api, 1])) }).filter(
+      placesOf(EVENTS[0] as Event, { kind: 'service', counts: new Map(apis.map((api) => [api, 1])) }).filter(
         (place) => place.apis.length === 0,
       ).length;
     expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 2]);

@@ -132,7 +132,7 @@ describe('Proving an application', () => {
     const admin = kafka.admin();
     const configEntries = [{ name: 'cleanup.policy', value: 'compact' }];
     await admin.createTopics({ topics: [{ topic: 'state', configEntries }, { topic: 'retries' }] });
-    await trial.feed(['state', 'retries'].map((topic) => ({ ...INPUT[0]!, topic })));
+    await trial.feed(['state', 'retries'].map((topic) => ({ topic, key: Buffer.from('a'), value: Buffer.from('1') })));
     const member = await join(kafka, 'billing', { topics: ['state', 'retries'], autoCommit: false });
     const { newReaders } = await trial.backlog();
     await Promise.all([member.stop(), admin.disconnect()]);
