@@ -93,6 +93,7 @@ export async function actTogether(actors: readonly Actor[], operation: Operation
   if (failed?.error !== undefined) {
     const { code, message } = failed.error;
     if (acted.every(({ error }) => error?.message === message)) throw new Failure(code, message);
+    if (acted.every(({ error }) => error?.code === 'unavailable')) throw new Failure(code, whyUnavailable(acted), acted);
     throw new Failure(code, `broker ${failed.broker}: ${message}`, done.length === 0 ? undefined : acted);
   }
   if (isOfEach) return done[0]?.answer;
@@ -140,14 +141,21 @@ export async function settle(
 
 /** Runs the operation on the first available broker. */
 async function actOnce(actors: readonly Actor[], operation: Operation, input: Checked): Promise<unknown> {
-  let message = 'no broker is running yet';
+  const refused: Acted[] = [];
   for (const actor of actors) {
-    const { answer, error } = await reported(actor, operation, input);
-    if (error === undefined) return answer;
-    if (error.code !== 'unavailable') throw new Failure(error.code, error.message);
-    message = error.message;
+    const acted = await reported(actor, operation, input);
+    if (acted.error === undefined) return acted.answer;
+    if (acted.error.code !== 'unavailable') throw new Failure(acted.error.code, acted.error.message);
+    refused.push(acted);
   }
-  throw new Failure('unavailable', message);
+  throw new Failure('unavailable', whyUnavailable(refused));
+}
+
+/** A broker that refers to the leader or coordinator does not know that this one is down, so the error of that one counts. */
+function whyUnavailable(acted: readonly Acted[]): string {
+  const last = acted.at(-1)?.error?.message ?? 'no broker is running yet';
+  const referrals = acted.map(({ error }) => /\bbroker (\d+)\b.*; send the request to it$/.exec(error?.message ?? '')?.[1]);
+  return acted.find(({ broker }) => referrals.includes(String(broker)))?.error?.message ?? last;
 }
 
 async function reported(actor: Actor, operation: Operation, input: Checked): Promise<Acted> {

@@ -13,6 +13,7 @@ import { checkBody, checkedParameters } from './checking.ts';
 import { documentOf } from './document.ts';
 import { Failure, FAILURES, failureOf } from './failure.ts';
 import { type Access, refuseOtherNames, refuseOtherSites, requireToken, welcome } from './guard.ts';
+import { unlessSilent } from './impatient-registry.ts';
 import type { Act, Checked, Operation, Text } from './operation.ts';
 import { type AnyKafka, isPage, pageAt, type PageFiles } from './pages.ts';
 import { patienceOf, withinShare } from './patience.ts';
@@ -192,7 +193,8 @@ async function performed(
   { request, named }: { readonly request: HttpRequest; readonly named: string | undefined },
   options: ControlOptions,
 ): Promise<HttpAnswer> {
-  if (operation.runsOn === 'registry') return json(200, await operation.run(options.registry, input));
+  if (operation.runsOn === 'registry')
+    return json(200, await unlessSilent(operation.run(options.registry, input), options.registry, input.patience));
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
     if (named !== undefined)
       throw new Failure('conflict', `this operation applies to the whole cluster; leave out broker=${named}`);

@@ -22,7 +22,7 @@ export function patienceOf(prefer: string | undefined, otherwiseSeconds?: number
 }
 
 /** Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is below 1. */
-const SHARES = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.8 };
+const SHARES = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.7 };
 
 /** Tests move the clock of a broker, but not this one. */
 const REAL_TIME: Pick<Clock, 'after'> = {

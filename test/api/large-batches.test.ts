@@ -280,4 +280,15 @@ describe('large batches', () => {
       expect(threads.posted).to.equal(2);
     }
   });
+
+  it('count, like small ones, when a filter names the fields that no record has', async () => {
+    const values = [{ small: 1 }, { large: 1, customer: 'x'.repeat(200_000) }];
+    const records = values.map((value) => ({ key: null, value: Buffer.from(JSON.stringify(value)), timestamp: TIMESTAMP }));
+    await produce([requestOf(batchOf('', { records }))]);
+    threads.posted = 0;
+    const path = `topics/${topic}/messages?where=${encodeURIComponent('value.small && value.large && value.custmer')}`;
+    const { missingFields } = await controlOf(() => broker).ask<{ missingFields: unknown }>('GET', path);
+    expect(missingFields).to.deep.equal([{ field: 'value.custmer', nearest: 'value.customer' }]);
+    expect(threads.posted).to.equal(1);
+  });
 });

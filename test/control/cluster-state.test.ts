@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { Cluster } from '../../src/broker/cluster.ts';
 import type { ClusterState, TopicReplicas } from '../../src/control/operations/cluster.ts';
+import type { FaultList } from '../../src/control/operations/faults.ts';
 import { patienceOf, Questions, waitsInVain } from '../../src/control/patience.ts';
 import { type ChildBroker, runCommand } from '../support/child-broker.ts';
 import { type ConsoleCommand, startConsole } from '../support/console-command.ts';
@@ -45,6 +46,14 @@ describe('the state of a cluster', function () {
     }
   });
 
+  it('triggers no fault that a test has set for its clients', async () => {
+    await own.ask('POST', 'faults', { api: 'ListOffsets', effect: 'disconnect' });
+    for (const { ask } of [own, shown])
+      expect(statesOf(await ask<ClusterState>('GET', 'cluster'))).to.match(/^1 running, 2 running, 3 running/);
+    expect((await own.ask<FaultList>('GET', 'faults')).faults.map(({ hits }) => hits)).to.deep.equal([[], [], []]);
+    await own.ask('POST', 'undo');
+  });
+
   it('has a fenced broker, and the partitions that lack it', async () => {
     await cluster.brokers[2]?.kill();
     expect(statesOf(await stateWhen(shown, ({ nodes }) => nodes[2]?.state === 'fenced'))).to.include('2 running, 3 fenced');
@@ -54,6 +63,10 @@ describe('the state of a cluster', function () {
       { name: 'logs', leaderless: 1, underReplicated: 0 },
       { name: 'orders', leaderless: 0, underReplicated: 3 },
     ]);
+  });
+
+  it('names the dead broker that alone could answer a request', async () => {
+    expect(await own.refused('GET', 'settings?kind=brokers&name=3')).to.equal('503 broker 3 is not running, or still starting');
   });
 
   it('has the end offset of each replica that responds', async () => {
@@ -102,6 +115,8 @@ describe('a request with Prefer: wait', function () {
       '0',
       '--control',
       '0',
+      '--schema-registry',
+      '0',
       '--temporary',
       '--topic',
       'orders:2',
@@ -120,9 +135,9 @@ describe('a request with Prefer: wait', function () {
     await child?.ended;
   });
 
-  /** The signal ends long before any timeout of the client, and leaves room for a busy machine. */
+  /** The signal leaves room for a busy machine and ends before any other timeout. compat/console checks the limit. */
   const get = (address: string, path: string): Promise<Response> =>
-    fetch(`${address}/api/${path}`, { headers: { prefer: 'wait=2' }, signal: AbortSignal.timeout(8000) });
+    fetch(`${address}/api/${path}`, { headers: { prefer: 'wait=2' }, signal: AbortSignal.timeout(4000) });
 
   it('gives up on a suspended broker, and names it', async () => {
     for (const address of [url, shown.url]) {
@@ -133,6 +148,12 @@ describe('a request with Prefer: wait', function () {
       const state = (await (await get(address, 'cluster')).json()) as ClusterState;
       expect(statesOf(state)).to.equal('1 down, 2 running, 100 running');
     }
+  });
+
+  it('gives up on the schema registry of a suspended broker', async () => {
+    const response = await get(url, 'subjects');
+    expect(response.status).to.equal(503);
+    expect(await response.text()).to.match(/the schema registry at \S+ does not respond/);
   });
 
   it('does not change other requests, which wait until the broker continues', async () => {

@@ -47,7 +47,7 @@ const ClusterState = Type.Object({
   partitions: Count,
   ...LACKING,
   affectedTopics: Type.Array(Type.Object({ name: Type.String(), ...LACKING }), {
-    description: 'Up to 20 topics with such partitions, first those without a leader',
+    description: 'Up to 20 topics with such partitions, first those without a leader, and also `__consumer_offsets`',
   }),
 });
 

@@ -111,7 +111,7 @@ export const GROUP_OPERATIONS = [
     parameters: { topic: Type.Optional(Type.String({ description: 'Only groups that read this topic, with their lag in it' })) },
     answer: GroupList,
     run: (kafka, { parameters }) => groupSummaries(kafka, parameters.topic),
-    merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups) }),
+    merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups).sort((a, b) => (a.groupId < b.groupId ? -1 : 1)) }),
   }),
   operationOfKafka({
     method: 'GET',
