@@ -6,15 +6,16 @@ import { useWatched, type Watched } from './watching.ts';
 export interface Identity {
   readonly clusterId: string;
   readonly isCluster: boolean;
-  /** Node ids of the running brokers. */
-  readonly brokers: readonly number[];
   readonly bootstrapServers: string;
   /** Lists and functions that the release of the cluster does not have. */
   readonly unsupported: readonly string[];
 }
 
 /** The console of a cluster gets a response that contains the answer of each broker. */
-export type BrokerAnswer = BrokerIdentity | ReadCluster | { readonly brokers: readonly { readonly answer?: BrokerIdentity }[] };
+export type BrokerAnswer =
+  | BrokerIdentity
+  | ReadCluster
+  | { readonly brokers: readonly { readonly broker: number; readonly answer?: BrokerIdentity }[] };
 
 const EVERY_MS = 10_000;
 
@@ -26,15 +27,14 @@ export function useIdentity(everyMs = EVERY_MS): Watched<Identity> {
   return { ...watched, value: watched.value === undefined ? undefined : identityOf(watched.value) };
 }
 
-export function identityOf(answer: BrokerAnswer): Identity | undefined {
-  if ('nodeIds' in answer) return { ...answer, isCluster: false, brokers: answer.nodeIds };
+function identityOf(answer: BrokerAnswer): Identity | undefined {
+  if ('nodeIds' in answer) return { ...answer, isCluster: false };
   const all = 'brokers' in answer ? answer.brokers.flatMap((one) => one.answer ?? []) : [answer];
   const [first] = all;
   if (first === undefined) return undefined;
   return {
     clusterId: first.clusterId,
     isCluster: 'brokers' in answer,
-    brokers: all.map(({ nodeId }) => nodeId),
     unsupported: [],
     bootstrapServers: all.map(({ bootstrapServers }) => bootstrapServers).join(','),
   };

@@ -1,6 +1,6 @@
 /** Reads a live stream from every broker, and reopens a stream that breaks, for example when its broker restarts. */
 import { ask, type RequestOptions, streamLines, ControlError } from './control-client.ts';
-import { type BrokerAnswer, identityOf } from './identity.ts';
+import type { BrokerAnswer } from './identity.ts';
 
 const RETRY_MS = 1000;
 
@@ -11,8 +11,9 @@ export async function follow<T>(
   take: (event: T) => void,
 ): Promise<void> {
   const { signal } = options;
-  const identity = await untilReached(async () => identityOf(await ask<BrokerAnswer>('broker', { signal })), signal);
-  const brokers = identity?.isCluster === true ? identity.brokers : [undefined];
+  const answer = await untilReached(() => ask<BrokerAnswer>('broker', { signal }), signal);
+  // A broker that is down now may lead partitions later.
+  const brokers = answer !== undefined && 'brokers' in answer ? answer.brokers.map(({ broker }) => broker) : [undefined];
   await Promise.all(
     brokers.map(async (broker) => {
       while (!signal.aborted) {

@@ -72,6 +72,8 @@ describe('the nodes on the page of the cluster', () => {
   it('have the state that Blumfeld knows of its own controllers', () => {
     const own = { nodeId: 9, address: 'localhost:9093', isRunning: false, isActive: false };
     expect(knownNodes(withoutVoters, earlier, [own])[1]).to.include({ nodeId: 9, state: 'down', address: own.address });
+    const suspended = clusterWith({ nodes: [node(9, 'down', 'controller')] });
+    expect(knownNodes(suspended, [], [{ ...own, isRunning: true }])[0]?.state).to.equal('down');
   });
 });
 

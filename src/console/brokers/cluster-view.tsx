@@ -30,7 +30,7 @@ export function ClusterFacts(): JSX.Element | null {
   if (cluster === undefined || cluster.clusterId === '') return null;
   return (
     <>
-      <span>{counted(cluster.nodes.length, 'node')}</span>
+      <span>{counted(cluster.nodes.filter(({ roles }) => roles.includes('broker')).length, 'broker')}</span>
       <span>{counted(cluster.partitions, 'partition')}</span>
       <span class="extra">
         id <span class="mono">{plain(cluster.clusterId)}</span>

@@ -15,7 +15,8 @@ export function knownNodes(
   for (const former of hasControllers ? [] : earlier.filter(({ roles }) => roles.includes('controller')))
     known.set(former.nodeId, { ...(known.get(former.nodeId) ?? { ...former, state: 'unknown' }), roles: former.roles });
   for (const { nodeId, address, isRunning } of controllers) {
-    const state = isRunning ? 'running' : 'down';
+    // A suspended process runs, but its leader knows that it is silent.
+    const state = isRunning && known.get(nodeId)?.state !== 'down' ? 'running' : 'down';
     known.set(nodeId, { nodeId, roles: ['controller'], state, address, rack: null, leaders: 0, replicas: 0 });
   }
   return [...known.values()].sort((a, b) => a.nodeId - b.nodeId);

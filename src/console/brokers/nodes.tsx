@@ -60,7 +60,7 @@ export function Nodes({ cluster, onChanged }: NodesProps): JSX.Element {
             <th class="number extra">Leader of</th>
             <th class="number extra">Replicas</th>
             <th class="number extra">Size</th>
-            <th class={canStop ? 'extra' : undefined}>Metadata quorum</th>
+            {voters.length > 0 && <th class={canStop ? 'extra' : undefined}>Metadata quorum</th>}
             {canStop && <th aria-label="Actions" />}
           </tr>
         </thead>
@@ -96,9 +96,9 @@ export function Nodes({ cluster, onChanged }: NodesProps): JSX.Element {
                 <td class="number extra">{isBroker && count(leaders)}</td>
                 <td class="number extra">{isBroker && count(replicas)}</td>
                 <td class="number extra">{isBroker && orDash(state === 'running' ? size : null, bytes)}</td>
-                <td class={canStop ? 'extra' : undefined}>
-                  {voter === undefined ? roles.includes('controller') && DASH : <Voter voter={voter} leaderId={controllerId} />}
-                </td>
+                {voters.length > 0 && (
+                  <td class={canStop ? 'extra' : undefined}>{voter && <Voter voter={voter} leaderId={controllerId} />}</td>
+                )}
                 {canStop && (
                   <td class="node-actions">
                     <NodeActions node={node} onDone={onDone} />

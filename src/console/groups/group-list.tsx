@@ -2,11 +2,14 @@
 import type { JSX } from 'preact';
 import type { GroupList as Groups, GroupSummary } from '../../control/operations/groups.ts';
 import { addressOf } from '../address.ts';
-import { count } from '../formatting.ts';
+import { count, counted } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { orDash } from '../parts/or-dash.tsx';
 import { line } from '../plain.ts';
+import { watchedCluster } from '../shell/cluster-state.tsx';
 import { GroupState } from './group-state.tsx';
+
+const OFFSETS_TOPIC = '__consumer_offsets';
 
 interface GroupListProps {
   readonly label: string;
@@ -14,11 +17,18 @@ interface GroupListProps {
   readonly empty: JSX.Element;
 }
 
-export function OmittedGroups({ list }: { readonly list: Groups | undefined }): JSX.Element | null {
-  if (list?.omitted === undefined) return null;
+/** Says which groups a list lacks. No broker lists the groups in a partition of the offsets topic that has no running leader. */
+export function omittedIn(list: Groups | undefined): readonly string[] {
+  const { leaderless = 0 } = watchedCluster.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ?? {};
+  const unled = `any groups in ${counted(leaderless, 'partition')} of ${OFFSETS_TOPIC} without a running leader`;
+  return list?.omitted ?? (leaderless === 0 ? [] : [unled]);
+}
+
+export function OmittedGroups({ omitted }: { readonly omitted: readonly string[] }): JSX.Element | null {
+  if (omitted.length === 0) return null;
   return (
     <p class="notice warn" role="status">
-      Not in this list: {list.omitted.join('. ')}.
+      Not in this list: {omitted.join('. ')}.
     </p>
   );
 }

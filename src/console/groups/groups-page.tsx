@@ -7,7 +7,7 @@ import { FilterField } from '../parts/filters.tsx';
 import { Page } from '../parts/page.tsx';
 import { Empty, Problem } from '../parts/states.tsx';
 import { useWatched } from '../watching.ts';
-import { GroupList, OmittedGroups } from './group-list.tsx';
+import { GroupList, OmittedGroups, omittedIn } from './group-list.tsx';
 
 export function GroupsPage(): JSX.Element {
   const { value, error } = useWatched<Groups>('groups');
@@ -17,11 +17,12 @@ export function GroupsPage(): JSX.Element {
     ({ groupId, topics }) =>
       groupId.toLowerCase().includes(wanted) || topics.some((topic) => topic.toLowerCase().includes(wanted)),
   );
-  const hasNone = value !== undefined && value.groups.length === 0 && value.omitted === undefined;
+  const omitted = omittedIn(value);
+  const hasNone = value !== undefined && value.groups.length === 0 && omitted.length === 0;
   return (
     <Page title="Groups" facts={value !== undefined && !hasNone && <span>{counted(groups.length, 'group')}</span>}>
       {error !== undefined && <Problem error={error} />}
-      <OmittedGroups list={value} />
+      <OmittedGroups omitted={omitted} />
       {hasNone ? (
         <Empty title="No groups yet">
           <p>A consumer with a group.id appears here after its first poll.</p>

@@ -103,7 +103,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
           <SelectField
             label="Message"
             value={messages.find((one) => one === message) ?? trial?.format?.message ?? ''}
-            options={messages.map((one) => [one, line(one)] as const)}
+            options={messages.map((one) => [one, messageTitle(one)] as const)}
             onChange={setMessage}
           />
         )}
@@ -168,6 +168,9 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
     </Dialog>
   );
 }
+
+/** The name comes before the package, because a narrow field cuts off the end. */
+const messageTitle = (fullName: string): string => line(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
 
 const NO_SAMPLES: readonly Encoded[] = [];
 

@@ -117,11 +117,11 @@ export class MessageReader {
     }
   }
 
-  /** Called once for each view. Reads pages only after the live stream is open, so that no message is missed between them. */
-  async watch(): Promise<void> {
+  /** Reads pages only after the live stream is open, so that no message is missed between them. */
+  async watch(signal: AbortSignal): Promise<void> {
     let caughtUp = Promise.resolve();
     await this.#settle(() =>
-      followMessages(this.#choice, this.#ended.signal, ({ messages, undecodable, skipped, unsearched = 0, isFirst }) => {
+      followMessages(this.#choice, signal, ({ messages, undecodable, skipped, unsearched = 0, isFirst }) => {
         if (isFirst) caughtUp = caughtUp.then(() => this.#catchUp());
         else this.#comeIn(messages, messages.length);
         this.skipped += skipped - unsearched;

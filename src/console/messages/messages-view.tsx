@@ -60,9 +60,16 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
   const reading = useMemo(() => new MessageReader(choice, isLive, () => changed(undefined)), [choice, times]);
   useEffect(() => setPaused(false), [isLive]);
   useEffect(() => {
-    void (isLive ? reading.watch() : reading.more());
+    if (!isLive) void reading.more();
     return () => reading.close();
   }, [reading]);
+  // A stream has only the partitions whose leaders responded when it was opened.
+  const leaders = topic.partitions.map(({ leader, endOffset }) => (endOffset === null ? '' : leader)).join();
+  useEffect(() => {
+    const ended = new AbortController();
+    if (isLive) void reading.watch(ended.signal);
+    return () => ended.abort();
+  }, [reading, leaders]);
 
   const held = isPaused ? 'pause' : holding;
   useLayoutEffect(() => reading.hold(held !== undefined), [reading, held]);

@@ -13,6 +13,8 @@ interface ChartProps {
 /** The stylesheet sets the height of a chart with its legend. */
 const LEGEND_HEIGHT = 28;
 const LEAST_SECONDS = 60;
+/** Fits both themes, because a change of the theme does not draw the chart again. */
+const GRID = '#8883';
 /** Colours that are distinct in both themes. If a chart has more lines than colours, the colours repeat. */
 const COLOURS = ['#4c7cf3', '#d9822b', '#2e9e6b', '#c2489b', '#8a6fe8', '#b8921c', '#2a9db0', '#d4504f'];
 
@@ -57,7 +59,7 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
   const style = getComputedStyle(element);
   const axis: uPlot.Axis = {
     stroke: () => style.color,
-    grid: { stroke: () => style.borderTopColor, width: 1 },
+    grid: { stroke: GRID, width: 1 },
     ticks: { show: false },
   };
   return {
@@ -65,7 +67,10 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
     cursor: { drag: { x: false, y: false } },
     legend: { show: names.length <= COLOURS.length },
     scales: {
-      x: { range: (_, first, last) => [first, Math.max(last, first + LEAST_SECONDS)] },
+      // For a single sample, the library would propose a range of many days.
+      x: {
+        range: ({ data: [times] }) => [times[0] ?? 0, Math.max(times[times.length - 1] ?? 0, (times[0] ?? 0) + LEAST_SECONDS)],
+      },
       y: { range: (_, __, most) => [0, Math.max(1, most * 1.1)] },
     },
     axes: [
@@ -78,7 +83,8 @@ function optionsOf(names: readonly string[], element: HTMLElement): uPlot.Option
         label: name,
         stroke: COLOURS[index % COLOURS.length] ?? '',
         width: 1.5,
-        points: { show: false },
+        // The first sample makes no line yet.
+        points: { show: ({ data: [times] }: uPlot) => times.length === 1 },
         value: (_: uPlot, value: number | null) => (value === null ? '' : count(value)),
       })),
     ],

@@ -79,6 +79,32 @@ describe('the console of a cluster', function () {
     await page.context().close();
   });
 
+  it('shows the new records of a broker that was down when the live view began', async () => {
+    await using cluster = await Cluster.start({ brokers: 2, control: true, topics: { orders: { partitions: 1, replicas: 2 } } });
+    const { ask } = controlOf(() => cluster);
+    await cluster.moveLeader('orders', 0, 1);
+    await ask('POST', 'brokers/2/stop', {});
+    await ask('POST', 'topics/orders/messages', { value: 'before' });
+    const { page } = await visit(browser, `${cluster.controlUrl}/topics/orders?live=yes`);
+    await page.getByRole('row', { name: 'before' }).waitFor();
+    await ask('POST', 'brokers/2/restart', {});
+    await untilState(page, /^ready$/);
+    await cluster.moveLeader('orders', 0, 2);
+    await ask('POST', 'topics/orders/messages', { value: 'after' });
+    await page.getByRole('row', { name: 'after' }).waitFor();
+    await page.context().close();
+  });
+
+  it('says that the list of groups lacks those of a dead coordinator', async () => {
+    const settings = { 'offsets.topic.replication.factor': '1', 'offsets.topic.num.partitions': '2' };
+    await using cluster = await Cluster.start({ brokers: 2, control: true, settings, topics: { orders: 1 } });
+    await controlOf(() => cluster).ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'orders' });
+    await cluster.brokers[1]?.kill();
+    const { page } = await visit(browser, `${cluster.controlUrl}/groups`);
+    await page.getByText('Not in this list: any groups in 1 partition of __consumer_offsets without a running leader.').waitFor();
+    await page.context().close();
+  });
+
   it('starts a broker while none runs', async () => {
     await using cluster = await Cluster.start({ brokers: 1, control: true });
     await cluster.brokers[0]?.kill();
