@@ -1,85 +1,19 @@
 /**
  * Creates screenshots of the console, which show the orders of a shop.
- * `npm run picture`: the README's pictures, with a light and a dark theme.
+ * `npm run picture`: the pictures in docs/.
  * `node build/compat/console/picture.js FOLDER`: every page in both themes, on a desktop and a phone, with and without security.
  * ONLY=group selects files by their name.
  */
 import { join as joined } from 'node:path';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { Broker } from '../../src/broker/broker.ts';
+import { Cluster } from '../../src/broker/cluster.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';
-import { join } from '../../test/support/kafkajs.ts';
+import { controlOf } from '../../test/support/control.ts';
+import { client, join } from '../../test/support/kafkajs.ts';
+import { pause } from '../until.ts';
 import { startShop } from './shop.ts';
-
-const THEMES = ['light', 'dark'] as const;
-const SIZES = { desktop: { width: 1440, height: 900 }, phone: { width: 390, height: 844 } };
-
-/** Waits until a page shows its contents, or opens a dialog. */
-type Show = (page: Page) => Promise<unknown>;
-
-const row = (page: Page, name: string): Promise<void> =>
-  page
-    .getByRole('row', { name: new RegExp(name) })
-    .first()
-    .waitFor();
-const click = (page: Page, name: string): Promise<void> => page.getByRole('button', { name }).first().click();
-
-const PAGES: Readonly<Record<string, readonly [path: string, show: Show]>> = {
-  topics: ['/', (page) => row(page, 'orders')],
-  'create-topic': ['/', (page) => click(page, 'Create a topic')],
-  search: ['/', (page) => page.keyboard.press('Control+k')],
-  messages: ['/topics/orders', (page) => row(page, 'teapot')],
-  filtered: ['/topics/orders?value=teapot', (page) => row(page, 'teapot')],
-  live: ['/topics/orders?live=yes', (page) => row(page, 'teapot')],
-  record: ['/topics/orders', openRecord],
-  hex: [
-    '/topics/orders',
-    async (page) => [await openRecord(page), await page.getByRole('button', { name: 'hex' }).nth(1).click()],
-  ],
-  produce: ['/topics/orders', async (page) => [await row(page, 'teapot'), await click(page, 'Produce')]],
-  partitions: ['/topics/orders/partitions', (page) => row(page, '^0 ')],
-  'topic-groups': ['/topics/orders/groups', (page) => row(page, 'billing')],
-  settings: ['/topics/orders/settings?open=retention.ms', (page) => row(page, 'retention.ms')],
-  groups: ['/groups', (page) => row(page, 'billing')],
-  group: ['/groups/billing', (page) => row(page, 'orders 0')],
-  members: ['/groups/shipping/members', (page) => row(page, 'orders')],
-  reset: ['/groups/billing', async (page) => [await row(page, 'orders 0'), await click(page, 'Reset offsets')]],
-  schemas: ['/schemas', (page) => row(page, 'payments-value.*BACKWARD')],
-  schema: ['/schemas/payments-value', (page) => page.getByText('"currency"').waitFor()],
-  differences: ['/schemas/payments-value?since=7', (page) => page.getByText('3 lines added').waitFor()],
-  references: ['/schemas/shop.Money/references', (page) => row(page, 'invoices-value')],
-  'schema-topics': ['/schemas/payments-value/topics', (page) => row(page, 'payments value')],
-  register: ['/schemas/payments-value', async (page) => [await click(page, 'Register a version'), await spoilSchema(page)]],
-  requests: ['/requests', (page) => row(page, 'web-shop')],
-  connection: [
-    '/requests',
-    async (page) => [
-      await page
-        .getByRole('row', { name: /web-shop/ })
-        .last()
-        .click(),
-      await row(page, 'Fetch|Heartbeat'),
-    ],
-  ],
-  brokers: ['/brokers', (page) => row(page, '^1')],
-  broker: ['/brokers/1', (page) => row(page, 'advertised')],
-  users: ['/brokers/users', (page) => page.getByRole('grid').waitFor()],
-  acls: ['/brokers/acls', (page) => page.getByRole('grid').waitFor()],
-  quotas: ['/brokers/quotas', (page) => page.getByRole('grid').waitFor()],
-  laboratory: ['/laboratory', (page) => page.getByRole('heading', { name: 'Snapshots' }).waitFor()],
-};
-
-async function spoilSchema(page: Page): Promise<void> {
-  const schema = page.getByRole('textbox', { name: 'Schema', exact: true });
-  await schema.fill(
-    (await schema.inputValue()).replace('"name": "note", "type": "string", "default": ""', '"name": "memo", "type": "string"'),
-  );
-  await page.getByText('Incompatible with version').waitFor();
-}
-
-async function openRecord(page: Page): Promise<void> {
-  await page.getByRole('grid').getByRole('row').nth(4).click();
-  await page.getByRole('button', { name: 'Produce again' }).waitFor();
-}
+import { openRecord, PAGES, SIZES, THEMES } from './views.ts';
 
 async function readmePictures(browser: Browser): Promise<void> {
   const { broker } = await startShop();
@@ -87,9 +21,46 @@ async function readmePictures(browser: Browser): Promise<void> {
     const options: BrowserContextOptions = { colorScheme, viewport: { width: 1280, height: 520 } };
     const { page } = await visit(browser, `${broker.controlUrl}/topics/orders`, options);
     await openRecord(page);
-    await page.screenshot({ path: `docs/console-${colorScheme}.png` });
+    await page.screenshot({ path: `docs/console-${colorScheme}.png`, animations: 'disabled' });
+    await page.context().close();
   }
   await broker.stop();
+}
+
+/** A follower has taken over from a dead leader. */
+async function clusterPicture(browser: Browser): Promise<void> {
+  await using cluster = await Cluster.start({ brokers: 3, controllers: 3, control: true, topics: { orders: 3 } });
+  const { ask } = controlOf(() => cluster);
+  for (let number = 0; number < 45; number++) await ask('POST', 'topics/orders/messages', { key: `${number}`, value: 'order' });
+  await cluster.brokers[1]?.kill();
+  const { page } = await visit(browser, `${cluster.controlUrl}/brokers`, { viewport: { width: 1280, height: 670 } });
+  await page.getByText('2 of 3 brokers · 3 under-replicated').waitFor();
+  await page
+    .getByText(/\d (?:B|KB)$/)
+    .nth(1)
+    .waitFor();
+  await page.getByText('no response').nth(2).waitFor();
+  await page.screenshot({ path: 'docs/console-cluster.png' });
+  await page.context().close();
+}
+
+/** A consumer falls behind during a burst of orders. The charts need a minute to fill. */
+async function groupPicture(browser: Browser): Promise<void> {
+  await using broker = await Broker.start({ port: 0, control: true, topics: { orders: 3 } });
+  const kafka = client(broker.bootstrapServers);
+  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'billing' })];
+  await Promise.all([producer.connect(), consumer.connect()]);
+  await consumer.subscribe({ topics: ['orders'] });
+  await consumer.run({ autoCommitInterval: 500, partitionsConsumedConcurrently: 3, eachMessage: () => pause(100) });
+  const { page } = await visit(browser, `${broker.controlUrl}/groups/billing`, { viewport: { width: 1280, height: 560 } });
+  for (let second = 0; second < 60; second++) {
+    const length = second >= 15 && second < 35 ? 60 : 18;
+    const messages = Array.from({ length }, (_, index) => ({ key: `${second}-${index}`, value: 'order' }));
+    await Promise.all([producer.send({ topic: 'orders', messages }), pause(1000)]);
+  }
+  await page.screenshot({ path: 'docs/console-group.png' });
+  await page.context().close();
+  await Promise.all([producer.disconnect(), consumer.disconnect()]);
 }
 
 async function allPictures(browser: Browser, folder: string): Promise<void> {
@@ -130,5 +101,6 @@ const browser = await startBrowser({
   },
 } as Mocha.Context);
 const [folder] = process.argv.slice(2);
-await (folder === undefined ? readmePictures(browser) : allPictures(browser, folder));
+if (folder !== undefined) await allPictures(browser, folder);
+else for (const draw of [readmePictures, clusterPicture, groupPicture]) await draw(browser);
 await browser.close();

@@ -14,6 +14,16 @@ function orderOf(number: number): { key: string; value: string; headers: Record<
   return { key: customer, value: JSON.stringify(value), headers: { source: 'web' }, timestamp: String(timestamp) };
 }
 
+/** A change of a row, in the envelope of Kafka Connect, as Debezium writes it. */
+function changeOf(number: number): ReturnType<typeof orderOf> {
+  const order = orderOf(number);
+  const after = { id: 41_000 + number, customer: order.key, items: [{ sku: `SKU-${220 + (number % 9)}` }, { sku: 'SKU-7' }] };
+  const fields = ['before', 'after', 'source'].map((field) => ({ type: 'struct', optional: true, field }));
+  const schema = { type: 'struct', fields, optional: false, name: 'shop.public.orders.Envelope' };
+  const payload = { before: null, after, source: { table: 'orders' }, op: number % 4 === 0 ? 'u' : 'c' };
+  return { ...order, key: `{"id":${after.id}}`, value: JSON.stringify({ schema, payload }) };
+}
+
 export interface Shop {
   readonly broker: Broker;
   /** A client of the broker, which is logged in if the broker is secured. */
@@ -27,7 +37,6 @@ export async function startShop({ isSecured = false } = {}): Promise<Shop> {
     port: 0,
     control: true,
     schemaRegistry: true,
-    topics: { orders: 6, payments: 1 },
     ...(isSecured
       ? {
           tls: 'auto',
@@ -45,12 +54,8 @@ export async function startShop({ isSecured = false } = {}): Promise<Shop> {
     logLevel: logLevel.NOTHING,
     ...(isSecured ? login : {}),
   });
-  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
-  await producer.connect();
-  await producer.send({ topic: 'orders', messages: Array.from({ length: ORDERS }, (_, number) => orderOf(number)) });
-  await producer.disconnect();
   const { ask } = controlOf(() => broker);
-  await registerSchemas(ask);
+  await fillShop(kafka, ask);
   if (isSecured) {
     const all = { patternType: 'LITERAL', principal: 'User:shop', host: '*', operation: 'ALL', permissionType: 'ALLOW' };
     await ask('POST', 'acls', { ...all, resourceType: 'TOPIC', resourceName: 'orders' });
@@ -58,6 +63,17 @@ export async function startShop({ isSecured = false } = {}): Promise<Shop> {
     await ask('PUT', 'quotas', { entity: { user: 'shop' }, set: { producer_byte_rate: 1_000_000 } });
   }
   return { broker, kafka };
+}
+
+export async function fillShop(kafka: Kafka, ask: Control['ask']): Promise<void> {
+  for (const [name, partitions] of Object.entries({ orders: 6, payments: 1, changes: 1 }))
+    await ask('POST', 'topics', { name, partitions });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  await producer.send({ topic: 'orders', messages: Array.from({ length: ORDERS }, (_, number) => orderOf(number)) });
+  await producer.send({ topic: 'changes', messages: Array.from({ length: ORDERS }, (_, number) => changeOf(number)) });
+  await producer.disconnect();
+  if ((await ask<{ readonly registry: string | null }>('GET', 'schemas')).registry !== null) await registerSchemas(ask);
 }
 
 const FIELDS = ['id', 'customer', 'currency', 'country', 'channel', 'voucher', 'note', 'carrier', 'warehouse', 'language'];
