@@ -28,8 +28,8 @@ const SILENT_VOTER_MS = 3000;
 const MOST_TOPICS = 20;
 
 /**
- * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each other. With the id of a replica, it
- * counts as a request between brokers, so it triggers no fault of a test and is not recorded.
+ * ListOffsets needs no rights if it names no topic, and Blumfeld's brokers can send it to each other. With the id of a replica,
+ * it counts as a request between brokers, so it triggers no fault of a test and is not recorded.
  */
 export const askForSignOfLife = (nodeId: number, kafka: Kafka): Promise<boolean> =>
   kafka.broker(nodeId, 'listOffsets', { replicaId: nodeId, isolationLevel: 0, topics: [] }, { lane: 'sign of life' }).then(
