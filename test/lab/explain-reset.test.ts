@@ -128,6 +128,18 @@ describe('explain after a reset', function () {
     expect((await ofReset()).text).to.equal('');
   });
 
+  it('does not name a client that has closed its connection just before the reset', async () => {
+    // The first reset takes longer, because it loads its code.
+    await broker.reset();
+    for (const isRequestUnread of [false, true]) {
+      const plain = await connected();
+      if (isRequestUnread) void metadata(plain, 'orders').catch(() => undefined);
+      plain.close();
+      await broker.reset();
+      expect((await ofReset()).text).to.equal('');
+    }
+  });
+
   it('tells the errors that the reset has caused from others', async () => {
     await create('payments');
     const plain = await connected();

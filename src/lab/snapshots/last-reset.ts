@@ -1,6 +1,7 @@
 /** Remembers the clients that were connected during the latest reset or restore, and the topics that they lost. */
 import type { Group } from '../../admin/group-kinds.ts';
 import type { Evicted } from '../../machine/group/input.ts';
+import { giveWay } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { notesOf } from '../client-notes.ts';
 
@@ -36,6 +37,8 @@ export interface LastReset {
 }
 
 const MOST_DELETED = 1000;
+/** Node.js reads the last request, reads the end, and shuts the socket down in one turn each. Twice as many leave room for TLS. */
+const CLOSING_TURNS = 6;
 
 const lastResets = new WeakMap<RunningBroker['services'], LastReset>();
 
@@ -44,6 +47,11 @@ export const lastResetOf = ({ services }: RunningBroker): LastReset | undefined 
 /** Returns an empty text if the client has not named its software. */
 export const softwareOf = ({ clientSoftwareName: name, clientSoftwareVersion: version }: ClientConnection): string =>
   name === 'unknown' ? '' : `${name} ${version}`;
+
+/** A reset can end within one turn of the event loop, before the broker has noticed that a client has just closed. */
+export async function noticeClosedConnections(running: RunningBroker): Promise<void> {
+  for (let turn = 0; turn < CLOSING_TURNS; turn++) await giveWay(running.services.clock);
+}
 
 /** Call this function before the topics are replaced, and the returned function afterwards. */
 export function rememberReset(running: RunningBroker, groups: readonly Group[]): () => void {

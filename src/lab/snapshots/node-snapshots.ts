@@ -42,7 +42,7 @@ import {
   replaceTopics,
   startLeaderEpochsAbove,
 } from './restore.ts';
-import { rememberReset } from './last-reset.ts';
+import { noticeClosedConnections, rememberReset } from './last-reset.ts';
 import { checkOnline, copyEarly, type Copying, copyLogs, type EarlyCopies, type PlacedLog, recordsOf } from './snapshot.ts';
 import {
   type CopiedPartition,
@@ -192,6 +192,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async former(): Promise<Former> {
+    await noticeClosedConnections(this.#broker.running());
     const { partitions, image } = this.#services;
     const groups = await ownGroups(this.#broker.running());
     this.#endRemembering = rememberReset(this.#broker.running(), groups);
