@@ -80,12 +80,10 @@ type Common = 'groupId' | 'type' | 'state';
 
 type Refused = (groupId: string, errorCode: number, errorMessage: string | null) => void;
 
-/** Errors for a missing group, a group of another type, or a cluster without any groups. */
-const ABSENT: readonly number[] = [
-  ErrorCode.GROUP_ID_NOT_FOUND,
-  ErrorCode.UNSUPPORTED_VERSION,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-];
+/** Errors for a missing group, or a group of another type. */
+const ABSENT: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION];
+
+const isFailure = (errorCode: number): boolean => errorCode !== ErrorCode.NONE && !ABSENT.includes(errorCode);
 
 function kind<D extends Described>(
   type: GroupType,
@@ -101,7 +99,7 @@ function kind<D extends Described>(
       return groups.flatMap((one) => {
         const { groupId, errorCode, errorMessage, groupState: state } = one;
         if (errorCode === ErrorCode.NONE && state !== 'Dead') return [{ groupId, type, state, ...own(one) }];
-        if (errorCode !== ErrorCode.NONE && !ABSENT.includes(errorCode)) refused(groupId, errorCode, errorMessage);
+        if (isFailure(errorCode)) refused(groupId, errorCode, errorMessage);
         return [];
       });
     },
@@ -250,6 +248,7 @@ export async function describedGroups(
 export async function committedOffsets(groupId: string, type: string, ask: Ask, refused: Refused): Promise<readonly Committed[]> {
   if (type === 'share') {
     const { groups } = await ask('describeShareGroupOffsets', { groups: [{ groupId, topics: null }] });
+    for (const { errorCode, errorMessage } of groups) if (isFailure(errorCode)) refused(groupId, errorCode, errorMessage);
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
@@ -265,7 +264,7 @@ export async function committedOffsets(groupId: string, type: string, ask: Ask, 
     );
   }
   const { errorCode, topics } = await ask('offsetFetch', { groupId, topics: null });
-  if (errorCode !== ErrorCode.NONE && !ABSENT.includes(errorCode)) refused(groupId, errorCode, null);
+  if (isFailure(errorCode)) refused(groupId, errorCode, null);
   return topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ committedOffset }) => committedOffset >= 0n)

@@ -65,6 +65,7 @@ const WORDS: ReadonlyMap<number, Words> = new Map<number, Words>([
     ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
     { kind: 'conflict', why: 'members of the group are subscribed to the topic', remedy: 'stop them first' },
   ],
+  [ErrorCode.COORDINATOR_NOT_AVAILABLE, { kind: 'conflict', why: 'the coordinator is not available', remedy: 'try again' }],
   [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, { kind: 'conflict', why: 'the groups are still being loaded', remedy: 'try again' }],
   [
     ErrorCode.NOT_COORDINATOR,

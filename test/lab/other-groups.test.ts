@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
 import { resetOffsets } from '../../src/admin/group-changes.ts';
-import { groupDescription, groupSummaries } from '../../src/admin/groups.ts';
+import { findGroup, groupDescription, groupSummaries, offsetsOf } from '../../src/admin/groups.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/wire/generated/streams-group-heartbeat.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
@@ -60,6 +60,19 @@ describe('share groups in the laboratory', () => {
     const { offsets, members } = await groupDescription('workers', kafka);
     expect(members).to.deep.equal([]);
     expect(offsets.map(({ partition, committedOffset, lag }) => [partition, committedOffset, lag])).to.deep.equal([[0, 1, 2]]);
+  });
+
+  it('do not count as missing or as without offsets while their coordinator is unavailable', async () => {
+    const { kafka } = await broker.laboratory;
+    const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    const answer = { errorCode, topics: [], groups: [{ groupId: 'workers', errorCode, errorMessage: null, topics: [] }] };
+    const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
+    const reading = ['share', 'classic'].map((type) => offsetsOf({ groupId: 'workers', type }, failing));
+    const results = await Promise.allSettled([findGroup('workers', failing), ...reading]);
+    for (const result of results)
+      expect(result.status === 'rejected' && String(result.reason)).to.match(
+        /group workers .*: the coordinator is not available/,
+      );
   });
 
   it('are explained although they commit no offsets', async () => {
