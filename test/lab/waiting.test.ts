@@ -67,6 +67,15 @@ describe('waitFor', () => {
     expect((await broker.waitFor({ group: 'billing', state: 'Empty' })).members).to.deep.equal([]);
   });
 
+  it('keeps waiting while the coordinator of a group is unavailable, and names this after a timeout', async () => {
+    const { kafka: own, running } = await broker.laboratory;
+    await broker.waitFor(async () => (await own.any('findCoordinator', { key: 'billing' })).errorCode === ErrorCode.NONE);
+    running.services.groups.stop();
+    expect(await failure(broker.waitFor({ group: 'billing' }, { timeoutMs: 1 }))).to.match(
+      /waited 1 ms for group billing to be Stable; .*the coordinator is not available/,
+    );
+  });
+
   it('counts records as lag if the partition has no committed offset', async () => {
     const producer = kafka.producer();
     await producer.connect();

@@ -4,10 +4,11 @@ import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadIn } from '../../inspect/messages/unread.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import { kafkaOf } from '../own-broker.ts';
 import { isKnownElsewhere } from '../explain.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import type { GroupCondition, GroupView, Watched } from './condition.ts';
+import type { CheckResult, GroupCondition, GroupView, Watched } from './condition.ts';
 import { Events } from './events.ts';
 
 /** `isAlone`: the cluster has no other brokers. */
@@ -22,27 +23,28 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
     ...(members === undefined ? [] : [`to have ${members} members`]),
     ...(lag === undefined ? [] : [`to have a lag of at most ${lag}`]),
   ];
+  const check = async (): Promise<CheckResult> => {
+    if (!isAlone && isKnownElsewhere({ group: groupId }, services))
+      return { instead: 'its coordinator does not run', isNothing: true };
+    const kafka = kafkaOf(running);
+    const group = await findGroup(groupId, kafka);
+    if (group === undefined) return { instead: 'there is no such group', isNothing: true };
+    const progress = await progressOf(group, kafka, 'read_committed');
+    topics = progress.map(({ topic }) => topic);
+    const offsets = progress.filter(hasOffset);
+    const relevant = condition.autoOffsetReset === 'latest' ? offsets : progress;
+    const counted = lag === undefined ? relevant : await unreadIn(group, relevant, kafka);
+    const total = lagIn(counted);
+    const isMet =
+      (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
+      (members === undefined || group.members.length === members) &&
+      // A group without a committed offset may not have started to read.
+      (lag === undefined || (offsets.length > 0 && total !== null && total <= lag));
+    return isMet ? { met: viewOf(group, offsets) } : { instead: `it is ${described(group, counted)}` };
+  };
   return {
     wanted: `group ${groupId} ${wanted.join(' and ')}`,
-    check: async () => {
-      if (!isAlone && isKnownElsewhere({ group: groupId }, services))
-        return { instead: 'its coordinator does not run', isNothing: true };
-      const kafka = kafkaOf(running);
-      const group = await findGroup(groupId, kafka);
-      if (group === undefined) return { instead: 'there is no such group', isNothing: true };
-      const progress = await progressOf(group, kafka, 'read_committed');
-      topics = progress.map(({ topic }) => topic);
-      const offsets = progress.filter(hasOffset);
-      const relevant = condition.autoOffsetReset === 'latest' ? offsets : progress;
-      const counted = lag === undefined ? relevant : await unreadIn(group, relevant, kafka);
-      const total = lagIn(counted);
-      const isMet =
-        (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
-        (members === undefined || group.members.length === members) &&
-        // A group without a committed offset may not have started to read.
-        (lag === undefined || (offsets.length > 0 && total !== null && total <= lag));
-      return isMet ? { met: viewOf(group, offsets) } : { instead: `it is ${described(group, counted)}` };
-    },
+    check: () => check().catch(whileUnavailable),
     dependsOn: (topic) => lag !== undefined && topics.includes(topic),
     // Each change of a group or its offsets appends a record to __consumer_offsets.
     watch: (changes) => {
@@ -51,6 +53,12 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
     },
     end: () => events.end(),
   };
+}
+
+/** A coordinator that is stopping or loading may be replaced or ready before the timeout. */
+function whileUnavailable(error: unknown): CheckResult {
+  if (error instanceof Refusal && error.kind === 'conflict') return { instead: error.message };
+  throw error;
 }
 
 const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
