@@ -1,26 +1,35 @@
 /** The page of the cluster: its problems, its nodes and the write path of a topic. */
 import type { JSX } from 'preact';
+import type { ControllerList } from '../../control/operations/brokers.ts';
 import type { ClusterState } from '../../control/operations/cluster.ts';
 import { addressOf } from '../address.ts';
 import { count, counted } from '../formatting.ts';
 import { Problem } from '../parts/states.tsx';
 import { plain } from '../plain.ts';
+import { isAnyKafka } from '../served-as.ts';
 import { watchedCluster } from '../shell/cluster-state.tsx';
+import { useWatched } from '../watching.ts';
 import { Nodes } from './nodes.tsx';
 import { WritePath } from './write-path.tsx';
 
 export function ClusterView(): JSX.Element {
   const { value, error, refresh } = watchedCluster.value ?? {};
+  // All requests start together. One after the other, each would wait for a suspended node.
+  const started = useWatched<ControllerList>(isAnyKafka ? undefined : 'controllers', 1000);
+  const onChanged = (): void => {
+    started.refresh();
+    refresh?.();
+  };
   return (
     <div class="cluster-view">
       {error !== undefined && <Problem error={error} />}
       {value !== undefined && (
         <>
           <Problems cluster={value} />
-          <Nodes cluster={value} onChanged={() => refresh?.()} />
-          <WritePath cluster={value} />
+          <Nodes cluster={value} controllers={started.value?.controllers ?? []} onChanged={onChanged} />
         </>
       )}
+      <WritePath cluster={value} />
     </div>
   );
 }

@@ -8,7 +8,6 @@ import { bytes, count } from '../formatting.ts';
 import { orDash } from '../parts/or-dash.tsx';
 import { Problem } from '../parts/states.tsx';
 import { line } from '../plain.ts';
-import { isAnyKafka } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
 import { type ClusterNode, knownNodes } from './known-nodes.ts';
 import { NodeActions } from './node-actions.tsx';
@@ -27,16 +26,15 @@ const STATES: Readonly<Record<ClusterNode['state'], { readonly level: string; re
 
 interface NodesProps {
   readonly cluster: ClusterState;
+  readonly controllers: ControllerList['controllers'];
   onChanged(): void;
 }
 
-export function Nodes({ cluster, onChanged }: NodesProps): JSX.Element {
+export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Element {
   const { controllerId, voters } = cluster;
-  const started = useWatched<ControllerList>(isAnyKafka ? undefined : 'controllers', 1000);
   // Without an active controller, this list fails.
   const sizes = useWatched<BrokerList>((controllerId ?? 0) < 0 ? undefined : 'brokers', SIZES_EVERY_MS).value?.brokers;
   const [error, setError] = useState<Error | undefined>();
-  const controllers = started.value?.controllers ?? [];
   const nodes = useRef<readonly ClusterNode[]>([]);
   nodes.current = knownNodes(cluster, nodes.current, controllers);
   // Only the interface of a whole cluster lists controllers, and only it can stop nodes.
@@ -44,7 +42,6 @@ export function Nodes({ cluster, onChanged }: NodesProps): JSX.Element {
   const hasRacks = nodes.current.some(({ rack }) => rack !== null);
   const onDone = (failure: Error | undefined): void => {
     setError(failure);
-    started.refresh();
     onChanged();
   };
   return (

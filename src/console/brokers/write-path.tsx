@@ -17,13 +17,13 @@ const NAMES_EVERY_MS = 10_000;
 const EVERY_MS = 1000;
 const FIRST_PARTITIONS = 50;
 
-export function WritePath({ cluster }: { readonly cluster: ClusterState }): JSX.Element | null {
+export function WritePath({ cluster }: { readonly cluster: ClusterState | undefined }): JSX.Element | null {
   const topics = useWatched<TopicNames>('topic-names', NAMES_EVERY_MS).value?.topics;
   const names = topics?.toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).map(({ name }) => name);
   const topic = here.value.query['topic'] ?? names?.[0];
   const { value, error } = useWatched<TopicReplicas>(topic && at`topics/${topic}/replicas`, EVERY_MS);
   const [most, setMost] = useState(FIRST_PARTITIONS);
-  if (names === undefined) return null;
+  if (names === undefined || cluster === undefined) return null;
   // After an error, old offsets would look like current ones.
   const partitions =
     error === undefined && cluster.nodes.some(({ state }) => state === 'running') ? (value?.partitions ?? []) : [];
