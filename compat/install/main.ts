@@ -1,5 +1,5 @@
 /**
- * Follows each row of the README's section "Install", and the lines for a release's files in docs/teams.md, to a first test.
+ * Follows each row of the README's section "Install", and each line of docs/teams.md, from a fresh clone to a first passing test.
  * `node build/compat/install/main.js [PART ...]`
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -25,6 +25,7 @@ interface Place {
   readonly environment: NodeJS.ProcessEnv;
 }
 
+const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const checks = new Checks();
 
 /** The variables keep everything that the commands install in `folder`. */
@@ -172,6 +173,16 @@ function checkPythonOfTeams(way: string, dependency: string, place: Place): void
   check(`Python, ${way}: the CI job`, 'pip install -r requirements.txt && pytest', place);
 }
 
+function git(place: Place): void {
+  execFileSync('git', ['tag', '--force', `v${version}`], { cwd: place.checkout });
+  const pinned = (line: RegExp): string =>
+    ofTeams(line).replace('URL', `file://localhost${place.checkout}`).replace('COMMIT', `v${version}`);
+  checkNodeOfTeams('from a git URL', pinned(/"blumfeld": "git.*/), place);
+  const isRelease = `test "$(npx --no-install blumfeld --version)" = 'blumfeld ${version}'`;
+  check('a build of the tag calls itself the release', isRelease, place);
+  checkPythonOfTeams('from a git URL', pinned(/blumfeld @ git.*/), place);
+}
+
 function files(place: Place): void {
   const builtAtMs = statSync(join(RELEASE, 'SHA256SUMS'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (builtAtMs < statSync('build/bin/main.cjs').mtimeMs) execFileSync('make', ['release'], { stdio: 'inherit' });
@@ -200,7 +211,7 @@ function files(place: Place): void {
   check('Go, with the npm package', ofTeams(/npx .*/), place);
 }
 
-const PARTS: Readonly<Record<string, (place: Place) => void>> = { prerequisites, node, python, java, other, files };
+const PARTS: Readonly<Record<string, (place: Place) => void>> = { prerequisites, node, python, java, other, git, files };
 
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS)) {
   await checks.inFolder(name, (folder) => {
