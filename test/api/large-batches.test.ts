@@ -291,4 +291,14 @@ describe('large batches', () => {
     expect(missingFields).to.deep.equal([{ field: 'value.custmer', nearest: 'value.customer' }]);
     expect(threads.posted).to.equal(1);
   });
+
+  it('are refused, like small ones, when a filter compares two long arrays', async () => {
+    const value = Buffer.from(JSON.stringify({ a: Array.from({ length: 70_000 }, () => 0) }));
+    await produce([requestOf(batchOf('', { records: [{ key: null, value, timestamp: TIMESTAMP }] }))]);
+    const path = `topics/${topic}/messages?where=${encodeURIComponent('value.a < value.a')}`;
+    const said = await controlOf(() => broker)
+      .ask('GET', path)
+      .catch(String);
+    expect(said).to.include('70000 items');
+  });
 });

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { InvalidExpression } from '../../src/inspect/filter/expression.ts';
 import { missingInAll } from '../../src/inspect/filter/field-paths.ts';
+import { chosenBy } from '../../src/inspect/filter/found-filter.ts';
 import { censusOf, fieldsOf, type Filtered, filterOf } from '../../src/inspect/filter/message-filter.ts';
 
 const ORDER = {
@@ -50,6 +51,8 @@ describe('an expression on the fields of a message', () => {
     'value.items[2].name == null': true,
     'value.items contains "BOWL"': false,
     'value.tags contains "gift"': true,
+    'value.tags == "gift" && value.tags > "h" && "new" == value.tags': true,
+    'value.tags != "gift" || value.tags == null || value.tags == "old"': false,
     'value contains "BOWL"': true,
     'value.note == null && value.none == null && headers.none == null': true,
     'value.none.deeper.still > 1': false,
@@ -103,6 +106,17 @@ describe('an expression on the fields of a message', () => {
     expect(where('value.a == 1', { ...MESSAGE, value: `${'['.repeat(100_000)}{"a":1}${']'.repeat(100_000)}` })).to.equal(true);
   });
 
+  it('does not take an array for null, whatever it contains', () => {
+    expect(where('value.a != null && value.b != null', { ...MESSAGE, value: '{"a":[],"b":[null]}' })).to.equal(true);
+  });
+
+  it('compares a long array with a constant, but not with another field', () => {
+    const message = { ...MESSAGE, value: JSON.stringify({ a: Array.from({ length: 1001 }, (_, x) => ({ x, y: 0 })) }) };
+    expect(where('value.a.x == 1000', message)).to.equal(true);
+    for (const expression of ['value.a.x < value.a.y', 'value contains value.a.x'])
+      expect(() => where(expression, message)).to.throw(InvalidExpression, '1001 items');
+  });
+
   it('treats a value that is not JSON as text', () => {
     expect(where('value == "hello"', { ...MESSAGE, value: 'hello' })).to.equal(true);
     expect(where('value > 5', { ...MESSAGE, value: '17' })).to.equal(true);
@@ -132,6 +146,13 @@ describe('the missing fields of an expression', () => {
     'headers.Source': 'headers.source',
   }))
     it(`suggest ${nearest} for ${field}`, () => expect(missingIn(field, ORDER)).to.deep.equal([{ field, nearest }]));
+
+  it('are not named if a record was left out without being decoded', () => {
+    const chooser = chosenBy({ topic: 'orders', key: 'zzz', where: 'value.total > 1', undecided: 'include', encoded: 'value' });
+    const record = { offset: 0, timestamp: 0, key: Buffer.from('a'), headers: [] };
+    for (const value of [null, Buffer.of(2, 4)]) void chooser?.matches({ partition: 0, record: { ...record, value } });
+    expect(chooser?.census?.missing).to.deep.equal([]);
+  });
 
   it('suggest nothing from the schema of an envelope', () => {
     const envelope = { schema: { name: 'Order' }, payload: { after: { name: 'Ada' } } };

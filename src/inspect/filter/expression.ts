@@ -6,9 +6,9 @@
  *     comparison: a field or literal, alone or followed by `==`, `!=`, `<`, `<=`, `>`, `>=` or `contains` and another one
  *     field:      `key`, `value`, `headers`, `partition`, `offset` or `timestamp`, and members: `.total`, `[0]`, `["a b"]`
  *
- * A comparison of a path through an array is true if it is true for any item. `!=` is true if no item is equal.
+ * A comparison of an array, or of a path through an array, is true if it is true for any item. `!=` is true if no item is equal.
  */
-import { fieldAt, type FieldPath, type Fields, NAME, ROOTS, Several } from './field-paths.ts';
+import { fieldAt, type FieldPath, type Fields, itemsOf, NAME, ROOTS, Several } from './field-paths.ts';
 
 /** The message describes the error and its position, for people to read. */
 export class InvalidExpression extends Error {}
@@ -28,6 +28,8 @@ const LITERALS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 ]);
 const MOST_LENGTH = 4000;
 const MOST_NESTED = 100;
+/** A comparison of two fields takes the product of their sizes. */
+const MOST_COMPARED_ITEMS = 1000;
 const TOKEN = new RegExp(
   String.raw`\s*(?:(?<name>${NAME.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
   'uy',
@@ -113,13 +115,15 @@ class Parser {
   }
 
   #comparison(): Evaluate {
+    const pathsBefore = this.paths.length;
     const left = this.#operand();
     const { text, kind } = this.#next;
     const compare = kind === 'text' ? undefined : COMPARISONS.get(text);
     if (compare === undefined) return left;
     this.#index++;
     const right = this.#operand();
-    return (fields) => compare(left(fields), right(fields));
+    if (this.paths.length - pathsBefore < 2) return (fields) => compare(left(fields), right(fields));
+    return (fields) => compare(limited(left(fields)), limited(right(fields)));
   }
 
   #operand(): Evaluate {
@@ -193,15 +197,30 @@ const isTrue = (value: unknown): boolean => (value instanceof Several ? value.va
 type Amount = number | bigint;
 type Compare = (one: unknown, other: unknown) => boolean;
 
-function forAnyItem(compare: Compare): Compare {
-  const some: Compare = (one, other) => {
-    if (one instanceof Several) return one.values.some((value) => some(value, other));
-    return other instanceof Several ? other.values.some((value) => compare(one, value)) : compare(one, other);
-  };
-  return some;
+const valuesIn = (value: unknown): readonly unknown[] => (value instanceof Several ? value.values : [value]);
+
+const forAnyItem =
+  (compare: Compare): Compare =>
+  (one, other) =>
+    valuesIn(one).some((value) => valuesIn(other).some((otherValue) => compare(value, otherValue)));
+
+/** `contains` looks into arrays by itself, and an array does not equal null even if an item does. */
+const withinArrays = (compare: Compare): Compare =>
+  forAnyItem((one, other) => {
+    if (!(Array.isArray(one) || Array.isArray(other)) || isMissing(one) || isMissing(other)) return compare(one, other);
+    const others = itemsOf([other]);
+    return itemsOf([one]).some((item) => others.some((otherItem) => compare(item, otherItem)));
+  });
+
+function limited(value: unknown): unknown {
+  const count = Math.max(valuesIn(value).length, itemsOf(valuesIn(value)).length);
+  if (count <= MOST_COMPARED_ITEMS) return value;
+  throw new InvalidExpression(
+    `a field has ${count} items, and at most ${MOST_COMPARED_ITEMS} can be compared with another field; select one with an index`,
+  );
 }
 
-const anyEqual = forAnyItem(equal);
+const anyEqual = withinArrays(equal);
 const noneEqual: Compare = (one, other) => !anyEqual(one, other);
 
 const COMPARISONS: ReadonlyMap<string, Compare> = new Map([
@@ -209,10 +228,10 @@ const COMPARISONS: ReadonlyMap<string, Compare> = new Map([
   ['===', anyEqual],
   ['!=', noneEqual],
   ['!==', noneEqual],
-  ['<', forAnyItem((one, other) => ordered(one, other, (a, b) => a < b))],
-  ['<=', forAnyItem((one, other) => ordered(one, other, (a, b) => a <= b))],
-  ['>', forAnyItem((one, other) => ordered(one, other, (a, b) => a > b))],
-  ['>=', forAnyItem((one, other) => ordered(one, other, (a, b) => a >= b))],
+  ['<', withinArrays((one, other) => ordered(one, other, (a, b) => a < b))],
+  ['<=', withinArrays((one, other) => ordered(one, other, (a, b) => a <= b))],
+  ['>', withinArrays((one, other) => ordered(one, other, (a, b) => a > b))],
+  ['>=', withinArrays((one, other) => ordered(one, other, (a, b) => a >= b))],
   ['contains', forAnyItem(contains)],
 ]);
 

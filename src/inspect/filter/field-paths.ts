@@ -43,7 +43,7 @@ export function fieldAt(fields: Fields, { root, names }: FieldPath): unknown {
 }
 
 /** Replaces arrays by their items. Does not recurse, because a record may nest arrays deeper than the stack. */
-function itemsOf(values: readonly unknown[]): readonly unknown[] {
+export function itemsOf(values: readonly unknown[]): readonly unknown[] {
   const items: unknown[] = [];
   const waiting = values.toReversed();
   while (waiting.length > 0) {

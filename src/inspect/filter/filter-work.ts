@@ -1,4 +1,5 @@
 /** Applies filters to a large record in a worker thread. The first record loads the code of the filters. */
+import { Refusal } from '../../wire/refusal.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
 import type { FilterOutcome, FilterWork } from './found-filter.ts';
@@ -11,7 +12,7 @@ export function serveFilterWork(port: Port): void {
     try {
       return (await import('./found-filter.ts')).doFilterWork(work, given);
     } catch (failure) {
-      return { failure };
+      return failure instanceof Refusal ? { refusal: failure.message } : { failure };
     }
   });
 }

@@ -9,7 +9,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { WorkThread } from '../../world/work-thread.ts';
 import { InvalidExpression } from './expression.ts';
 import type { FieldCensus, MissingField } from './field-paths.ts';
-import { censusOf, fieldsOf, type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
+import { censusOf, type Filtered, filterOf, type Filters, hasFilter, readsPart } from './message-filter.ts';
 
 export interface Choice extends Filters {
   readonly topic: string;
@@ -30,7 +30,8 @@ interface Examined {
   readonly missingFields: readonly MissingField[] | undefined;
 }
 
-export type FilterOutcome = Examined | { readonly failure: unknown };
+/** An error loses its class on the way from the thread. */
+export type FilterOutcome = Examined | { readonly refusal: string } | { readonly failure: unknown };
 
 export type FilterThread = WorkThread<FilterWork, FilterOutcome>;
 
@@ -65,6 +66,7 @@ async function examinedIn(thread: FilterThread, choice: Choice, { partition, rec
   const done = await thread.doWithBytes(work, [key, value, ...headers.map((one) => one.value)]);
   if (done === undefined)
     throw new Refusal('unavailable', `the thread that filters large records has ended: ${thread.endReason}; try again`);
+  if ('refusal' in done.result) throw new Refusal('invalid', done.result.refusal);
   if ('failure' in done.result) throw done.result.failure as Error;
   return done.result;
 }
@@ -79,26 +81,29 @@ export function doFilterWork(work: FilterWork, bytes: readonly (Buffer | null)[]
 
 function matcherOf(choice: Choice) {
   const { topic, key, exactKey, value, header } = choice;
-  const ofAll = checkedFilterOf(choice);
+  const census = refusingInvalid(() => censusOf(choice));
+  const ofAll = filterOf(choice, census);
   const ofKey = filterOf({ key, exactKey, header });
   const ofValue = filterOf({ value, header });
   const ofHeaders = filterOf({ header });
-  const census = censusOf(choice);
+  const mayMatch = ({ record }: Placed, text: DecodedText): boolean => {
+    if (!isEncoded(record, 'key', choice)) return ofKey(text);
+    return isEncoded(record, 'value', choice) ? ofHeaders(text) : ofValue(text);
+  };
   const matches = (found: Placed): boolean => {
     const text = new DecodedText(topic, found);
-    if (!undecidedIn(found.record, choice)) {
-      census?.note(fieldsOf(text));
-      return ofAll(text);
-    }
-    if (!isEncoded(found.record, 'key', choice)) return ofKey(text);
-    return isEncoded(found.record, 'value', choice) ? ofHeaders(text) : ofValue(text);
+    if (!undecidedIn(found.record, choice)) return refusingInvalid(() => ofAll(text));
+    if (mayMatch(found, text)) return true;
+    // The client does not get this record, so it may have any field.
+    census?.include([]);
+    return false;
   };
   return { matches, census };
 }
 
-function checkedFilterOf(filters: Filters): (message: Filtered) => boolean {
+function refusingInvalid<T>(run: () => T): T {
   try {
-    return filterOf(filters);
+    return run();
   } catch (error) {
     if (error instanceof InvalidExpression) throw new Refusal('invalid', `where: ${error.message}`);
     throw error;

@@ -37,8 +37,8 @@ export function readsPart({ key, exactKey, value, where }: Filters, part: 'key' 
   return compared !== undefined || where?.includes(part) === true;
 }
 
-/** Throws an `InvalidExpression` if `where` is not valid. */
-export function filterOf({ key, exactKey, value, header, where }: Filters): (message: Filtered) => boolean {
+/** Throws an `InvalidExpression` if `where` is not valid. `census` sees each message, whether it matches or not. */
+export function filterOf({ key, exactKey, value, header, where }: Filters, census?: FieldCensus): (message: Filtered) => boolean {
   const tests: ((message: Filtered) => boolean)[] = [];
   if (exactKey !== undefined) tests.push((message) => message.key === exactKey);
   if (key !== undefined) tests.push(having(key, (message) => message.key));
@@ -47,11 +47,13 @@ export function filterOf({ key, exactKey, value, header, where }: Filters): (mes
     const has = includes(header);
     tests.push(({ headers }) => headers.some((one) => has(one.key) || has(one.value)));
   }
-  if (where !== undefined) {
-    const { matches } = expression(where);
-    tests.push((message) => matches(fieldsOf(message)));
-  }
-  return (message) => tests.every((test) => test(message));
+  if (where === undefined) return (message) => tests.every((test) => test(message));
+  const { matches } = expression(where);
+  return (message) => {
+    const fields = fieldsOf(message);
+    census?.note(fields);
+    return tests.every((test) => test(message)) && matches(fields);
+  };
 }
 
 /** Throws an `InvalidExpression` if the source is not valid. */
