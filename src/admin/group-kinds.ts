@@ -252,11 +252,12 @@ export async function committedOffsets(groupId: string, type: string, ask: Ask, 
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
-          .filter(({ errorCode, startOffset }) => errorCode === ErrorCode.NONE && startOffset >= 0n)
-          .map(({ partitionIndex, startOffset, lag }) => ({
+          // Without an entry, a partition whose leader does not report its end would seem to have no lag.
+          .filter(({ errorCode, startOffset }) => errorCode !== ErrorCode.NONE || startOffset >= 0n)
+          .map(({ partitionIndex, errorCode, startOffset, lag }) => ({
             topic: topicName,
             partition: partitionIndex,
-            committedOffset: Number(startOffset),
+            committedOffset: errorCode === ErrorCode.NONE ? Number(startOffset) : -1,
             metadata: '',
             ...(lag < 0n ? {} : { lag: Number(lag) }),
           })),

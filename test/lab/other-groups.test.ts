@@ -75,6 +75,16 @@ describe('share groups in the laboratory', () => {
       );
   });
 
+  it('keep a partition whose offset cannot be read, with an unknown lag', async () => {
+    const { kafka } = await broker.laboratory;
+    const partitions = [{ partitionIndex: 0, startOffset: 0n, lag: -1n, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }];
+    const answer = { groups: [{ errorCode: ErrorCode.NONE, topics: [{ topicName: 'orders', partitions }] }] };
+    const failing = { ...kafka, coordinator: () => Promise.resolve(answer as never) };
+    expect(await offsetsOf({ groupId: 'workers', type: 'share' }, failing)).to.deep.equal([
+      { topic: 'orders', partition: 0, committedOffset: -1, metadata: '' },
+    ]);
+  });
+
   it('are explained although they commit no offsets', async () => {
     const { causes } = await broker.explain({ group: 'workers' });
     expect(causes[0]?.evidence).to.equal('It is a share group without members');
