@@ -20,6 +20,7 @@ import {
   type Met,
   type WaitOptions,
   type Watched,
+  whileUnavailable,
 } from '../lab/waiting/condition.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { topicsOfTests } from './emptying.ts';
@@ -36,7 +37,7 @@ export async function waitIn<C extends Condition>(kafka: Kafka, condition: C, op
   const polled = polledOf(kafka, condition);
   for (const endMs = kafka.clock.monotonic() + timeoutMs; ; await sleep(kafka.clock, POLL_MS)) {
     const isLast = signal?.aborted === true || kafka.clock.monotonic() >= endMs;
-    const result = await polled.check(isLast);
+    const result = await Promise.resolve(polled.check(isLast)).catch(whileUnavailable);
     if ('met' in result) return result.met as Met<C>;
     if (!isLast) continue;
     const waited = `waited ${timeoutMs} ms for ${polled.wanted}; ${result.instead}`;

@@ -5,6 +5,7 @@ import type { Fault, FaultScope, FaultHit } from '../faults/fault.ts';
 import type { Message } from '../messages/message.ts';
 import type { Isolation } from '../../inspect/messages/records.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
+import { Refusal } from '../../wire/refusal.ts';
 
 export interface MessagesCondition {
   readonly topic: string;
@@ -91,6 +92,12 @@ export type Met<C> = C extends MessagesCondition
 
 /** `instead`: the current state. `isNothing`: this broker does not know the topic, group or request. */
 export type CheckResult = { readonly met: unknown } | { readonly instead: string; readonly isNothing?: true };
+
+/** A coordinator that is stopping or loading may be replaced or ready before the timeout. */
+export function whileUnavailable(error: unknown): CheckResult {
+  if (error instanceof Refusal && error.kind === 'conflict') return { instead: error.message };
+  throw error;
+}
 
 export interface Watched {
   /** The condition in words, for the error message. */

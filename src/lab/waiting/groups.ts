@@ -4,11 +4,10 @@ import { findGroup, lagIn, type Progress, progressOf } from '../../admin/groups.
 import { counted } from '../../basics/plural.ts';
 import { placeOf } from '../../client/partition-offsets.ts';
 import { unreadIn } from '../../inspect/messages/unread.ts';
-import { Refusal } from '../../wire/refusal.ts';
 import { kafkaOf } from '../own-broker.ts';
 import { isKnownElsewhere } from '../explain.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import type { CheckResult, GroupCondition, GroupView, Watched } from './condition.ts';
+import { type CheckResult, type GroupCondition, type GroupView, type Watched, whileUnavailable } from './condition.ts';
 import { Events } from './events.ts';
 
 /** `isAlone`: the cluster has no other brokers. */
@@ -53,12 +52,6 @@ export function groupCondition(running: RunningBroker, condition: GroupCondition
     },
     end: () => events.end(),
   };
-}
-
-/** A coordinator that is stopping or loading may be replaced or ready before the timeout. */
-function whileUnavailable(error: unknown): CheckResult {
-  if (error instanceof Refusal && error.kind === 'conflict') return { instead: error.message };
-  throw error;
 }
 
 const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
