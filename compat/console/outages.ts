@@ -27,7 +27,7 @@ interface Shown {
   readonly url: string;
   readonly token: string;
   readonly servers: string;
-  /** Two of the three voters. */
+  /** Two of the three voters, to be killed. */
   readonly majority: readonly number[];
   pidOf(nodeId: number): number;
   end(): Promise<unknown>;
@@ -62,6 +62,13 @@ async function startApacheKafka(): Promise<Shown> {
 const isReady = ({ nodes, controllerId, leaderless, underReplicated }: ClusterState): boolean =>
   (controllerId ?? -1) >= 0 && leaderless + underReplicated === 0 && nodes.every(({ state }) => state === 'running');
 
+/** An active controller that survives still answers for a while, so pages wait longer without it. */
+const withActiveController = ({ controllerId, voters }: ClusterState): readonly number[] =>
+  voters
+    .map(({ nodeId }) => nodeId)
+    .toSorted((a, b) => Number(b === controllerId) - Number(a === controllerId))
+    .slice(0, 2);
+
 async function saveScreenshots(page: Page, prefix: string): Promise<void> {
   for (const [size, viewport] of Object.entries(SIZES).toReversed())
     for (const colorScheme of THEMES) {
@@ -88,12 +95,13 @@ async function measure(software: string, { url, token, servers, majority, pidOf 
   );
 
   /** The first request after a suspension waits longest, so each page gets a new one. */
-  const check = async (state: string, suspended: readonly number[] = []): Promise<void> => {
+  const check = async (state: string, idsIn?: (cluster: ClusterState) => readonly number[]): Promise<void> => {
     const title = `${software}, ${state}`;
     if (!title.includes(only)) return;
     const waits: (readonly [name: string, ms: number])[] = [];
     for (const [path, name] of names) {
       await page.goto('about:blank');
+      const suspended = idsIn === undefined ? [] : idsIn(await ask<ClusterState>('GET', 'cluster'));
       send('SIGSTOP', suspended);
       try {
         waits.push([name, await waitMsOf(page, url + path)]);
@@ -109,8 +117,8 @@ async function measure(software: string, { url, token, servers, majority, pidOf 
   };
 
   await check('healthy');
-  await check('a suspended broker', [1]);
-  await check('a suspended majority', majority);
+  await check('a suspended broker', () => [1]);
+  await check('a suspended majority', withActiveController);
   send('SIGKILL', [1]);
   await check('a dead broker');
   // No controller can fence the second broker.
