@@ -37,7 +37,7 @@ export interface LastReset {
 }
 
 const MOST_DELETED = 1000;
-/** Node.js reads the last request, reads the end, and shuts the socket down in one turn each. Twice as many leave room for TLS. */
+/** Node.js needs one turn each to read the last request, read the end, and shut the socket down. TLS may need more. */
 const CLOSING_TURNS = 6;
 
 const lastResets = new WeakMap<RunningBroker['services'], LastReset>();
