@@ -16,6 +16,7 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
+import { withEarlyRequests } from '../lab/waiting/early-requests.ts';
 import { readsState, unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
@@ -317,7 +318,10 @@ export class Broker {
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
-    return (await (readsState(condition) ? this.#settled() : this.laboratory)).waitFor(condition, options);
+    return withEarlyRequests([this.#running], condition, async (takeEarlyRequests) => {
+      const laboratory = await (readsState(condition) ? this.#settled() : this.laboratory);
+      return laboratory.waitFor(condition, { ...options, takeEarlyRequests });
+    });
   }
 
   /** Saves all data of the running broker under a name, next to its data directory. */

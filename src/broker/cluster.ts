@@ -18,6 +18,7 @@ import type { Message, MessagesOptions } from '../lab/messages.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
+import { withEarlyRequests } from '../lab/waiting/early-requests.ts';
 import { readsState, unknownProperties } from '../lab/waiting/unknown-properties.ts';
 import { NO_LEADER } from '../wire/special-values.ts';
 import { partitionName } from '../wire/topic-name.ts';
@@ -125,8 +126,11 @@ export class Cluster {
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     for (const warning of unknownProperties(condition)) process.emitWarning(warning, 'BlumfeldWarning');
     if (readsState(condition)) await this.#settle();
-    const { waitForCluster } = await import('./clusters/cluster-queries.ts');
-    return waitForCluster(this.brokers, condition, options);
+    const running = this.brokers.flatMap(({ timed }) => timed ?? []);
+    return withEarlyRequests(running, condition, async (takeEarlyRequests) => {
+      const { waitForCluster } = await import('./clusters/cluster-queries.ts');
+      return waitForCluster(this.brokers, condition, { ...options, takeEarlyRequests });
+    });
   }
 
   /** Explains why a consumer gets no records. The coordinator provides the explanation. Works like `explain` of `Broker`. */

@@ -10,6 +10,7 @@ import type { RunningBroker } from './broker-access.ts';
 import { type Condition, type Met, DEFAULT_TIMEOUT_MS, type WaitOptions, type Watched } from './waiting/condition.ts';
 import { explainReset, resetsTogether } from './explain/reset.ts';
 import { kafkaOf } from './own-broker.ts';
+import type { TakeEarlyRequests } from './waiting/early-requests.ts';
 import { faultCondition } from './waiting/faults.ts';
 import { groupCondition } from './waiting/groups.ts';
 import { messagesCondition } from './waiting/messages.ts';
@@ -23,9 +24,9 @@ export async function waitFor<C extends Condition>(
   brokers: readonly RunningBroker[],
   machine: Clock,
   condition: C,
-  { timeoutMs = DEFAULT_TIMEOUT_MS, signal }: WaitOptions = {},
+  { timeoutMs = DEFAULT_TIMEOUT_MS, signal, takeEarlyRequests }: WaitOptions = {},
 ): Promise<Met<C>> {
-  const watched = watchedOf(brokers, machine, condition);
+  const watched = watchedOf(brokers, machine, condition, takeEarlyRequests);
   const changes = new ChangeSignal();
   let isLate = false;
   const end = (): void => {
@@ -78,14 +79,15 @@ async function afterReset(brokers: readonly RunningBroker[]): Promise<string> {
   return resetsTogether(found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))).text;
 }
 
-function watchedOf(brokers: readonly RunningBroker[], machine: Clock, condition: Condition): Watched {
+function watchedOf(brokers: readonly RunningBroker[], machine: Clock, condition: Condition, take?: TakeEarlyRequests): Watched {
   const all = brokers.map(({ services }) => services);
   if (typeof condition === 'function') return functionCondition(condition, machine);
   if (typeof condition !== 'object' || condition === null) throw unknownCondition();
   if ('messages' in condition && typeof condition.topic === 'string') return messagesCondition(all, condition);
   if ('group' in condition && typeof condition.group === 'string')
     return inAny(brokers.map((running) => groupCondition(running, condition, all.length === 1)));
-  if ('request' in condition) return inAny(brokers.map((running) => requestCondition(running, condition)));
+  if ('request' in condition)
+    return inAny(brokers.map((running) => requestCondition(running, condition, take?.(running.services))));
   if ('fault' in condition) return faultCondition(condition);
   throw unknownCondition();
 }

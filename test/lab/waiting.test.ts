@@ -1,4 +1,6 @@
 /** `waitFor` with real clients. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
@@ -6,6 +8,8 @@ import { Cluster } from '../../src/broker/cluster.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, join } from '../support/kafkajs.ts';
 import { SmallCluster } from '../support/small-cluster.ts';
+
+const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
 
 describe('waitFor', () => {
   let broker: Broker;
@@ -219,6 +223,27 @@ describe('waitFor', () => {
     await send('payments', 'one');
     expect((await waiting).api).to.equal('Produce');
   });
+
+  for (const [name, file] of Object.entries({ Broker: 'broker', Cluster: 'cluster' }))
+    it(`sees a request that arrives while its own code is being loaded: ${name}`, async function () {
+      this.timeout(60_000);
+      // Only a new process has not loaded this code yet.
+      const program = `
+        const { ${name} } = await import(${urlOf(`../../src/broker/${file}.js`)});
+        const { address, PlainClient } = await import(${urlOf('../support/plain-client.js')});
+        const started = await ${name}.start({ port: 0, topics: { orders: 1 } });
+        const plain = new PlainClient(address(started.bootstrapServers.split(',')[0]));
+        const ask = (name, clientId) => plain.call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 9, clientId);
+        await ask('orders', 'before');
+        const waiting = started.waitFor({ request: 'Metadata', topic: 'orders' });
+        await ask('payments', 'other');
+        await ask('orders', 'wanted');
+        console.log((await waiting).clientId);
+        plain.close();
+        await started.stop();`;
+      const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program]);
+      expect(stdout).to.equal('wanted\n');
+    });
 
   it("uses real time for the timeout, even if the broker's clock stands still", async () => {
     await using still = await Broker.start({ port: 0, clock: 'virtual', topics: { orders: 1 } });

@@ -6,6 +6,7 @@ import type { Message } from '../messages/message.ts';
 import type { Isolation } from '../../inspect/messages/records.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import { Refusal } from '../../wire/refusal.ts';
+import type { TakeEarlyRequests } from './early-requests.ts';
 
 export interface MessagesCondition {
   readonly topic: string;
@@ -75,6 +76,8 @@ export interface WaitOptions {
   readonly timeoutMs?: number | undefined;
   /** Ends the wait early, like a timeout. */
   readonly signal?: AbortSignal | undefined;
+  /** @internal */
+  readonly takeEarlyRequests?: TakeEarlyRequests | undefined;
 }
 
 export type Condition = MessagesCondition | GroupCondition | RequestCondition | FaultCondition | (() => unknown);

@@ -8,8 +8,13 @@ import { isOfClient } from '../faults/pattern.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RequestCondition, SeenRequest, Watched } from './condition.ts';
+import type { EarlyRequest } from './early-requests.ts';
 
-export function requestCondition(running: RunningBroker, condition: RequestCondition): Watched {
+export function requestCondition(
+  running: RunningBroker,
+  condition: RequestCondition,
+  early: readonly EarlyRequest[] = [],
+): Watched {
   const { request, ...scope } = condition;
   const api = spelledApi(request);
   const name = checkedApi(api);
@@ -28,20 +33,22 @@ export function requestCondition(running: RunningBroker, condition: RequestCondi
   let seen: SeenRequest | undefined;
   let told: ChangeSignal | undefined;
   let others = 0;
-  const remove = running.intercept((next) => (head, connection, isLate) => {
+  const watch = (head: RequestHead, pass: () => EarlyRequest['answer']): EarlyRequest['answer'] => {
     if (head.served.name === name) others++;
-    if (seen !== undefined || !isWanted(head)) return next(head, connection, isLate);
+    if (seen !== undefined || !isWanted(head)) return pass();
     const { apiVersion, clientId } = head;
-    const answer = next(head, connection, isLate);
+    const answer = pass();
     void Promise.resolve(answer).then(
       () => {
-        seen = { api, apiVersion, clientId };
+        seen ??= { api, apiVersion, clientId };
         told?.wake();
       },
       () => undefined,
     );
     return answer;
-  });
+  };
+  for (const { head, answer } of early) void watch(head, () => answer);
+  const remove = running.intercept((next) => (head, connection, isLate) => watch(head, () => next(head, connection, isLate)));
   const of = Object.entries(scope).flatMap(([key, value]) => (value === undefined ? [] : [`${key} ${value}`]));
   return {
     wanted: `a request of ${api}${of.length === 0 ? '' : ` with ${of.join(', ')}`}`,

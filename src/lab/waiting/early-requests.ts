@@ -1,0 +1,44 @@
+/** Keeps the requests that arrive between a call of `waitFor` and the moment when its code is loaded. */
+import type { Services } from '../../api/context.ts';
+import type { Dispatch } from '../../api/dispatching.ts';
+import type { RequestHead } from '../../wire/header.ts';
+import { Reader } from '../../wire/reader.ts';
+import type { FaultyBroker } from '../faults/fault.ts';
+
+export interface EarlyRequest {
+  readonly head: RequestHead;
+  readonly answer: ReturnType<Dispatch>;
+}
+
+/** Ends the keeping in one broker, and returns its requests. */
+export type TakeEarlyRequests = (services: Services) => readonly EarlyRequest[];
+
+export async function withEarlyRequests<T>(
+  brokers: readonly FaultyBroker[],
+  condition: unknown,
+  wait: (take: TakeEarlyRequests) => Promise<T>,
+): Promise<T> {
+  const isOfRequest = typeof condition === 'object' && condition !== null && 'request' in condition;
+  const takers = new Map((isOfRequest ? brokers : []).map((broker) => [broker.services, keepRequests(broker)]));
+  try {
+    return await wait((services) => takers.get(services)?.() ?? []);
+  } finally {
+    for (const take of takers.values()) take();
+  }
+}
+
+function keepRequests(broker: FaultyBroker): () => readonly EarlyRequest[] {
+  const requests: EarlyRequest[] = [];
+  const remove = broker.intercept((next) => (head, connection, isLate) => {
+    // The handler moves the reader, and the memory of a request is reused.
+    const { buffer, position, end } = head.body;
+    const body = new Reader(Buffer.from(buffer.subarray(position, end)));
+    const answer = next(head, connection, isLate);
+    requests.push({ head: { ...head, body }, answer });
+    return answer;
+  });
+  return () => {
+    remove();
+    return requests.splice(0);
+  };
+}
