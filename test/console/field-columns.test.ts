@@ -18,7 +18,8 @@ describe('a column for a field', () => {
 
   it('shows the field of all items of an array', () => {
     const order = { items: [{ sku: 'A', length: 7 }, {}, { sku: 'B' }], tags: ['new', 1] };
-    expect(textOf(order, columnFor('value', ['items', 2, 'sku']))).to.equal('A, B');
+    expect(textOf(order, columnFor('value', ['items', 2, 'sku']))).to.equal('A, –, B');
+    expect(textOf(order, 'value.items.discount')).to.equal(undefined);
     expect(textOf(order, columnFor('value', ['tags', 0]))).to.equal('["new",1]');
     expect(textOf(order, columnFor('value', ['items', 0, 'length']))).to.equal('7');
   });

@@ -39,14 +39,13 @@ export function titleOf({ text, path }: FieldColumn, all: readonly FieldColumn[]
   return !last || isShared || taken.includes(last) ? text : last;
 }
 
-/** Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. */
+/** Undefined if the text is not JSON, or lacks the field. Texts have no quotation marks. An item without the field has a dash. */
 export function fieldText(json: string, path: FieldPath, jsonNames?: JsonNames): string | undefined {
   try {
     const found = fieldAt({ [path.root]: parsed(json), jsonNames: { [path.root]: jsonNames } }, path);
-    const values = (found instanceof Several ? found.values : [found]).filter((value) => value !== undefined);
-    return values.length === 0
-      ? undefined
-      : values.map((value) => (typeof value === 'string' ? value : printed(value))).join(', ');
+    const values = found instanceof Several ? found.values : [found];
+    if (values.every((value) => value === undefined)) return undefined;
+    return values.map((value = '–') => (typeof value === 'string' ? value : printed(value))).join(', ');
   } catch {
     return undefined;
   }
