@@ -57,8 +57,19 @@ describe('the payload of a Kafka Connect envelope', () => {
     expect(payloadIn(envelope.slice(0, -3), false)).to.equal('{"id":');
   });
 
+  it('may come before the schema, and the schema may be null', () => {
+    expect(payloadIn(' { "payload": [1, {"a":2}] , "schema": {} }\n', true)).to.equal('[1, {"a":2}]');
+    expect(payloadIn('{"schema":null,"payload":"a, b"}', true)).to.equal('"a, b"');
+    expect(payloadIn('{"schema":null,"payload":"a, b', false)).to.equal('"a, b');
+  });
+
+  it('is missing in an object with a third member', () => {
+    expect(payloadIn('{"schema":{},"payload":1,"x":2}', true)).to.equal(undefined);
+    expect(payloadIn('{"schema":{},"payload":1,"x":"cu', false)).to.equal(undefined);
+  });
+
   it('is missing in other texts', () => {
-    for (const text of [envelope.slice(0, 30), '{"schema":{},"other":1}', '{"payload":1}', ''])
+    for (const text of [envelope.slice(0, 30), '{"schema":{},"other":1}', '{"payload":1}', `${envelope} and more`, ''])
       expect(payloadIn(text, true), text).to.equal(undefined);
   });
 });

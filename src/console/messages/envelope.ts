@@ -1,21 +1,23 @@
 /** Finds the data in the envelope of Kafka Connect's JSON converter: `{"schema":{...},"payload":...}`. */
+import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
 
-const BEGINNING = /^\{\s*"schema"\s*:\s*\{/;
-const TEXTS_AND_BRACES = /"(?:[^"\\]|\\.)*"|[{}]/g;
-const BEFORE_PAYLOAD = /^\s*,\s*"payload"\s*:\s*/;
+const TEXTS_AND_SIGNS = /"(?:[^"\\]|\\.)*"?|[{}[\],]/g;
+const MEMBER = /^\s*"(\w+)"\s*:(.*)/s;
 
-export const beginsWithSchema = (text: string): boolean => BEGINNING.test(text);
+export const beginsWithSchema = (text: string): boolean => /^\s*\{\s*"schema"\s*:\s*\{/.test(text);
 
 /** Returns undefined for other texts. The text may be truncated, and the payload is then truncated, too. */
 export function payloadIn(text: string, isWhole: boolean): string | undefined {
-  if (!beginsWithSchema(text)) return undefined;
+  if (!/^\s*\{\s*"(?:schema|payload)"/.test(text)) return undefined;
+  const inner = text.trim().slice(1, isWhole ? -1 : undefined);
+  const commas = [-1];
   let depth = 0;
-  for (const { 0: token, index } of text.matchAll(TEXTS_AND_BRACES)) {
-    if (token === '{') depth++;
-    if (token !== '}' || --depth > 1) continue;
-    const rest = text.slice(index + 1);
-    const before = BEFORE_PAYLOAD.exec(rest)?.[0];
-    return before === undefined ? undefined : rest.trimEnd().slice(before.length, isWhole ? -1 : undefined);
+  for (const { 0: token, index } of inner.matchAll(TEXTS_AND_SIGNS)) {
+    if (token === '{' || token === '[') depth++;
+    if ((token === '}' || token === ']') && --depth < 0) return undefined;
+    if (token === ',' && depth === 0) commas.push(index);
   }
-  return undefined;
+  const matches = commas.map((comma, index) => MEMBER.exec(inner.slice(comma + 1, commas[index + 1])) ?? []);
+  const members = Object.fromEntries(matches.map(([, name = '', value]) => [name, value]));
+  return isConnectEnvelope(members) ? members['payload']?.trim() : undefined;
 }

@@ -22,9 +22,9 @@ interface PreviewProps {
 export function Preview({ encoded, decoded }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
+  const payload = useMemo(() => payloadIn(content.text, encoded.wholeSize === undefined), [content]);
   if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
-  const payload = format === undefined ? payloadIn(content.text, encoded.wholeSize === undefined) : undefined;
-  if (payload !== undefined)
+  if (payload !== undefined && format === undefined)
     return (
       <>
         <span class="tag before dim" title="The schema of the Kafka Connect envelope is left out">
