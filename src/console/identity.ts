@@ -22,7 +22,7 @@ const EVERY_MS = 10_000;
 /** The address of the first listener, which is the name of a broker or cluster in dialogs. Empty while it is unknown. */
 export const addressIn = (identity: Identity | undefined): string => identity?.bootstrapServers.split(',')[0] ?? '';
 
-export function useIdentity(everyMs = EVERY_MS): Watched<Identity> {
+export function useIdentity(everyMs = EVERY_MS): Omit<Watched<Identity>, 'fresh'> {
   const watched = useWatched<BrokerAnswer>('broker', everyMs);
   return { ...watched, value: watched.value === undefined ? undefined : identityOf(watched.value) };
 }

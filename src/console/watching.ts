@@ -4,6 +4,8 @@ import { ask, unreachableSinceMs } from './control-client.ts';
 
 export interface Watched<T> {
   readonly value: T | undefined;
+  /** The value, unless it is from the cache. A rate needs the time of a response, and that of a cached one is unknown. */
+  readonly fresh: T | undefined;
   readonly error: Error | undefined;
   /** Polls at once, for example after a change. */
   refresh(): void;
@@ -71,8 +73,10 @@ export function useWatched<T>(path: string | undefined, everyMs = 2000): Watched
   }, [path, everyMs]);
 
   const isCurrent = last.path === path;
+  const fresh = isCurrent ? last.value : undefined;
   return {
-    value: (isCurrent ? last.value : undefined) ?? (path === undefined ? undefined : (cache.get(path) as T | undefined)),
+    value: fresh ?? (path === undefined ? undefined : (cache.get(path) as T | undefined)),
+    fresh,
     error: isCurrent ? last.error : undefined,
     refresh: () => poll.current(),
   };

@@ -23,9 +23,9 @@ interface GroupPageProps {
 }
 
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
-  const { value, error, refresh } = useWatched<GroupDescription>(at`group?group=${groupId}`);
+  const { value, fresh, error, refresh } = useWatched<GroupDescription>(at`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
-  const history = useHistory(value);
+  const history = useHistory(fresh);
   const members = value === undefined ? 'Members' : counted(value.members.length, 'member');
   return (
     <Page

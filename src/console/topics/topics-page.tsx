@@ -38,12 +38,12 @@ function useNames(isNeeded: boolean): TopicNames | undefined {
 }
 
 export function TopicsPage(): JSX.Element {
-  const { value, error, refresh } = useWatched<TopicList>('topics');
+  const { value, fresh, error, refresh } = useWatched<TopicList>('topics');
   const [isCreating, setCreating] = useState(false);
   const { filter = '', internal } = here.value.query;
   useMemo(() => {
-    for (const { name, endOffsets } of value?.topics ?? []) rates.add(name, endOffsets, Date.now());
-  }, [value]);
+    for (const { name, endOffsets } of fresh?.topics ?? []) rates.add(name, endOffsets, Date.now());
+  }, [fresh]);
 
   const names = useNames(isAnyKafka && value === undefined);
   const list = value ?? names;

@@ -1,0 +1,43 @@
+/** The rates of groups and topics, in a real browser. */
+import { expect } from 'chai';
+import type { Browser } from 'playwright-core';
+import { Broker } from '../../../src/broker/broker.ts';
+import { startBrowser, visit } from '../../support/browser.ts';
+import { controlOf } from '../../support/control.ts';
+
+describe('the rates in a browser', function () {
+  this.timeout(60_000);
+  let browser: Browser;
+  let broker: Broker;
+  const { ask } = controlOf(() => broker);
+
+  before(async function () {
+    browser = await startBrowser(this);
+    broker = await Broker.start({ port: 0, control: true, topics: { orders: 1 } });
+    await ask('POST', 'topics/orders/messages', { value: 'first' });
+    await ask('POST', 'group/offsets?group=billing', { to: 'earliest', topic: 'orders' });
+  });
+  after(async () => {
+    await browser?.close();
+    await broker?.stop();
+  });
+
+  for (const [path, place, atMost] of [
+    ['/groups/billing', '.rates', 0],
+    ['/topics', '[role=row]:has-text("orders")', 1],
+  ] as const)
+    it(`of ${path} do not take the records of a minute elsewhere for those of a moment`, async () => {
+      const { page } = await visit(browser, `${broker.controlUrl}${path}`);
+      await page.getByRole('row', { name: 'orders' }).waitFor();
+      await page.locator('a[href="/brokers"]').first().click();
+      await page.getByRole('row', { name: 'orders' }).waitFor({ state: 'detached' });
+      for (let index = 0; index < 30; index++) await ask('POST', 'topics/orders/messages', { value: 'meanwhile' });
+      await page.clock.setSystemTime(Date.now() + 60_000);
+      await page.goBack();
+      const { records } = await ask<{ records: number }>('GET', 'topics/orders');
+      await page.getByRole('gridcell', { name: String(records), exact: true }).first().waitFor();
+      const rate = await page.locator(place).getByText(/\d\/s/).first().innerText();
+      expect(Number.parseFloat(rate), rate).to.be.at.most(atMost);
+      await page.context().close();
+    });
+});
