@@ -15,7 +15,13 @@ export interface Sample {
   readonly read: number | null;
 }
 
-export function withSample(history: readonly Sample[], atMs: number, offsets: readonly Offsets[]): readonly Sample[] {
+/** `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like records that were read. */
+export function withSample(
+  history: readonly Sample[],
+  atMs: number,
+  offsets: readonly Offsets[],
+  resetAtMs = -1,
+): readonly Sample[] {
   const partitions = new Map(offsets.map((one) => [`${one.topic}-${one.partition}`, one]));
   const earlier = history.findLast((sample) => sample.atMs <= atMs - RATE_MS) ?? history[0];
   const rateOf = (offsetOf: (partition: Offsets) => number | null): number | null => {
@@ -23,13 +29,14 @@ export function withSample(history: readonly Sample[], atMs: number, offsets: re
     const gains = [...partitions].flatMap(([name, now]) => {
       const before = earlier.partitions.get(name);
       const [from, to] = [before === undefined ? null : offsetOf(before), offsetOf(now)];
-      // A reset of the offsets reads nothing.
+      // Another tool may have moved the offsets back.
       return from === null || to === null ? [] : [Math.max(0, to - from)];
     });
     return gains.length === 0 ? null : (1000 * gains.reduce((sum, gain) => sum + gain)) / (atMs - earlier.atMs);
   };
   const written = rateOf(({ endOffset }) => endOffset);
-  const read = rateOf(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
+  const spansReset = earlier !== undefined && earlier.atMs <= resetAtMs;
+  const read = spansReset ? null : rateOf(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
   return [...history.filter((sample) => sample.atMs >= atMs - KEPT_MS), { atMs, partitions, written, read }];
 }
 

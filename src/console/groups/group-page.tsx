@@ -25,7 +25,12 @@ interface GroupPageProps {
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   const { value, fresh, error, refresh } = useWatched<GroupDescription>(at`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
-  const history = useHistory(fresh);
+  const [resetAtMs, setResetAtMs] = useState<number>();
+  const history = useHistory(fresh, resetAtMs);
+  const onReset = (): void => {
+    setResetAtMs(Date.now());
+    refresh();
+  };
   const members = value === undefined ? 'Members' : counted(value.members.length, 'member');
   return (
     <Page
@@ -53,7 +58,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
         </div>
       )}
       {value !== undefined && view === 'members' && <Members group={value} />}
-      {isResetting && value !== undefined && <ResetOffsets group={value} onClose={() => setResetting(false)} onReset={refresh} />}
+      {isResetting && value !== undefined && <ResetOffsets group={value} onClose={() => setResetting(false)} onReset={onReset} />}
     </Page>
   );
 }
@@ -64,10 +69,10 @@ function lagOf({ offsets }: GroupDescription): string {
   return `${known.length < offsets.length ? 'at least ' : ''}${count(known.reduce((sum, lag) => sum + lag))}`;
 }
 
-function useHistory(group: GroupDescription | undefined): readonly Sample[] {
+function useHistory(group: GroupDescription | undefined, resetAtMs: number | undefined): readonly Sample[] {
   const history = useRef<readonly Sample[]>([]);
   return useMemo(() => {
-    if (group !== undefined) history.current = withSample(history.current, Date.now(), group.offsets);
+    if (group !== undefined) history.current = withSample(history.current, Date.now(), group.offsets, resetAtMs);
     return history.current;
   }, [group]);
 }

@@ -35,9 +35,25 @@ describe('the rates in a browser', function () {
       await page.clock.setSystemTime(Date.now() + 60_000);
       await page.goBack();
       const { records } = await ask<{ records: number }>('GET', 'topics/orders');
-      await page.getByRole('gridcell', { name: String(records), exact: true }).first().waitFor();
+      await page
+        .getByRole('gridcell', { name: String(records), exact: true })
+        .first()
+        .waitFor();
       const rate = await page.locator(place).getByText(/\d\/s/).first().innerText();
       expect(Number.parseFloat(rate), rate).to.be.at.most(atMost);
       await page.context().close();
     });
+
+  it('do not count the records that a reset skips as read', async () => {
+    const { page } = await visit(browser, `${broker.controlUrl}/groups/billing?token=${broker.controlToken}`);
+    const rates = page.getByRole('region', { name: 'Rates' });
+    await rates.getByText('0/s read').waitFor();
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByLabel('Reset to').selectOption('latest');
+    await page.getByRole('cell', { name: 'skipped' }).waitFor();
+    await page.getByRole('button', { name: 'Reset', exact: true }).click();
+    await page.getByText('lag 0', { exact: true }).waitFor();
+    expect(await rates.innerText()).to.match(/0\/s written\s+– read/);
+    await page.context().close();
+  });
 });
