@@ -3,7 +3,7 @@ import { type MissingField, missingInAll } from '../../inspect/filter/field-path
 import { unreachableSinceMs } from '../control-client.ts';
 import { Rows } from '../rows.ts';
 import { idOf, type Message } from './message.ts';
-import { type Choice, followMessages, pageOf } from './source.ts';
+import { type Choice, followMessages, maxValueBytesOf, pageOf } from './source.ts';
 import type { Undecodable } from './undecided.ts';
 
 /** A live view drops its oldest messages above this number, so that it can stay open for a day. */
@@ -43,7 +43,7 @@ export class MessageReader {
   /** True after the user has stopped a search. */
   isStopped = false;
   error: Error | undefined;
-  readonly #choice: Choice;
+  #choice: Choice;
   readonly #isLive: boolean;
   readonly #changed: () => void;
   readonly #ended = new AbortController();
@@ -54,12 +54,34 @@ export class MessageReader {
   #limit = FIRST;
   #next: string | undefined;
   #letters = 0;
+  /** The length of the shortest truncated value, in base64. */
+  #shortestCut = Number.POSITIVE_INFINITY;
+  #caughtUp = Promise.resolve();
 
   constructor(choice: Choice, isLive: boolean, changed: () => void) {
     this.rows = new Rows(isLive ? MOST_TAILED : MOST_READ, ({ timestamp }) => timestamp);
     this.#choice = choice;
     this.#isLive = isLive;
     this.#changed = changed;
+  }
+
+  /** Applies to the pages and streams that are requested from now on. */
+  setColumns(hasColumns: boolean): void {
+    this.#choice = { ...this.#choice, hasColumns };
+  }
+
+  get maxValueBytes(): number {
+    return maxValueBytesOf(this.#choice, this.#isLive);
+  }
+
+  /** Whether a row was truncated at a lower limit than the current one. The limits differ by more than base64 adds. */
+  get hasShortValues(): boolean {
+    return this.#shortestCut < this.maxValueBytes;
+  }
+
+  #noteCuts(messages: readonly Message[]): void {
+    for (const { value, valueSize } of messages)
+      if (valueSize !== undefined) this.#shortestCut = Math.min(this.#shortestCut, value?.length ?? 0);
   }
 
   async more(): Promise<void> {
@@ -98,6 +120,7 @@ export class MessageReader {
     // The live stream may have delivered the newest messages already.
     const known = this.hasBegun ? NONE : this.#newest(this.rows.length);
     this.rows.addBelow(messages.filter((message) => !known.has(idOf(message))));
+    this.#noteCuts(messages);
     this.hasBegun = true;
     for (const { value } of messages) this.#letters += value?.length ?? 0;
     this.searched += searched;
@@ -119,10 +142,9 @@ export class MessageReader {
 
   /** Reads pages only after the live stream is open, so that no message is missed between them. */
   async watch(signal: AbortSignal): Promise<void> {
-    let caughtUp = Promise.resolve();
     await this.#settle(() =>
       followMessages(this.#choice, signal, ({ messages, undecodable, skipped, unsearched = 0, isFirst }) => {
-        if (isFirst) caughtUp = caughtUp.then(() => this.#catchUp());
+        if (isFirst) this.#caughtUp = this.#caughtUp.then(() => this.#catchUp());
         else this.#comeIn(messages, messages.length);
         this.skipped += skipped - unsearched;
         this.unsearched += unsearched;
@@ -151,6 +173,7 @@ export class MessageReader {
   #comeIn(messages: readonly Message[], looked: number): void {
     // The live stream does not tell which fields its messages have.
     if (messages.length > 0) this.missingFields = [];
+    this.#noteCuts(messages);
     const known = this.#newest(looked);
     this.rows.addAbove(messages.filter((message) => !known.has(idOf(message))));
   }

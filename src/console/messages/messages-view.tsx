@@ -31,7 +31,6 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     [chosen.key.format, chosen.value.format],
   );
   const fields = useChosenColumns(topic.name);
-  const hasColumns = fields.some(({ path }) => path?.root === 'value');
   const columns = useMemo(() => columnsOf({ topic: topic.name, formats }, fields), [topic.name, formats, fields]);
   const { partition, from = 'newest', key, exactKey, value, header, where, uncommitted, live, open } = here.value.query;
   const [, changed] = useReducer((version: number) => version + 1, 0);
@@ -53,11 +52,14 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       header,
       where,
       isUncommitted,
-      hasColumns,
     }),
-    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive, hasColumns],
+    [topic.name, formats, partition, from, key, exactKey, value, header, where, isUncommitted, isLive],
   );
   const reading = useMemo(() => new MessageReader(choice, isLive, () => changed(undefined)), [choice, times]);
+  reading.setColumns(fields.some(({ path }) => path?.root === 'value'));
+  useEffect(() => {
+    if (reading.hasShortValues) readAgain(undefined);
+  }, [reading, reading.hasShortValues]);
   useEffect(() => setPaused(false), [isLive]);
   useEffect(() => {
     if (!isLive) void reading.more();
@@ -69,7 +71,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     const ended = new AbortController();
     if (isLive) void reading.watch(ended.signal);
     return () => ended.abort();
-  }, [reading, leaders]);
+  }, [reading, leaders, reading.maxValueBytes]);
 
   const held = isPaused ? 'pause' : holding;
   useLayoutEffect(() => reading.hold(held !== undefined), [reading, held]);

@@ -61,8 +61,11 @@ const queryOf = async (choice: Choice) => {
   };
 };
 
-const lengthIn = (choice: Choice): number =>
-  needsLongValues(choice) || topicsWithSchemas.has(choice.topic) ? WHOLE_BYTES : SHORT_BYTES;
+/** The limit can grow with each response, which may show that the topic has schemas or envelopes. */
+export function maxValueBytesOf(choice: Choice, isLive: boolean): number {
+  if (needsLongValues(choice)) return isLive ? WHOLE_BYTES : FORMATTED_BYTES;
+  return topicsWithSchemas.has(choice.topic) ? WHOLE_BYTES : SHORT_BYTES;
+}
 
 async function matching(messages: readonly Message[], choice: Choice): Promise<Compared> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
@@ -92,11 +95,10 @@ export async function pageOf(choice: Choice, options: PageOptions): Promise<Mess
   const place = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
   const query = await queryOf(choice);
   const isLong = needsLongValues(choice);
-  const maxValueBytes = isLong ? FORMATTED_BYTES : lengthIn(choice);
   const page = await ask<MessagePage>(at`topics/${topic}/messages`, {
     query: {
       ...query,
-      maxValueBytes: isWhole ? undefined : maxValueBytes,
+      maxValueBytes: isWhole ? undefined : maxValueBytesOf(choice, false),
       // Values that only the console can compare with the filters are never truncated.
       maxBytes: isWhole || isLong || query.undecided !== undefined ? PAGE_BYTES : undefined,
       ...place,
@@ -149,12 +151,13 @@ interface LiveBunch extends Bunch, Compared {
 }
 
 export async function followMessages(choice: Choice, signal: AbortSignal, take: (bunch: LiveBunch) => void): Promise<void> {
-  const query = { ...(await queryOf(choice)), maxValueBytes: lengthIn(choice) };
+  const query = { ...(await queryOf(choice)), maxValueBytes: maxValueBytesOf(choice, true) };
   const failed = new AbortController();
   const either = AbortSignal.any([signal, failed.signal]);
   let earlier = Promise.resolve();
   await follow<Bunch>(at`topics/${choice.topic}/messages/live`, { query, signal: either }, (bunch) => {
     const { messages, skipped } = bunch;
+    if (!needsLongValues(choice)) learnsOfCutValues(choice.topic, messages);
     const isFirst = messages.length === 0 && skipped === 0;
     earlier = earlier.then(async () => take({ ...bunch, ...(await matching(messages, choice)), isFirst }));
     earlier.catch(() => failed.abort());

@@ -18,7 +18,7 @@ describe('the fields of records in a browser', function () {
 
   before(async function () {
     browser = await startBrowser(this);
-    broker = await Broker.start({ port: 0, control: true, topics: { changes: 1 } });
+    broker = await Broker.start({ port: 0, control: true, topics: { changes: 1, short: 1, long: 1, tailed: 1, empty: 1 } });
     for (const value of [change('9007199254740993', 'SKU-1', 'SKU-227'), change('2.50', 'SKU-3')])
       await controlOf(() => broker).ask('POST', 'topics/changes/messages', { value });
   });
@@ -28,7 +28,8 @@ describe('the fields of records in a browser', function () {
   });
 
   const at = (query = ''): string => `${broker.controlUrl}/topics/changes${query}`;
-  const untilCell = (page: Page, name: string): Promise<void> => page.getByRole('gridcell', { name, exact: true }).waitFor();
+  const untilCell = (page: Page, name: string): Promise<void> =>
+    page.getByRole('gridcell', { name, exact: true }).first().waitFor();
 
   it('become columns, which are remembered, linked and saved', async () => {
     const { page, complaints } = await visit(browser, at());
@@ -64,6 +65,37 @@ describe('the fields of records in a browser', function () {
     expect(complaints).to.deep.equal([]);
     await page.context().close();
   });
+
+  const produce = (topic: string, value: string) => controlOf(() => broker).ask('POST', `topics/${topic}/messages`, { value });
+
+  for (const [topic, letters, footer] of [
+    ['short', 1, '1 message'],
+    ['long', 1000, '2 messages'],
+  ] as const)
+    it(`make the list read again only if a value is truncated: ${topic} values`, async () => {
+      const value = JSON.stringify({ note: 'x'.repeat(letters), total: 17 });
+      await produce(topic, value);
+      const { page } = await visit(browser, `${broker.controlUrl}/topics/${topic}`);
+      await page.getByRole('row', { name: 'note' }).click();
+      await produce(topic, value);
+      await page.getByRole('complementary', { name: 'Record' }).getByRole('button', { name: 'total' }).click();
+      await untilCell(page, '17');
+      expect(await page.locator('.foot > span').first().innerText()).to.equal(footer);
+      await page.context().close();
+    });
+
+  for (const topic of ['tailed', 'empty'])
+    it(`appear without the schema of their envelope in a live tail of the topic ${topic}`, async () => {
+      const envelope = (id: number): string => `{"schema":{"doc":"${'x'.repeat(2000)}"},"payload":{"id":${id}}}`;
+      if (topic === 'tailed') await produce(topic, envelope(1));
+      const { page } = await visit(browser, `${broker.controlUrl}/topics/${topic}?live=yes`);
+      await page.getByText(topic === 'tailed' ? '{"id":1}' : 'Waiting for new messages').waitFor();
+      for (const id of [2, 3]) {
+        await produce(topic, envelope(id));
+        await page.getByText(`{"id":${id}}`).waitFor({ timeout: 10_000 });
+      }
+      await page.context().close();
+    });
 
   it('are suggested if no record has the one in the expression', async () => {
     const { page } = await visit(browser, at(`?where=${encodeURIComponent('value.items.sku == "SKU-227"')}`));
