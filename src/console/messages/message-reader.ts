@@ -3,7 +3,7 @@ import { type MissingField, missingInAll } from '../../inspect/filter/field-path
 import { unreachableSinceMs } from '../control-client.ts';
 import { Rows } from '../rows.ts';
 import { idOf, type Message } from './message.ts';
-import { type Choice, followMessages, maxValueBytesOf, pageOf } from './source.ts';
+import { type Choice, followMessages, maxValueBytesOf, pageOf, stopsIn } from './source.ts';
 import type { Undecodable } from './undecided.ts';
 
 /** A live view drops its oldest messages above this number, so that it can stay open for a day. */
@@ -34,6 +34,8 @@ export class MessageReader {
   missingFields: readonly MissingField[] | undefined;
   /** The brokers that have not responded in time, so that the list lacks their records. */
   silentIds: string | undefined;
+  /** Whether more records arrived while the live stream was broken than the view has read afterwards. */
+  hasGap = false;
   /** True once the first page is loaded. */
   hasBegun = false;
   isAtEnd = false;
@@ -56,6 +58,8 @@ export class MessageReader {
   #letters = 0;
   /** The length of the shortest truncated value, in base64. */
   #shortestCut = Number.POSITIVE_INFINITY;
+  /** The latest page that began at the newest message. */
+  #top: { readonly messages: readonly Message[]; readonly next?: string | undefined } | undefined;
   #caughtUp = Promise.resolve();
 
   constructor(choice: Choice, isLive: boolean, changed: () => void) {
@@ -121,6 +125,7 @@ export class MessageReader {
     const known = this.hasBegun ? NONE : this.#newest(this.rows.length);
     this.rows.addBelow(messages.filter((message) => !known.has(idOf(message))));
     this.#noteCuts(messages);
+    this.#top ??= page;
     this.hasBegun = true;
     for (const { value } of messages) this.#letters += value?.length ?? 0;
     this.searched += searched;
@@ -144,8 +149,10 @@ export class MessageReader {
   async watch(signal: AbortSignal): Promise<void> {
     await this.#settle(() =>
       followMessages(this.#choice, signal, ({ messages, undecodable, skipped, unsearched = 0, isFirst }) => {
-        if (isFirst) this.#caughtUp = this.#caughtUp.then(() => this.#catchUp());
-        else this.#comeIn(messages, messages.length);
+        if (isFirst) {
+          const earlier = this.rows.newest(MOST_TAILED);
+          this.#caughtUp = this.#caughtUp.then(() => this.#catchUp(earlier));
+        } else this.#comeIn(messages, messages.length);
         this.skipped += skipped - unsearched;
         this.unsearched += unsearched;
         this.#count(undecodable);
@@ -154,17 +161,25 @@ export class MessageReader {
     );
   }
 
-  async #catchUp(): Promise<void> {
-    if (!this.hasBegun) return this.more();
+  /** `earlier`: the rows from before the stream was opened. Those that it has delivered since then may lie beyond a gap. */
+  async #catchUp(earlier: readonly Message[]): Promise<void> {
+    if (this.#top === undefined) return this.more();
+    const reached = new Map(stopsIn(this.#top.next));
+    const isNew = (partition: number, offset: number): boolean => offset >= (reached.get(partition) ?? 0);
+    for (const { partition, offset } of [...this.#top.messages, ...earlier])
+      if (isNew(partition, offset)) reached.set(partition, offset + 1);
+    const leavesGap = (next: string | undefined): boolean =>
+      [...stopsIn(next)].some(([partition, stop]) => isNew(partition, stop - 1));
+    const read = (limit: number, next?: string) =>
+      pageOf(this.#choice, { limit, next, signal: this.#ended.signal, onSilent: this.#onSilent });
     await this.#settle(async () => {
-      const page = await pageOf(this.#choice, {
-        limit: FIRST,
-        next: undefined,
-        signal: this.#ended.signal,
-        onSilent: this.#onSilent,
-      });
-      this.#comeIn(page.messages.toReversed(), this.rows.length);
-      this.#count(page.undecodable);
+      const page = await read(FIRST);
+      const rest = leavesGap(page.next) ? await read(MOST_AT_ONCE, page.next) : undefined;
+      const missed = rest?.messages.filter(({ partition, offset }) => isNew(partition, offset)) ?? [];
+      this.#top = page;
+      this.hasGap ||= leavesGap(rest?.next);
+      this.#comeIn([...page.messages, ...missed].toReversed(), this.rows.length + this.rows.waiting);
+      this.#count([...page.undecodable, ...(rest?.undecodable ?? [])]);
       this.#changed();
     });
   }

@@ -106,6 +106,11 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           <button onClick={() => readAgain(undefined)}>Read again</button>
         </p>
       )}
+      {reading.hasGap && (
+        <p class="notice warn" role="status">
+          The list may lack records that arrived while the live view was interrupted. Turn off Live to read all records.
+        </p>
+      )}
       {reading.error !== undefined && <Problem error={reading.error} />}
       <div class={`split${open === undefined ? '' : ' is-open'}`}>
         <Grid

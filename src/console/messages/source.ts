@@ -125,6 +125,10 @@ function learnsOfCutValues(topic: string, messages: readonly Message[]): boolean
   return topicsWithSchemas.size + topicsWithEnvelopes.size > known;
 }
 
+/** For each partition with older records, the offset at which a page of the newest messages has stopped. */
+export const stopsIn = (next: string | undefined): ReadonlyMap<number, number> =>
+  new Map(next?.split('_').map((place) => place.split('.').map(Number) as [number, number]));
+
 export async function wholeMessage(topic: string, partition: number, offset: number): Promise<Message | undefined> {
   let silentIds: string | undefined;
   const { messages } = await ask<MessagePage>(at`topics/${topic}/messages`, {

@@ -7,6 +7,7 @@ import { Broker } from '../../../src/broker/broker.ts';
 import { sourcesOf } from '../../../src/broker/options.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { chooseInMenu, startBrowser, visit } from '../../support/browser.ts';
+import { controlOf } from '../../support/control.ts';
 import { handlersOf } from '../../support/handlers.ts';
 import { client } from '../../support/kafkajs.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
@@ -142,4 +143,27 @@ describe('a search in the console', function () {
     expect(complaints).to.deep.equal([]);
     await page.context().close();
   });
+
+  for (const [missed, footer] of [
+    [700, '1,200 messages'],
+    [6000, '6,000 messages'],
+  ] as const)
+    it(`reads the ${missed} records that a broken live stream has missed, or says that it lacks some`, async () => {
+      const topic = `missed-${missed}`;
+      const records = (length: number) => Array.from({ length }, () => ({ key: 'k', value: Buffer.from('v') }));
+      await controlOf(() => broker).ask('POST', 'topics', { name: topic, partitions: 2 });
+      await produce(topic, 0, records(600));
+      const { page } = await visit(browser, at('/'));
+      let release = (): void => undefined;
+      const isReleased = new Promise<void>((resolve) => (release = resolve));
+      await page.route(/messages\/live\?/, (route) => isReleased.then(() => route.continue()));
+      await page.route(/messages\/live\?/, (route) => route.fulfill({ body: '{"messages":[],"skipped":0}\n' }), { times: 1 });
+      await page.goto(at(`/topics/${topic}?live=yes`));
+      await page.getByText('500 messages').waitFor();
+      await produce(topic, 1, records(missed));
+      release();
+      await page.getByText(footer).waitFor({ timeout: 10_000 });
+      expect(await page.getByText('The list may lack records').count()).to.equal(missed > 5500 ? 1 : 0);
+      await page.context().close();
+    });
 });
