@@ -15,16 +15,7 @@ import { chooseFormat } from './chosen-formats.ts';
 import { FORMAT_TITLES, WRAPPER_TITLES } from './format-titles.ts';
 import { samplesOf } from './guess.ts';
 import type { Encoded } from './message.ts';
-import {
-  filesOf,
-  isProtobuf,
-  joined,
-  messagesOf,
-  readFiles,
-  referencesOf,
-  type SchemaFile,
-  withMainFirst,
-} from './schema-files.ts';
+import { filesOf, isProtobuf, joined, messagesOf, readFiles, referencesOf, type SchemaFile } from './schema-files.ts';
 
 interface FormatDialogProps {
   readonly topic: string;
@@ -71,9 +62,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
   const open = async (chosen: readonly File[]): Promise<void> => {
     try {
       const added = await readFiles(chosen);
-      // Only .proto files tell what they import. A new one that no file imports becomes the main file.
-      const keepsMain = !isProtobuf(added[0]) || added.some((one) => one.name === before?.file);
-      setFiles(await withMainFirst(joined(files, added), keepsMain ? before?.file : undefined));
+      setFiles(await joined(files, added, added.find((one) => one.name === before?.file)?.name));
       setName(isProtobuf(added[0]) ? 'protobuf' : 'avro');
     } catch (error) {
       setTrial({ verdict: messageOf(error), isBad: true });

@@ -30,16 +30,45 @@ export async function readFiles(files: readonly File[]): Promise<readonly Schema
 
 export const isProtobuf = (file: SchemaFile | undefined): boolean => /\.proto$/i.test(file?.name ?? '');
 
-/** A new file replaces one with the same name, and those of the other format. A pasted schema has no name, and stays. */
-export const joined = (earlier: readonly SchemaFile[], added: readonly SchemaFile[]): readonly SchemaFile[] => {
+interface Outlined {
+  readonly file: SchemaFile;
+  /** What other files call it: Protobuf imports a file, and Avro refers to the types in it. */
+  readonly names: readonly string[];
+  readonly imports: readonly string[];
+}
+
+const outlined = (files: readonly SchemaFile[], isAvro: boolean): Promise<Outlined[]> =>
+  Promise.all(
+    files.map(async (file) => {
+      const { messages = [], imports = [] } = (await outlineOf(file.schema, isAvro).catch(() => undefined)) ?? {};
+      return isAvro ? { file, names: messages, imports } : { file, names: [file.name], imports: imports.map(nameIn) };
+    }),
+  );
+
+/** Within its namespace, an Avro type needs only its short name. */
+const needs = ({ imports }: Outlined, { file, names }: Outlined): boolean =>
+  imports.some((one) => names.some((name) => name === one || (!isProtobuf(file) && name.endsWith(`.${one}`))));
+
+/**
+ * A new file replaces one with the same name or Avro type, and those of the other format. A pasted schema has no name, and stays.
+ * The main file comes first: the one with the name `wanted`, or else the newest one that no other file needs.
+ */
+export async function joined(
+  earlier: readonly SchemaFile[],
+  added: readonly SchemaFile[],
+  wanted: string | undefined,
+): Promise<readonly SchemaFile[]> {
+  const isAvro = !isProtobuf(added[0]);
   const kept = earlier.filter(
     (one) =>
-      one.schema.trim() !== '' &&
-      !added.some(({ name }) => name === one.name) &&
-      (one.name === '' || isProtobuf(one) === isProtobuf(added[0])),
+      one.schema.trim() !== '' && !added.some(({ name }) => name === one.name) && (one.name === '' || isProtobuf(one) !== isAvro),
   );
-  return [...added, ...kept];
-};
+  const newer = await outlined(added, isAvro);
+  const taken = new Set(newer.flatMap(({ names }) => names));
+  const all = [...newer, ...(await outlined(kept, isAvro)).filter(({ names }) => !names.some((name) => taken.has(name)))];
+  const rankOf = (one: Outlined): number => (one.file.name === wanted ? 0 : 1 + Number(all.some((other) => needs(other, one))));
+  return all.toSorted((a, b) => rankOf(a) - rankOf(b)).map(({ file }) => file);
+}
 
 /** Some tools of Windows write UTF-16. */
 async function textIn(file: File): Promise<string> {
@@ -49,21 +78,13 @@ async function textIn(file: File): Promise<string> {
   return new TextDecoder(first === 0xff || second === 0 ? 'utf-16le' : 'utf-8').decode(content);
 }
 
-/** The main file is the one with the name `wanted`, or else one that no other file imports. */
-export async function withMainFirst(files: readonly SchemaFile[], wanted: string | undefined): Promise<readonly SchemaFile[]> {
-  const outlines = await Promise.all(files.map(({ schema }) => outlineOf(schema).catch(() => undefined)));
-  const imported = outlines.flatMap((outline) => outline?.imports.map(nameIn) ?? []);
-  const rankOf = ({ name }: SchemaFile): number => (name === wanted ? 0 : 1 + Number(imported.includes(name)));
-  return files.toSorted((a, b) => rankOf(a) - rankOf(b));
-}
-
 export const messagesOf = async ({ name, schema = '' }: DataFormat): Promise<readonly string[]> =>
   name === 'protobuf' ? (await outlineOf(schema)).messages : [];
 
 /** Returns each file after those that it imports, under the name by which it is imported. */
 export async function referencesOf({ name, schema }: DataFormat, others: readonly SchemaFile[]): Promise<readonly SchemaFile[]> {
   if (schema === undefined) return [];
-  if (name === 'avro') return others;
+  if (name === 'avro') return neededFirst(await outlined(others, true));
   const references: SchemaFile[] = [];
   const seen = new Set<string>();
   const addImports = async (text: string): Promise<void> => {
@@ -79,4 +100,10 @@ export async function referencesOf({ name, schema }: DataFormat, others: readonl
   };
   await addImports(schema);
   return references;
+}
+
+/** Files that need each other keep their order, and the parser then names the undefined type. */
+function neededFirst(files: readonly Outlined[]): readonly SchemaFile[] {
+  const first = files.find((one) => !files.some((other) => needs(one, other))) ?? files[0];
+  return first === undefined ? [] : [first.file, ...neededFirst(files.filter((one) => one !== first))];
 }

@@ -27,8 +27,8 @@ export type Question =
       readonly encoding: Encoding;
       readonly work: Work;
     }
-  /** The text of a `.proto` file. */
-  | { readonly outline: string };
+  /** The text of a `.proto` or `.avsc` file. */
+  | { readonly outline: string; readonly isAvro: boolean };
 
 export type Task = Question & { readonly id: number };
 
@@ -79,7 +79,10 @@ async function answer(tasks: readonly Task[]): Promise<void> {
 async function converted(task: Task): Promise<Converted> {
   const { id } = task;
   try {
-    if ('outline' in task) return { id, content: await outlineOfProto(task.outline) };
+    if ('outline' in task) {
+      const outlineOf = task.isAvro ? (await import('./avro-outline.ts')).outlineOfAvro : outlineOfProto;
+      return { id, content: await outlineOf(task.outline) };
+    }
     const { codecId, encoding, work } = task;
     const known = getOrAdd(codecs, codecId, () => ('wrappers' in encoding ? codecOfFormat(encoding) : codecOf(encoding)));
     return { id, content: done(work, await known) };

@@ -25,7 +25,8 @@ export const encode = (encoding: Encoding, json: string, message?: string): Prom
 export const draftOf = (encoding: Encoding, data?: Uint8Array<ArrayBuffer>, message?: string): Promise<Draft> =>
   convert(encoding, { draft: data, message }) as Promise<Draft>;
 
-export const outlineOf = (proto: string): Promise<Outline> => answerTo({ outline: proto }) as Promise<Outline>;
+export const outlineOf = (schema: string, isAvro = false): Promise<Outline> =>
+  answerTo({ outline: schema, isAvro }) as Promise<Outline>;
 
 /** The worker keeps a codec for each number. The registry's ids would not do, because each context has the same ones. */
 export const numberOf = (encoding: Encoding): number => getOrAdd(numbers, encoding, () => ++lastId);

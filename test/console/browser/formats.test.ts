@@ -212,6 +212,30 @@ describe('formats without a registry in a browser', function () {
     expect((await stored('orders')).at(-1)).to.deep.equal({ key, value, headers: [] });
   });
 
+  it('finds the main one among Avro files that are chosen one after another', async () => {
+    await create('parcels', [{ key: null, value: Buffer.from([14]) }]);
+    await inPage('/topics/parcels', async (page) => {
+      const choose = (file: string, name: string, field: string, type: string): Promise<void> => {
+        const schema = JSON.stringify({ type: 'record', namespace: 'shop', name, fields: [{ name: field, type }] });
+        return page.getByLabel('Files').setInputFiles({ name: file, mimeType: 'text/plain', buffer: Buffer.from(schema) });
+      };
+      const until = (text: string): Promise<void> => page.getByRole('dialog').getByText(text).waitFor({ timeout: 10_000 });
+      await page.getByRole('combobox', { name: 'Format of the values' }).selectOption('other');
+      await choose('order.avsc', 'Order', 'to', 'Address');
+      await until('Undefined schema: shop.Address');
+      await choose('address.avsc', 'Address', 'city', 'shop.City');
+      await until('Undefined schema: shop.City');
+      await choose('city.avsc', 'City', 'zip', 'int');
+      await until('such as {"to":{"city":{"zip":7}}}');
+      await page.getByRole('button', { name: 'Use this format' }).click();
+      await page.getByRole('combobox', { name: 'Format of the values' }).selectOption('other');
+      await choose('order-v2.avsc', 'Order', 'shipTo', 'Address');
+      await until('such as {"shipTo":{"city":{"zip":7}}}');
+      await choose('address-v2.avsc', 'Address', 'town', 'City');
+      await until('such as {"shipTo":{"town":{"zip":7}}}');
+    });
+  });
+
   it('reads Avro from a pasted schema, shows all text as text, and produces a record again as it is', async () => {
     await create(
       'notes',
