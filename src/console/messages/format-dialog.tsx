@@ -24,7 +24,7 @@ interface FormatDialogProps {
   onClose(): void;
 }
 
-const NAMES = { protobuf: 'Protobuf from a .proto file', avro: 'Avro from an .avsc file', ...FORMAT_TITLES };
+const NAMES = { protobuf: 'Protobuf', avro: 'Avro', ...FORMAT_TITLES };
 const ENDINGS: Readonly<Record<string, string | undefined>> = { protobuf: '.proto', avro: '.avsc' };
 const SHOWN_LETTERS = 300;
 
@@ -70,6 +70,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
   };
   const format = trial?.of === wanted ? trial.format : undefined;
   const messages = trial?.messages ?? [];
+  const shownMessage = messages.find((one) => one === message) ?? trial?.format?.message ?? '';
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
       <ChangeForm
@@ -91,7 +92,8 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
         {messages.length > 1 && (
           <SelectField
             label="Message"
-            value={messages.find((one) => one === message) ?? trial?.format?.message ?? ''}
+            hint={line(shownMessage)}
+            value={shownMessage}
             options={messages.map((one) => [one, messageTitle(one)] as const)}
             onChange={setMessage}
           />
@@ -134,6 +136,7 @@ export function FormatDialog({ topic, part, before, onClose }: FormatDialogProps
             {others.length > 0 && (
               <SelectField
                 label="Main file"
+                hint={line(file)}
                 value="0"
                 options={files.map((one, index) => [String(index), line(one.name)] as const)}
                 onChange={(index) =>
