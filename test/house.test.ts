@@ -195,6 +195,7 @@ const VALUES_FOR_CONSOLE = new Set([
   'src/inspect/filter/field-paths.ts',
   'src/inspect/filter/message-filter.ts',
   'src/inspect/explain/errors.ts',
+  'src/wire/topic-name.ts',
 ]);
 
 function misdirected(one: Import): boolean {

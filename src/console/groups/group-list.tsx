@@ -1,6 +1,7 @@
 /** A list of groups: all groups, or those that read a topic. */
 import type { JSX } from 'preact';
 import type { GroupList as Groups, GroupSummary } from '../../control/operations/groups.ts';
+import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 import { addressOf } from '../address.ts';
 import { count, counted } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
@@ -8,8 +9,6 @@ import { orDash } from '../parts/or-dash.tsx';
 import { line } from '../plain.ts';
 import { watchedCluster } from '../shell/cluster-state.tsx';
 import { GroupState } from './group-state.tsx';
-
-const OFFSETS_TOPIC = '__consumer_offsets';
 
 interface GroupListProps {
   readonly label: string;
