@@ -318,6 +318,8 @@ class Blumfeld:
         - `fault=fault`: the fault has affected a request, or with `hits=3` three requests.
         - a function: it returns a true value, and raises nothing.
         """
+        if "timeout_ms" in given:
+            raise TypeError("wait_for takes no timeout_ms; pass timeout, in seconds")
         if condition is not None:
             if given:
                 raise TypeError(f"a function is the whole condition; leave out {', '.join(given)}")
