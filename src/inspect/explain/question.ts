@@ -73,7 +73,8 @@ export async function answerTo(question: Question, inquiry: Inquiry, memory?: Me
   if (certain.length > 0 || revised.some((one) => !found.includes(one))) return explained(revised, limits, opening);
   const checked = [...(memory === undefined ? [] : ['the errors that this broker sent to clients']), ...inquiry.checked];
   const name = question.group ?? question.transactionalId ?? question.topic;
-  const doubt = symptom === undefined ? `I cannot see why a client of ${name} would fail.` : 'I cannot see the reason.';
+  const reason = guess === undefined ? 'I cannot see the reason behind this.' : 'I cannot confirm this guess.';
+  const doubt = symptom === undefined ? `I cannot see why a client of ${name} would fail.` : reason;
   return explained(revised, { doubt, checked, unseen: [...unseen, IN_CLIENTS] }, opening);
 }
 
