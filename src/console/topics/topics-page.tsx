@@ -16,11 +16,11 @@ import { Empty, Problem } from '../parts/states.tsx';
 import { isNarrow } from '../parts/width.ts';
 import { isAnyKafka } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
+import { FirstRecord } from './first-record.tsx';
 import { Rates } from './rates.ts';
 import { RecordCount, WHY_UP_TO } from './record-count.tsx';
 
 const CreateTopic = onDemand(async () => (await import('./create-topic.tsx')).CreateTopic);
-const FirstRecord = onDemand(async () => (await import('./first-record.tsx')).FirstRecord);
 
 const rates = new Rates();
 
