@@ -68,7 +68,7 @@ if (process.getBuiltinModule === undefined || (major === 20 && minor < 19))
   fail(`Node.js ${process.versions.node} is too old; install Node.js 20.19, or 22.3 or newer`);
 const reason = reasonForJavaScript();
 const hasExecutable = reason === undefined;
-for (const tool of [...TOOLS[language], ...(hasExecutable ? ['tar'] : [])])
+for (const tool of [...(hasExecutable ? ['tar'] : []), ...TOOLS[language]])
   if (resultOf(`${tool} --version`).status !== 0) fail(`${tool} does not run; ${REMEDIES[tool]}`);
 if (language === 'java') checkJdk();
 if (!hasExecutable) console.log(`blumfeld: ${reason}, so the library will run the broker with Node.js`);

@@ -161,7 +161,9 @@ function checkNodeOfTeams(way: string, dependency: string, place: Place): void {
   const manifest = `{ "scripts": { "test": "node --test" }, "devDependencies": { ${dependency}, "kafkajs": "2.2.4" } }`;
   write(place, 'package.json', manifest);
   write(place, 'orders.test.mjs', firstExample('docs/node.md', 'js'));
-  check(`Node.js, ${way}: npm install, without a warning`, 'npm install > log 2>&1 && ! grep -qi warn log || ! cat log', place);
+  // npm warns of each script that builds a package from a git URL.
+  const warnings = dependency.includes('git+') ? 'grep -v install-scripts log | grep -qi warn' : 'grep -qi warn log';
+  check(`Node.js, ${way}: npm install, without a warning`, `npm install > log 2>&1 && ! ${warnings} || ! cat log`, place);
   const job = ofTeams(/(?: *- run: .*\n)+/).match(/(?<=- run: ).*/g) ?? [];
   check(`Node.js, ${way}: the CI job`, job.join(' && '), place);
 }
