@@ -88,4 +88,9 @@ describe('a cluster of processes', function () {
     expect((await readAll(kafka, ['orders'], 7)).map(byValue)).to.include('after the restart');
     await Promise.all([producer.disconnect(), admin.disconnect()]);
   });
+
+  it('keeps the port of its schema registry when the first broker restarts', async () => {
+    await control.ask('POST', 'brokers/1/restart', {});
+    expect((await fetch(`${registryUrl}/schemas/types`)).status).to.equal(200);
+  });
 });

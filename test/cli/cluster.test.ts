@@ -61,13 +61,14 @@ describe('blumfeld cluster', function () {
   it('reports how one of its brokers ended, and the command that restarts it', async () => {
     const child = runCommand(['cluster', '--port', '0', '--data-dir', folder, '--schema-registry', '0']);
     const pid = Number(/\b1 is (\d+)/.exec(await child.ready)?.[1]);
+    const registryPort = /schema registry on \S+:(\d+)/.exec(await child.ready)?.[1];
     const endMessage = new Promise<string>((resolve) =>
       child.process.stderr?.on('data', (text: Buffer) => resolve(text.toString())),
     );
     process.kill(pid, 'SIGTERM');
-    expect(await endMessage).to.match(
-      /^broker-1 \(localhost:\d+\) ended with 0; .*; to restart it: blumfeld start .+ --schema-registry 0\n$/,
-    );
+    expect(await endMessage)
+      .to.match(/^broker-1 \(localhost:\d+\) ended with 0; .*; to restart it: blumfeld start /)
+      .and.include(` --schema-registry ${registryPort}\n`);
     child.process.kill('SIGTERM');
     expect((await child.ended).code).to.equal(0);
   });

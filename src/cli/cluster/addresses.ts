@@ -17,13 +17,21 @@ export interface NodeAddress {
   readonly address: string;
 }
 
-/** Returns the addresses of the brokers, followed by those of the controllers. Throws SettingsError if a port is in use. */
+interface Addresses {
+  /** Those of the brokers, followed by those of the controllers. */
+  readonly addresses: readonly NodeAddress[];
+  /** Never 0, so that the schema registry keeps its port when its broker restarts. */
+  readonly registryPort: number | undefined;
+}
+
+/** Throws SettingsError if a port is in use. */
 export async function freeAddresses({
   brokers,
   controllers,
   host,
   port: first,
-}: ClusterCommand): Promise<readonly NodeAddress[]> {
+  schemaRegistry,
+}: ClusterCommand): Promise<Addresses> {
   const network = new NodeNetwork();
   const reachable = isWildcard(host) ? await network.addressOf('') : host;
   const sockets: ListeningSocket[] = [];
@@ -32,10 +40,14 @@ export async function freeAddresses({
   try {
     for (let i = 0; i < brokers; i++) sockets.push(await bound(network, host, nextPort(), 'of a broker'));
     for (let i = 0; i < controllers; i++) sockets.push(await bound(network, CONTROLLER_HOST, nextPort(), ofController));
-    return sockets.map(({ port }, i) => {
+    const addresses = sockets.map(({ port }, i) => {
       if (i >= brokers) return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
       return { listener: hostAndPort({ host, port }), address: hostAndPort({ host: reachable, port }) };
     });
+    if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
+    const ofRegistry = await bound(network, host, 0, 'of the schema registry');
+    sockets.push(ofRegistry);
+    return { addresses, registryPort: ofRegistry.port };
   } finally {
     for (const socket of sockets) await socket.close();
   }

@@ -170,7 +170,7 @@ export class ClusterProcesses {
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
     for (const warning of command.warnings) log.warn(warning);
     const clusterId = (await clusterIn(files, dataDir, command)) ?? randomUuid(new NodeRandom());
-    const addresses = await freeAddresses(command);
+    const { addresses, registryPort } = await freeAddresses(command);
     const unlock = await lockCluster(files, dataDir);
     let processes: ClusterProcesses | undefined;
     const started = (): ClusterProcesses => {
@@ -195,7 +195,7 @@ export class ClusterProcesses {
         const file = await control.write(id, formatProperties(values));
         const flags = [
           ...Object.entries(command.ofEachNode).flatMap(flagOf),
-          ...(id === FIRST_BROKER_ID && command.schemaRegistry ? ['--schema-registry', `${command.schemaRegistry.port}`] : []),
+          ...(id === FIRST_BROKER_ID && registryPort !== undefined ? ['--schema-registry', `${registryPort}`] : []),
         ];
         const args = [
           CLUSTER_NODE,
