@@ -151,11 +151,17 @@ async function actOnce(actors: readonly Actor[], operation: Operation, input: Ch
   throw new Failure('unavailable', whyUnavailable(refused));
 }
 
-/** A broker that refers to the leader or coordinator does not know that this one is down, so the error of that one counts. */
+/** Only the message of an error reaches this process from a broker in another one. */
+const REFERRAL = /^(.*?\bbroker (\d+)\b.*); send the request to it$/;
+
+/** A broker that refers to the leader or coordinator does not know that this one is down, so both errors count. */
 function whyUnavailable(acted: readonly Acted[]): string {
-  const last = acted.at(-1)?.error?.message ?? 'no broker is running yet';
-  const referrals = acted.map(({ error }) => /\bbroker (\d+)\b.*; send the request to it$/.exec(error?.message ?? '')?.[1]);
-  return acted.find(({ broker }) => referrals.includes(String(broker)))?.error?.message ?? last;
+  for (const { error } of acted) {
+    const [, role, id] = REFERRAL.exec(error?.message ?? '') ?? [];
+    const down = acted.find(({ broker }) => String(broker) === id)?.error;
+    if (down !== undefined) return `${down.message}; ${role}`;
+  }
+  return acted.at(-1)?.error?.message ?? 'no broker is running yet';
 }
 
 async function reported(actor: Actor, operation: Operation, input: Checked): Promise<Acted> {

@@ -66,7 +66,9 @@ describe('the state of a cluster', function () {
   });
 
   it('names the dead broker that alone could answer a request', async () => {
-    expect(await own.refused('GET', 'settings?kind=brokers&name=3')).to.equal('503 broker 3 is not running, or still starting');
+    expect(await own.refused('GET', 'settings?kind=brokers&name=3')).to.equal(
+      '503 broker 3 is not running, or still starting; only broker 3 can answer this',
+    );
   });
 
   it('has the end offset of each replica that responds', async () => {
