@@ -55,6 +55,7 @@ describe('A data directory of an earlier release', () => {
     ['released-b212504', 'data'],
     ['released-98233ab', 'data'],
     ['released-95400d4', 'data'],
+    ['released-1.0.0', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);
@@ -67,7 +68,7 @@ describe('A data directory of an earlier release', () => {
     });
   }
 
-  for (const archive of ['released-b212504', 'released-98233ab', 'released-95400d4'])
+  for (const archive of ['released-b212504', 'released-98233ab', 'released-95400d4', 'released-1.0.0'])
     it(`still has its snapshots: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       const broker = await Broker.start({ port: 0, dataDir, topics: { later: 1 }, logLevel: 'error' });
@@ -79,7 +80,7 @@ describe('A data directory of an earlier release', () => {
       await broker.stop();
     });
 
-  for (const archive of ['released-98233ab', 'released-95400d4'])
+  for (const archive of ['released-98233ab', 'released-95400d4', 'released-1.0.0'])
     it(`still has its schemas, also in the snapshot: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
