@@ -31,8 +31,8 @@ interface Last<T> {
   readonly error?: Error | undefined;
 }
 
-/** Does nothing while `path` is undefined. */
-export function useWatched<T>(path: string | undefined, everyMs = 2000): Watched<T> {
+/** Does nothing while `path` is undefined. `idleMs`: how long the server may wait on purpose, which is no work. */
+export function useWatched<T>(path: string | undefined, everyMs = 2000, idleMs = 0): Watched<T> {
   const [last, setLast] = useState<Last<T>>({ path: undefined });
   const poll = useRef<() => void>(() => {});
 
@@ -56,7 +56,7 @@ export function useWatched<T>(path: string | undefined, everyMs = 2000): Watched
         if (unreachableSinceMs.value === undefined) setLast({ path, error: error as Error });
       }
       // A single slow response has waited for a dead node. Then the next one is all the more urgent.
-      const workMs = hasFailed ? 0 : performance.now() - startMs;
+      const workMs = hasFailed ? 0 : performance.now() - startMs - idleMs;
       const pauseMs = Math.max(everyMs, Math.min(workMs, earlierMs) / SHARE);
       earlierMs = workMs;
       if (!ended.signal.aborted) timer = setTimeout(() => void request(), pauseMs);
@@ -70,7 +70,7 @@ export function useWatched<T>(path: string | undefined, everyMs = 2000): Watched
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', onVisibilityChange);
     };
-  }, [path, everyMs]);
+  }, [path, everyMs, idleMs]);
 
   const isCurrent = last.path === path;
   const fresh = isCurrent ? last.value : undefined;

@@ -52,7 +52,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
       {error !== undefined && <Problem error={error} />}
       {value !== undefined && view === '' && (
         <div class="lag">
-          <LikelyCauses groupId={groupId} />
+          <LikelyCauses key={resetAtMs} groupId={groupId} />
           {value.offsets.length > 0 && <Progress history={history} lag={lagOf(value)} />}
           <Offsets group={value} />
         </div>

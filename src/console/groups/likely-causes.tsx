@@ -1,8 +1,9 @@
 /** The broker's explanation of why a group receives no records, or receives them late. The most likely cause comes first. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Action, Explanation } from '../../inspect/explain/cause.ts';
 import { ask, at } from '../control-client.ts';
+import { count } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LosingChange } from '../parts/losing-change.tsx';
@@ -12,14 +13,16 @@ import { isAnyKafka, isReadOnly } from '../served-as.ts';
 import { useWatched } from '../watching.ts';
 
 /** Each explanation asks another cluster for the progress of the group several times. */
-const EVERY_MS = isAnyKafka ? 30_000 : 5000;
+const EVERY_MS = isAnyKafka ? 30_000 : 10_000;
+/** The broker watches the group up to twice before it responds. */
+const OBSERVATION_MS = 12_000;
 
 const BASES = { told: 'Told by the broker', seen: 'Seen', guess: 'A guess, based on this' };
 
 const sentence = (text: string): string => plain(/[.!?]$/.test(text) ? text : `${text}.`);
 
 export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element {
-  const { value, error, refresh } = useWatched<Explanation>(at`explain?group=${groupId}`, EVERY_MS);
+  const { fresh: value, error, refresh } = useWatched<Explanation>(at`explain?group=${groupId}`, EVERY_MS, OBSERVATION_MS);
   const [chosen, setChosen] = useState<Action | undefined>();
   const [first, ...others] = value?.causes ?? [];
   const text = plain(value?.text ?? '') || 'No broker has an explanation at the moment.';
@@ -35,10 +38,11 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
         <details>
           <summary>
             <span>{text}</span>
+            <Age of={value} />
           </summary>
         </details>
       ) : (
-        <CauseLine cause={first} more={others.length} onChoose={setChosen}>
+        <CauseLine cause={first} more={others.length} age={<Age of={value} />} onChoose={setChosen}>
           {others.map((cause) => (
             <CauseLine key={cause.cause} cause={cause} more={0} onChoose={setChosen} />
           ))}
@@ -52,10 +56,22 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   );
 }
 
+/** The rest of the page is newer than the explanation, and may contradict it. */
+function Age({ of }: { readonly of: Explanation }): JSX.Element {
+  const sinceMs = useMemo(Date.now, [of]);
+  const [, setNowMs] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setNowMs(Date.now()), 1000);
+    return () => clearInterval(timer);
+  }, []);
+  return <span class="tag dim">{count((Date.now() - sinceMs) / 1000)} s ago</span>;
+}
+
 interface CauseLineProps {
   readonly cause: Explanation['causes'][number];
   /** Number of further causes among the children. */
   readonly more: number;
+  readonly age?: JSX.Element;
   onChoose(action: Action): void;
   readonly children?: ComponentChildren;
 }
@@ -63,6 +79,7 @@ interface CauseLineProps {
 function CauseLine({
   cause: { basis, cause, evidence, possibilities, remedy, action },
   more,
+  age,
   onChoose,
   children,
 }: CauseLineProps): JSX.Element {
@@ -72,6 +89,7 @@ function CauseLine({
         <span>{sentence(cause)}</span>
         {basis === 'guess' && <span class="tag dim">a guess</span>}
         {more > 0 && <span class="tag dim">{more} more</span>}
+        {age}
       </summary>
       <div>
         <p>

@@ -1,6 +1,7 @@
 /** The rates of groups and topics, in a real browser. */
+import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
-import type { Browser } from 'playwright-core';
+import type { Browser, Route } from 'playwright-core';
 import { Broker } from '../../../src/broker/broker.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
@@ -54,6 +55,27 @@ describe('the rates in a browser', function () {
     await page.getByRole('button', { name: 'Reset', exact: true }).click();
     await page.getByText('lag 0', { exact: true }).waitFor();
     expect(await rates.innerText()).to.match(/0\/s written\s+– read/);
+    await page.context().close();
+  });
+
+  it('have a cause above them that is renewed after long observations and failures, and shows its age', async () => {
+    const { page } = await visit(browser, 'about:blank');
+    await page.clock.install();
+    const requests = new PassThrough({ objectMode: true });
+    const routes: AsyncIterator<Route, Route> = requests[Symbol.asyncIterator]();
+    await page.route('**/api/explain*', (route) => void requests.write(route));
+    await page.goto(`${broker.controlUrl}/groups/billing`);
+    const line = page.getByRole('region', { name: 'Likely causes' });
+    for (const text of ['first', 'second', 'third', 'failed', 'fifth']) {
+      const { value: route } = await routes.next();
+      await page.clock.fastForward(9000);
+      const error = { code: 'conflict', message: text };
+      await route.fulfill(text === 'failed' ? { status: 409, json: { error } } : { json: { text, causes: [] } });
+      await line.getByText(text).waitFor();
+      await page.clock.fastForward(10_000);
+    }
+    await page.clock.fastForward(100_000);
+    await line.getByText(/^1\d\d s ago$/).waitFor();
     await page.context().close();
   });
 });
