@@ -72,6 +72,9 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     if (isLive) void reading.watch(ended.signal);
     return () => ended.abort();
   }, [reading, leaders, reading.maxValueBytes]);
+  const missed = useMemo(() => new Set<number>(), [reading]);
+  for (const one of topic.partitions) if (one.endOffset === null) missed.add(one.partition);
+  const isLeaderBack = !isLive && topic.partitions.some((one) => one.endOffset !== null && missed.has(one.partition));
 
   const held = isPaused ? 'pause' : holding;
   useLayoutEffect(() => reading.hold(held !== undefined), [reading, held]);
@@ -100,9 +103,9 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       <NotCompared undecodable={reading.undecodable} first={reading.firstUndecodable} />
       <MissingFields fields={reading.missingFields} />
       <NotSearched unsearched={reading.unsearched} />
-      {reading.silentIds !== undefined && topic.uncounted === undefined && (
+      {(isLeaderBack || (reading.silentIds !== undefined && topic.uncounted === undefined)) && (
         <p class="notice warn" role="status">
-          The list may lack records, because broker {reading.silentIds} did not respond in time.
+          The list may lack records, because {isLeaderBack ? 'a leader' : `broker ${reading.silentIds}`} did not respond in time.
           <button onClick={() => readAgain(undefined)}>Read again</button>
         </p>
       )}
@@ -123,7 +126,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           added={rows.added}
           onEnd={() => void reading.more()}
           onHold={setHolding}
-          empty={<Nothing reading={reading} topic={topic} isLive={isLive} />}
+          empty={<Nothing reading={reading} topic={topic} isLive={isLive} isPartial={missed.size > 0} />}
         />
         {open !== undefined && (
           <MessageDetail key={open} topic={topic.name} formats={formats} partitions={topic.partitions} id={open} known={opened} />
@@ -166,11 +169,14 @@ interface NothingProps {
   readonly reading: MessageReader;
   readonly topic: TopicDescription;
   readonly isLive: boolean;
+  /** Whether a partition has had no leader since the list was opened. */
+  readonly isPartial: boolean;
 }
 
-function Nothing({ reading, topic, isLive }: NothingProps): JSX.Element | null {
+function Nothing({ reading, topic, isLive, isPartial }: NothingProps): JSX.Element | null {
   if (!reading.hasBegun || reading.isBusy || reading.error !== undefined) return null;
   if (isLive) return <Empty title="Waiting for new messages" />;
+  if (isPartial && reading.searched === 0) return <Empty title="No records were read" />;
   if (topic.records === 0) return <Empty title={`${topic.name} is empty`} />;
   return (
     <Empty

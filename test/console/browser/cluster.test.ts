@@ -114,4 +114,22 @@ describe('the console of a cluster', function () {
     expect(cluster.brokers[0]?.isRunning).to.equal(true);
     await page.context().close();
   });
+
+  it('does not take a topic without a leader for empty, and offers to read it again when the leader is back', async () => {
+    await using cluster = await Cluster.start({ brokers: 2, control: true });
+    const { ask } = controlOf(() => cluster);
+    await ask('POST', 'topics', { name: 'orders', partitions: 2, replicationFactor: 1 });
+    const partition = cluster.partition('orders', 0).leader === 2 ? 0 : 1;
+    await ask('POST', 'topics/orders/messages', { partition, value: 'hidden' });
+    await ask('POST', 'brokers/2/stop', {});
+    const { page } = await visit(browser, `${cluster.controlUrl}/topics/orders`);
+    await page.getByText('No leader responds for 1 partition').waitFor();
+    expect(await page.locator('.empty').innerText()).to.equal('No records were read');
+    await ask('POST', 'brokers/2/restart', {});
+    const again = page.getByRole('button', { name: 'Read again' });
+    await again.click();
+    await page.getByRole('row', { name: 'hidden' }).waitFor();
+    expect(await again.count()).to.equal(0);
+    await page.context().close();
+  });
 });
