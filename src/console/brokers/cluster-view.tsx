@@ -1,4 +1,4 @@
-/** The page of the cluster: its problems, its nodes and the write path of a topic. */
+/** The page of the cluster: its nodes, its problems and the write path of a topic. */
 import type { JSX } from 'preact';
 import type { ControllerList } from '../../control/operations/brokers.ts';
 import type { ClusterState } from '../../control/operations/cluster.ts';
@@ -22,13 +22,14 @@ export function ClusterView(): JSX.Element {
   };
   return (
     <div class="cluster-view">
-      {error !== undefined && <Problem error={error} />}
       {value !== undefined && (
         <>
-          <Problems cluster={value} />
           <Nodes cluster={value} controllers={started.value?.controllers ?? []} onChanged={onChanged} />
+          {/* Above the table, a new problem would move the buttons of another node under the pointer. */}
+          <Problems cluster={value} />
         </>
       )}
+      {error !== undefined && <Problem error={error} />}
       <WritePath cluster={value} />
     </div>
   );

@@ -35,6 +35,8 @@ describe('the console of a cluster', function () {
     await replica(2, /leader 1$/);
     await replica(3, /follower 1$/);
 
+    const other = page.getByRole('button', { name: 'Kill broker 1' });
+    const place = await other.boundingBox();
     await page.getByRole('button', { name: 'Kill broker 2' }).click();
     await page
       .getByRole('dialog')
@@ -43,6 +45,7 @@ describe('the console of a cluster', function () {
     await page.keyboard.press('Enter');
     await untilState(page, /^2 of 3 brokers · 1 under-replicated$/);
     await nodeRow(page, 2).getByText('down').waitFor();
+    expect(await other.boundingBox()).to.deep.equal(place);
     await replica(2, /follower no response$/);
     await produce();
     await replica(cluster.partition('orders', 0).leader, /leader 2$/);
