@@ -19,7 +19,7 @@ const FIRST_PARTITIONS = 50;
 
 export function WritePath({ cluster }: { readonly cluster: ClusterState | undefined }): JSX.Element | null {
   const topics = useWatched<TopicNames>('topic-names', NAMES_EVERY_MS).value?.topics;
-  const names = topics?.toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).map(({ name }) => name);
+  const names = topics?.map(({ name }) => name).toSorted((a, b) => Number(a.startsWith('_')) - Number(b.startsWith('_')));
   const topic = here.value.query['topic'] ?? names?.[0];
   const { value, error } = useWatched<TopicReplicas>(topic && at`topics/${topic}/replicas`, EVERY_MS);
   const [most, setMost] = useState(FIRST_PARTITIONS);

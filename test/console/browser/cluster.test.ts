@@ -135,4 +135,11 @@ describe('the console of a cluster', function () {
     expect(await again.count()).to.equal(0);
     await page.context().close();
   });
+
+  it('opens the write path on a topic of the user', async () => {
+    await using cluster = await Cluster.start({ brokers: 1, control: true, topics: { _schemas: 1, orders: 1 } });
+    const { page } = await visit(browser, `${cluster.controlUrl}/brokers`);
+    expect(await page.getByRole('combobox', { name: 'Topic' }).inputValue()).to.equal('orders');
+    await page.context().close();
+  });
 });
