@@ -32,16 +32,19 @@ export function SaveButton({ choice, columns }: SaveButtonProps): JSX.Element {
     }
     setSaved(undefined);
   };
-  if (saved !== undefined) return <button onClick={() => stop.current?.abort()}>Stop saving ({count(saved)})</button>;
   return (
     <>
       <Menu
-        title="Save"
+        title={saved === undefined ? 'Save' : `Saving (${count(saved)})`}
         label="Save the messages"
-        items={[
-          { text: 'As CSV', run: () => void start('csv') },
-          { text: 'As JSON lines', run: () => void start('jsonl') },
-        ]}
+        items={
+          saved !== undefined
+            ? [{ text: 'Stop saving', run: () => stop.current?.abort() }]
+            : [
+                { text: 'As CSV', run: () => void start('csv') },
+                { text: 'As JSON lines', run: () => void start('jsonl') },
+              ]
+        }
       />
       {incomplete !== undefined && <Incomplete saved={incomplete} onClose={() => setIncomplete(undefined)} />}
     </>

@@ -17,6 +17,8 @@ export function Dialog({ title, class: name = '', onClose, children }: DialogPro
     const before = document.activeElement;
     element.current?.showModal();
     return () => {
+      // Nothing outside a modal dialog can get the focus.
+      element.current?.remove();
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);

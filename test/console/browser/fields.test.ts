@@ -54,6 +54,10 @@ describe('the fields of records in a browser', function () {
     const saving = page.waitForEvent('download');
     await chooseInMenu(page, 'Save the messages', 'As CSV');
     const [titles, newest, oldest] = readFileSync(await (await saving).path(), 'utf8').split('\r\n');
+    await page
+      .locator(':focus')
+      .filter({ hasText: /^Save$/ })
+      .waitFor();
     expect(titles).to.equal('time,partition,offset,key,value,headers,value.payload.after.id,value.payload.after.items.sku');
     expect([newest?.slice(-11), oldest?.slice(-34)]).to.deep.equal([',2.50,SKU-3', ',9007199254740993,"SKU-1, SKU-227"']);
 

@@ -190,6 +190,10 @@ describe('lists in the console', function () {
     await chooseInMenu(page, 'Saved filters', 'Save these filters …');
     await page.getByLabel('Name').fill('only b');
     await page.getByRole('button', { name: 'Save', exact: true }).click();
+    await page
+      .locator(':focus')
+      .filter({ hasText: /^only b$/ })
+      .waitFor();
     await page.goto(at('/topics/clicks'));
     await page.getByText('4 messages').waitFor();
     await chooseInMenu(page, 'Saved filters', 'only b');
