@@ -27,7 +27,7 @@ export function Preview({ encoded, decoded }: PreviewProps): JSX.Element {
   if (payload !== undefined && format === undefined)
     return (
       <>
-        <span class="tag before dim" title="The schema of the Kafka Connect envelope is left out">
+        <span class="tag before dim extra" title="The schema of the Kafka Connect envelope is left out">
           payload
         </span>
         <Text text={payload} />

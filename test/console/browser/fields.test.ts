@@ -18,7 +18,11 @@ describe('the fields of records in a browser', function () {
 
   before(async function () {
     browser = await startBrowser(this);
-    broker = await Broker.start({ port: 0, control: true, topics: { changes: 1, short: 1, long: 1, tailed: 1, empty: 1 } });
+    broker = await Broker.start({
+      port: 0,
+      control: true,
+      topics: { changes: 1, short: 1, long: 1, tailed: 1, empty: 1, keyed: 1 },
+    });
     for (const value of [change('9007199254740993', 'SKU-1', 'SKU-227'), change('2.50', 'SKU-3')])
       await controlOf(() => broker).ask('POST', 'topics/changes/messages', { value });
   });
@@ -138,6 +142,13 @@ describe('the fields of records in a browser', function () {
       .locator(':focus')
       .filter({ hasText: /^Change$/ })
       .waitFor();
+    await page.context().close();
+  });
+
+  it('leave the narrow cells of a phone to the payload, without its label', async () => {
+    await controlOf(() => broker).ask('POST', 'topics/keyed/messages', { key: change('1'), value: '{}' });
+    const { page } = await visit(browser, `${broker.controlUrl}/topics/keyed`, { viewport: { width: 390, height: 844 } });
+    expect(await page.getByRole('gridcell', { name: '"op"' }).innerText()).to.match(/^\{"op"/);
     await page.context().close();
   });
 });
