@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { inWords } from '../../src/console/settings/in-words.ts';
+import { allowedInWords, inWords } from '../../src/console/settings/in-words.ts';
 
 describe('settings in words', () => {
   it('spell out durations and sizes', () => {
@@ -29,5 +29,23 @@ describe('settings in words', () => {
       ['cleanup.policy', 'delete', undefined],
     ];
     for (const [name, value, words] of cases) expect(inWords(name, value), `${name}=${value}`).to.equal(words);
+  });
+
+  it('spell out types and valid values', () => {
+    expect([
+      allowedInWords('LONG', '[-1,...]'),
+      allowedInWords('DOUBLE', '[0,...,1]'),
+      allowedInWords('LIST', '[compact, delete]'),
+      allowedInWords('BOOLEAN', undefined),
+      allowedInWords('STRING', 'non-empty string'),
+      allowedInWords('UNKNOWN', undefined),
+    ]).to.deep.equal([
+      'a whole number: at least -1',
+      'a number: from 0 to 1',
+      'a list with commas: compact, delete',
+      'true or false',
+      'text: non-empty string',
+      '',
+    ]);
   });
 });

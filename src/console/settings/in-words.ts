@@ -29,6 +29,26 @@ export function inWords(name: string, value: string): string | undefined {
   return words === counted(number, unit.replace(/s$/, '')) ? undefined : words;
 }
 
+const TYPES: Readonly<Record<string, string>> = {
+  BOOLEAN: 'true or false',
+  SHORT: 'a whole number',
+  INT: 'a whole number',
+  LONG: 'a whole number',
+  DOUBLE: 'a number',
+  LIST: 'a list with commas',
+  STRING: 'text',
+  CLASS: 'a class name',
+};
+
+/** `valid` is in Kafka's notation, such as `[-1,...]`. */
+export function allowedInWords(type: string, valid = ''): string {
+  const values = valid
+    .replace(/^\[([^,]+),\.\.\.\]$/, 'at least $1')
+    .replace(/^\[([^,]+),\.\.\.,([^,]+)\]$/, 'from $1 to $2')
+    .replace(/^\[([^[\]]*)\]$/, '$1');
+  return [TYPES[type], values].filter(Boolean).join(': ');
+}
+
 function durationOf(ms: number): string | undefined {
   const at = SPANS.findIndex(([, size]) => ms >= size);
   const [name, size] = SPANS[at] ?? ['', 0];

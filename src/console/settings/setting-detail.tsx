@@ -13,7 +13,7 @@ import { plain } from '../plain.ts';
 import { isReadOnly as isConsoleReadOnly } from '../served-as.ts';
 import type { Setting } from './setting.ts';
 import { helpOf } from './help.ts';
-import { inWords } from './in-words.ts';
+import { allowedInWords, inWords } from './in-words.ts';
 import { originOf } from './origin.ts';
 
 interface SettingDetailProps {
@@ -65,7 +65,7 @@ export function SettingDetail({ kind, of, setting, onChanged }: SettingDetailPro
               class="mono"
               value={value}
               onChange={setValue}
-              hint={[inWords(name, value), type.toLowerCase(), validValues].filter(Boolean).join(', ')}
+              hint={[inWords(name, value), allowedInWords(type, validValues)].filter(Boolean).join(' · ')}
             />
             {changed.note}
             {replacesAll && !isConsoleReadOnly && (
