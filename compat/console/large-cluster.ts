@@ -27,7 +27,7 @@ const MOST_LIST_MS = 2000;
 const MOST_MB = 120;
 const MOST_COST = 0.05;
 /** Long enough for several requests of a page. */
-const WINDOW = { pairs: 3, windowMs: 10_000 };
+const WINDOW = { pairs: 3, windowMs: 25_000 };
 
 const topicName = (i: number): string => `topic-${String(i).padStart(4, '0')}`;
 

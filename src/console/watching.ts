@@ -11,8 +11,8 @@ export interface Watched<T> {
   refresh(): void;
 }
 
-/** The server may work at most this share of the time for a list, so that a large cluster is asked less often. */
-const SHARE = 0.05;
+/** The server may work at most this share of the time for a list. The header of a large cluster adds about 1 %. */
+const SHARE = 0.04;
 
 const CACHED = 40;
 /** The last response of each path, so that a page appears at once when the user returns to it. */
