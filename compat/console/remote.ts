@@ -264,7 +264,7 @@ async function findsOthers(browser: Browser, { servers, login, brokers }: Remote
     const problems = await page.getByRole('alert').allInnerTexts();
     await page
       .getByRole('banner')
-      .getByText(`${brokers.length - 1} brokers`)
+      .getByText(`${brokers.length - 1} of ${brokers.length} brokers`)
       .waitFor();
     await page.context().close();
     return problems.length === 0 ? undefined : problems.join('\n');
