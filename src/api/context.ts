@@ -73,7 +73,7 @@ export interface ConnectionInfo {
   /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
   readonly loopWork?: LoopWork | undefined;
   /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
-  startNextProduce?(): void;
+  startNextProduce?(isIdempotent?: boolean): void;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
 }

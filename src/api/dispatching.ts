@@ -15,5 +15,7 @@ export interface MutableConnection extends ConnectionInfo {
   readonly requester: Requester;
   /** Starts no further request for `ms` milliseconds. Pending responses are still sent. */
   mute(ms: number): void;
+  /** For a request that a fault withholds: the connection closes once its client has left, until the returned function runs. */
+  closeWithClient?(): () => void;
   destroy(): void;
 }

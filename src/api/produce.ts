@@ -14,7 +14,7 @@
  *   the error is NOT_ENOUGH_REPLICAS, which clients retry.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { checkProducedRecords } from '../wire/produced-records.ts';
+import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
 import { ALL_REPLICAS } from '../wire/special-values.ts';
 import { partitionName } from '../wire/topic-name.ts';
 import type { Context, Handler, Partition, ProducerIdentity, Reply, Request, Verified } from './context.ts';
@@ -54,6 +54,7 @@ interface Producing {
   /** The number of appended batches that are not written or committed yet. */
   pending: number;
   waitsForReplicas: boolean;
+  isIdempotent: boolean;
   onComplete: (() => void) | undefined;
 }
 
@@ -79,6 +80,7 @@ export const produce: Handler<'produce'> = (request, context) => {
     producer: undefined,
     pending: 0,
     waitsForReplicas: false,
+    isIdempotent: false,
     onComplete: undefined,
   });
 };
@@ -90,7 +92,7 @@ function runSteps(first: number, producing: Producing): Reply<'produce'> | Promi
   }
   const reply = producing.pending === 0 ? answer(producing) : wait(producing);
   // The next request may share the write. It also need not wait for a response that a fault holds back.
-  producing.context.connection.startNextProduce?.();
+  producing.context.connection.startNextProduce?.(producing.isIdempotent);
   return reply;
 }
 
@@ -178,6 +180,7 @@ function appendBatch(batch: Batch, producing: Producing): Attempt<Answer> {
   const { result } = attempt;
   if (result.ok) {
     const stored = appended(index, result);
+    producing.isIdempotent ||= isIdempotent(records);
     if (acks !== 0) watch(partition, result.lastOffset + 1, stored, producing);
     return done(stored);
   }

@@ -48,6 +48,8 @@ export interface RunningBroker extends MeasuredParts {
 }
 
 export interface ClientConnection extends MutableConnection {
+  /** Whether the client has closed the connection, which stays only for its Produce requests. */
+  readonly hasLeft: boolean;
   /** Whether a Fetch request waits for records. */
   readonly isFetching: boolean;
   /** The client id of the latest request. */

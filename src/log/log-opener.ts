@@ -79,9 +79,7 @@ export function logOpener(o: LogOpenerOptions): OpenLog {
     // The metadata log may record the future log's directory before any file in it is synced.
     if (isNew && isCopy) await files.syncDirectory(path);
     if (received !== undefined) {
-      // The log is an older copy, so forget its producers: they may have written more since then, and their next sequences would
-      // be refused as out of order.
-      log.producerState.removeExpired(Number.POSITIVE_INFINITY);
+      log.producerState.forgetSequences();
       log.setHighWatermark(log.logEndOffset);
       return log;
     }

@@ -19,6 +19,7 @@ import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
 import { read, readQueued } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
+import { readEarlierBatches } from './earlier-batches.ts';
 import { append, prevalidate } from './log-append.ts';
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts';
 import { close } from './log-close.ts';
@@ -140,6 +141,11 @@ export class Log {
    */
   append(records: Buffer, o: AppendOptions): AppendResult {
     return append(this.parts, records, o);
+  }
+
+  /** Call this before the append of a client's records, and again after each promise that it returns. */
+  readEarlierBatches(records: Buffer): Promise<void> | undefined {
+    return readEarlierBatches(this.parts, records);
   }
 
   /** Validates a large batch in a worker thread, without changing the log. Resolves with undefined if the thread has ended. */

@@ -7,7 +7,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { recordsOf } from '../wire/record.ts';
-import { ProducerEntry } from './producer-entry.ts';
+import { ProducerEntry, producerBatchOf } from './producer-entry.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import type { Verification } from './verification.ts';
 import { MAX_EPOCH } from '../wire/special-values.ts';
@@ -100,13 +100,13 @@ export class ProducerAppend {
   }
 
   private addData(batch: RecordBatch, followsGap: boolean): StartedTransaction | ProducerRefusal | undefined {
-    const { producerEpoch, baseOffset, lastOffset, isTransactional, maxTimestamp, lastSequence } = batch;
+    const { producerEpoch, baseOffset, isTransactional } = batch;
     const refused =
       this.checkEpoch(producerEpoch, baseOffset, -1) ??
       (this.origin === 'client' && !followsGap ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset) : undefined);
     if (refused !== undefined) return refused;
     const { updated } = this;
-    updated.addBatch(producerEpoch, { lastSequence, lastOffset, offsetDelta: lastOffset - baseOffset, timestamp: maxTimestamp });
+    updated.addBatch(producerEpoch, producerBatchOf(batch));
     if (updated.currentTxnFirstOffset >= 0 && !isTransactional) {
       return {
         error: ErrorCode.INVALID_TXN_STATE,

@@ -4,7 +4,7 @@
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 
-const BATCHES_KEPT = 5;
+export const BATCHES_KEPT = 5;
 const SEQUENCES = 0x8000_0000;
 
 export interface ProducerBatch {
@@ -12,6 +12,10 @@ export interface ProducerBatch {
   readonly lastOffset: number;
   readonly offsetDelta: number;
   readonly timestamp: number;
+}
+
+export function producerBatchOf({ lastSequence, baseOffset, lastOffset, maxTimestamp }: RecordBatch): ProducerBatch {
+  return { lastSequence, lastOffset, offsetDelta: lastOffset - baseOffset, timestamp: maxTimestamp };
 }
 
 export const firstOffsetOf = (batch: ProducerBatch): number => batch.lastOffset - batch.offsetDelta;
@@ -30,6 +34,8 @@ export class ProducerEntry {
   /** -1 if no transaction is open. */
   currentTxnFirstOffset: number;
   batches: ProducerBatch[] = [];
+  /** The oldest batch comes from a snapshot, and the log may have earlier ones of this epoch. */
+  lacksEarlierBatches = false;
 
   constructor(producerId: number, producerEpoch = -1, coordinatorEpoch = -1, lastTimestamp = -1, currentTxnFirstOffset = -1) {
     this.producerId = producerId;
@@ -51,6 +57,7 @@ export class ProducerEntry {
   setEpoch(epoch: number): void {
     if (this.producerEpoch === epoch) return;
     this.batches = [];
+    this.lacksEarlierBatches = false;
     this.producerEpoch = epoch;
   }
 
@@ -60,6 +67,20 @@ export class ProducerEntry {
     if (this.batches.length === 0) this.batches = [batch];
     else this.batches.push(batch);
     this.lastTimestamp = batch.timestamp;
+  }
+
+  /** Whether the batch may be one of the last five in the log, although this entry does not have it. */
+  mayLack(batch: RecordBatch): boolean {
+    const oldest = this.batches[0];
+    if (!this.lacksEarlierBatches || oldest === undefined || this.batches.length === BATCHES_KEPT) return false;
+    const sequencesBefore = (firstSequenceOf(oldest) - batch.baseSequence + SEQUENCES) % SEQUENCES;
+    return batch.producerEpoch === this.producerEpoch && sequencesBefore > 0 && sequencesBefore < SEQUENCES / 2;
+  }
+
+  /** Skips known batches, since two connections of a producer may search at once. */
+  addEarlierBatches(batches: readonly ProducerBatch[]): void {
+    const knownFrom = this.batches[0]?.lastOffset ?? 0;
+    this.batches = [...batches.filter(({ lastOffset }) => lastOffset < knownFrom), ...this.batches].slice(-BATCHES_KEPT);
   }
 
   /** The batch with the same epoch and sequences, if it is one of the last five batches. */

@@ -51,6 +51,7 @@ export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | undefine
       const lastOffset = Number(read.lastOffset);
       if (lastOffset >= 0) {
         entry.addBatch(read.epoch, { lastSequence: read.lastSequence, lastOffset, offsetDelta: read.offsetDelta, timestamp });
+        entry.lacksEarlierBatches = true;
       }
       return entry;
     });

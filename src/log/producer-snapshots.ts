@@ -58,11 +58,7 @@ export class ProducerSnapshots {
     return path;
   }
 
-  /**
-   * Keeps a snapshot in memory until `dropHeld`, for a caller that reads it again soon. It has all recent batches of each
-   * producer, while a file has only the last one. A producer that had several batches in flight when the broker was killed may
-   * therefore send all of them again. (Apache Kafka refuses all but the last one in this case.)
-   */
+  /** Keeps a snapshot in memory until `dropHeld`, for a caller that reads it again soon. */
   hold(offset: number, entries: Iterable<ProducerEntry>): void {
     this.dropHeld();
     this.held = { offset, entries: [...entries] };

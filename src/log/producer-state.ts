@@ -74,6 +74,10 @@ export class ProducerState {
   private transactions: UnstableTransactions | undefined;
   private producers: Map<number, ProducerEntry> = NONE;
   private gap: Gap | undefined;
+  /** See `forgetSequences`. */
+  private forgotten: Map<number, ProducerEntry> = NONE;
+  /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
+  isFromSnapshot = false;
   endOffset = 0;
   private lastSnapshotOffset = 0;
 
@@ -94,6 +98,11 @@ export class ProducerState {
 
   get(producerId: number): ProducerEntry | undefined {
     return this.producers.get(producerId);
+  }
+
+  /** The entry that recognises the repeated batches of a producer. */
+  historyOf(producerId: number): ProducerEntry | undefined {
+    return this.producers.get(producerId) ?? this.forgotten.get(producerId);
   }
 
   get isEmpty(): boolean {
@@ -131,6 +140,16 @@ export class ProducerState {
     if (this.producers.size > 0 || epochs.size > 0) this.gap = { offset: this.endOffset, epochs };
   }
 
+  /**
+   * For an older copy of a log. Its producers may have written more since then, so those without an open transaction count as
+   * new. Until they write again, they may still repeat a batch that was unanswered when the copy was made.
+   */
+  forgetSequences(): void {
+    const all = [...this.producers];
+    this.removeExpired(Number.POSITIVE_INFINITY);
+    if (all.length > 0) this.forgotten = new Map(all.filter(([producerId]) => !this.producers.has(producerId)));
+  }
+
   private followsGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
     if (this.gap === undefined) return false;
     const last = entry?.lastBatch;
@@ -155,9 +174,10 @@ export class ProducerState {
       const entry = this.producers.get(producerId);
       const followsGap = this.followsGap(batch, entry);
       if (o.origin === 'client') {
-        const duplicate = entry?.duplicateOf(batch);
+        const duplicate = (entry ?? this.historyOf(producerId))?.duplicateOf(batch);
         // In the snapshot of another cluster, the producer id belongs to another producer.
-        if (duplicate !== undefined && (!followsGap || duplicate.timestamp === batch.maxTimestamp))
+        const isSameProducer = entry !== undefined && !followsGap;
+        if (duplicate !== undefined && (isSameProducer || duplicate.timestamp === batch.maxTimestamp))
           return { kind: 'duplicate', batch: duplicate };
       }
       if (o.origin === 'client' || o.origin === 'coordinator') {
@@ -251,7 +271,8 @@ export class ProducerState {
   }
 
   removeExpired(nowMs: number): void {
-    for (const [producerId, entry] of this.producers) if (this.isExpired(entry, nowMs)) this.producers.delete(producerId);
+    for (const producers of [this.producers, this.forgotten])
+      for (const [producerId, entry] of producers) if (this.isExpired(entry, nowMs)) producers.delete(producerId);
     this.verifications?.removeExpired(nowMs, this.expirationMs);
   }
 
@@ -289,6 +310,7 @@ export class ProducerState {
 
   private clear(): void {
     this.producers = NONE;
+    this.forgotten = NONE;
     this.transactions = undefined;
   }
 
@@ -297,6 +319,7 @@ export class ProducerState {
     this.lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
     this.endOffset = this.lastSnapshotOffset;
     for (const entry of snapshot?.entries ?? []) if (!this.isExpired(entry, nowMs)) this.add(entry);
+    this.isFromSnapshot = this.producers.size > 0;
     const open = [...this.producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
     for (const { producerId, currentTxnFirstOffset } of open.toSorted(
       (a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset,

@@ -6,6 +6,8 @@
  * - A request starts when all earlier requests are answered, as in Kafka, so that it sees their effects. Only consecutive Produce
  *   requests overlap: the next one starts once the previous one has appended its batches, and a single write covers them all.
  *   So a request that waits before its append, for whatever reason, keeps its place.
+ *   docs/reference/requests.md lists what the overlap must not change.
+ * - The connection outlasts its client until each Produce request that has arrived is answered, whatever the request waits for.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next request.
  * - No request starts while the peer does not read its responses, or while the connection is muted because the client is over a
  *   quota (KIP-219).
@@ -14,10 +16,10 @@
  */
 import type { Authentication } from '../api/context.ts';
 import { LoopWork } from '../log/loop-work.ts';
+import { BATCHES_KEPT } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
-import { acksOf } from '../wire/produced-records.ts';
 import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
 import { LENT_FROM_BYTES, release } from '../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../wire/requester.ts';
@@ -44,6 +46,7 @@ export interface ListenerSecurity {
 
 /** This is enough to notice a closed connection, and to have the next small requests ready. */
 const READ_AHEAD_BYTES = 64 * 1024;
+const PRODUCE_KEY = 0;
 const MAX_OVERLAPPING = 64;
 const MAX_OVERLAPPING_BYTES = 8 * 1024 * 1024;
 
@@ -73,9 +76,17 @@ interface ReceivedRequest {
   readonly isLate: boolean;
   /** `appended`: a Produce request waits only for its write or for replicas. */
   state: 'running' | 'appended' | 'done';
-  /** See `#mustOutlastClient`. Undefined until a later request waits for this one. */
-  outlastsClient: boolean | undefined;
   answer: Answer;
+}
+
+const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.served.name === 'produce';
+
+/** What remains to do for a client that has closed its side of the connection. */
+interface Departure {
+  /** The number of frames in the reader, up to the last Produce request. */
+  frames: number;
+  /** False once responses cannot reach the client. */
+  mayRead: boolean;
 }
 
 /** The progress of a connection through the broker's shutdown. */
@@ -118,8 +129,6 @@ export class ClientConnection implements SessionClient {
   readonly remotePort: number;
   requester: Requester;
   closed = false;
-  /** Whether the client has closed the connection, and not the broker. */
-  #hasLeft = false;
   readonly loopWork = new LoopWork();
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
@@ -154,6 +163,12 @@ export class ClientConnection implements SessionClient {
   /** The connection's `takenBytes` at the last progress check. */
   #takenBytes: number | undefined;
   #hasAsked = false;
+  #maxOverlapping = MAX_OVERLAPPING;
+  #departure: Departure | undefined;
+  /** See `closeWithClient`. */
+  #withheldRequests = 0;
+  /** Set if a later request has failed. The connection closes after the response to this one. */
+  #lastToAnswer: ReceivedRequest | undefined;
   #shutdown: Shutdown | undefined;
   #muted: Timer | undefined;
   #mutedUntilMs = 0;
@@ -183,6 +198,11 @@ export class ClientConnection implements SessionClient {
 
   get authentication(): Authentication | undefined {
     return this.#session?.authentication;
+  }
+
+  /** Whether the client has closed the connection, and not the broker. */
+  get hasLeft(): boolean {
+    return this.#departure !== undefined;
   }
 
   get isSlow(): boolean {
@@ -219,6 +239,7 @@ export class ClientConnection implements SessionClient {
       data: tls === undefined ? data : (chunk) => this.#identify(tls) && this.#data(chunk),
       target: () => (this.closed ? undefined : this.#reader.target()),
       drain: () => this.#drain(),
+      ended: () => this.#left(true),
       closed: (failure) => this.#lost(failure),
     });
   }
@@ -226,14 +247,18 @@ export class ClientConnection implements SessionClient {
   onClosed(run: () => void): () => void {
     if (this.closed) run();
     else this.#closers.add(run);
-    // A request that watches for the close wants to be dropped then.
-    const latest = this.#inFlight.at(-1);
-    if (latest?.outlastsClient === true) this.#workSoon();
-    if (latest !== undefined) latest.outlastsClient = false;
     return () => void this.#closers.delete(run);
   }
 
-  startNextProduce(): void {
+  closeWithClient(): () => void {
+    this.#withheldRequests++;
+    this.#workSoon();
+    return () => void this.#withheldRequests--;
+  }
+
+  startNextProduce(isIdempotent = false): void {
+    // The producer may repeat all unanswered batches, and a log recognises only the last few.
+    if (isIdempotent) this.#maxOverlapping = BATCHES_KEPT;
     const latest = this.#inFlight.at(-1);
     if (latest?.state === 'running') latest.state = 'appended';
     this.#workSoon();
@@ -260,7 +285,9 @@ export class ClientConnection implements SessionClient {
   nextFrame(): Buffer | undefined {
     if (this.closed || this.#peerSlow) return undefined;
     const frame = this.#reader.next();
-    if (frame !== undefined) this.#hasAsked = true;
+    if (frame === undefined) return undefined;
+    this.#hasAsked = true;
+    if (this.#departure !== undefined) this.#departure.frames--;
     return frame;
   }
 
@@ -281,7 +308,7 @@ export class ClientConnection implements SessionClient {
 
   expire(): void {
     this.#remember('login', 'its session has expired, and it did not log in again (connections.max.reauth.ms)');
-    this.destroy();
+    this.#closeAfter(this.#inFlight.at(-2));
   }
 
   fail(error: unknown): void {
@@ -303,6 +330,8 @@ export class ClientConnection implements SessionClient {
     this.#muted?.cancel();
     this.#muted = clock.after(ms, () => {
       this.#muted = undefined;
+      // Without responses, nothing else shows that the requests of a client that has left make progress.
+      if (this.hasLeft) this.activeAtMs = clock.monotonic();
       this.#work();
     });
   }
@@ -357,20 +386,30 @@ export class ClientConnection implements SessionClient {
   }
 
   #lost(failure: StorageFailure | undefined): void {
-    if (failure !== undefined && !this.closed) {
-      const client = `${this.remoteHost}:${this.remotePort}`;
-      this.#o.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
-    }
-    this.#hasLeft = !this.closed && failure === undefined;
-    if (!this.#hasLeft || !this.#mustOutlastClient) this.#gone();
+    if (this.closed) return;
+    if (failure === undefined) return this.#left(false);
+    const client = `${this.remoteHost}:${this.remotePort}`;
+    this.#o.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
+    this.#gone();
   }
 
-  /** A client with acks=0 may close its connection at once. Its requests that wait for an earlier append must still start. */
-  get #mustOutlastClient(): boolean {
-    if (this.#next === undefined && this.#reader.waitingBytes === 0) return false;
-    const latest = this.#inFlight.at(-1);
-    if (latest?.state !== 'running' || latest.head.served.name !== 'produce') return false;
-    return (latest.outlastsClient ??= acksOf(readHead(latest.head.body.buffer, this.#o.apis)) === 0);
+  #left(mayRead: boolean): void {
+    if (this.closed) return;
+    this.#departure = { frames: this.#reader.waitingKeys().lastIndexOf(PRODUCE_KEY) + 1, mayRead };
+    this.#peerSlow &&= mayRead;
+    if (mayRead || this.#outlasts(this.#departure)) this.#work();
+    else this.#gone();
+  }
+
+  #outlasts({ frames, mayRead }: Departure): boolean {
+    if (this.#withheldRequests > 0) return false;
+    if (frames > 0 || isProduce(this.#next)) return true;
+    return mayRead && this.#shutdown === undefined && (this.#peerSlow || isProduce(this.#inFlight[0]));
+  }
+
+  #closeAfterClient({ mayRead }: Departure): void {
+    if (mayRead) this.end();
+    else this.#gone();
   }
 
   #gone(): void {
@@ -383,7 +422,7 @@ export class ClientConnection implements SessionClient {
     this.#inFlightBytes = 0;
     this.#next = undefined;
     this.#out = NOTHING;
-    this.#o.interceptor?.closed(this, this.clientId, this.#hasLeft);
+    this.#o.interceptor?.closed(this, this.clientId, this.hasLeft);
     for (const run of this.#closers) run();
     this.#closers.clear();
   }
@@ -398,23 +437,24 @@ export class ClientConnection implements SessionClient {
     } finally {
       this.#working = false;
     }
-    if (this.#hasLeft && !this.#mustOutlastClient) this.#gone();
     if (this.closed) return;
     this.#flush();
-    this.#readOrWait();
+    if (this.closed) return;
+    if (this.#lastToAnswer !== undefined && !this.#inFlight.includes(this.#lastToAnswer)) this.destroy();
+    else if (this.#departure === undefined) this.#readOrWait();
+    else if (!this.#outlasts(this.#departure)) this.#closeAfterClient(this.#departure);
   }
 
   #startNext(): boolean {
-    if (this.closed || this.#peerSlow || this.#muted !== undefined) return false;
+    if (this.closed || this.#peerSlow || this.#muted !== undefined || this.#lastToAnswer !== undefined) return false;
     const shutdown = this.#shutdown;
     if (this.#next === undefined) {
-      const frame = this.#reader.next();
+      const frame = this.nextFrame();
       if (frame === undefined) return false;
-      this.#hasAsked = true;
       const isLate =
         shutdown !== undefined && (shutdown.answered === undefined || this.#reader.waitingBytes < shutdown.lateBytes);
       const head = readHead(frame, this.#o.apis);
-      this.#next = { head, frameBytes: frame.length, isLate, state: 'running', outlastsClient: undefined, answer: undefined };
+      this.#next = { head, frameBytes: frame.length, isLate, state: 'running', answer: undefined };
     }
     const request = this.#next;
     if (!this.#mayStart(request.head) || (shutdown !== undefined && !this.#mayStartWhileStopping(request, shutdown)))
@@ -431,7 +471,7 @@ export class ClientConnection implements SessionClient {
     if (latest === undefined) return true;
     if (latest.head.served.name !== 'produce') return false;
     if (latest.state === 'running' || head.served.name !== 'produce' || this.#o.quotas.areSet) return false;
-    return this.#inFlight.length < MAX_OVERLAPPING && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
+    return this.#inFlight.length < this.#maxOverlapping && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
   }
 
   #mayStartWhileStopping({ head, isLate }: ReceivedRequest, { isQuiet }: Shutdown): boolean {
@@ -493,6 +533,7 @@ export class ClientConnection implements SessionClient {
   }
 
   #flush(): void {
+    if (this.#departure?.mayRead === false) this.#out = NOTHING;
     if (this.#out.length > 0) {
       const chunks = this.#out;
       this.#out = NOTHING;
@@ -523,7 +564,7 @@ export class ClientConnection implements SessionClient {
   }
 
   #readOrWait(): void {
-    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow || this.#mustOutlastClient;
+    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow;
     if (enough === this.#paused) return;
     this.#paused = enough;
     if (enough) this.#o.connection.pause();
@@ -544,6 +585,17 @@ export class ClientConnection implements SessionClient {
     }
     this.clientId = facts.clientId || this.clientId;
     this.#rememberFailure(error, head);
+    const failed = this.#inFlight.findIndex((request) => request.head === head);
+    this.#closeAfter(this.#inFlight[(failed < 0 ? this.#inFlight.length : failed) - 1]);
+  }
+
+  /** Apache Kafka has answered the earlier Produce requests before it reads a bad one, so the client does not repeat them. */
+  #closeAfter(previous: ReceivedRequest | undefined): void {
+    if (isProduce(previous)) {
+      this.#lastToAnswer = previous;
+      return;
+    }
+    this.#flush();
     this.destroy();
   }
 

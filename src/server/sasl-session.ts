@@ -23,7 +23,7 @@ export interface SessionClient extends MutableConnection {
   fail(error: unknown): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */
   refuse(reason: string): void;
-  /** Closes the connection immediately, because its session has ended. */
+  /** Closes the connection, because its session has ended. */
   expire(): void;
 }
 

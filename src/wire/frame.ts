@@ -12,6 +12,7 @@ import { ImpossibleSize } from './protocol-violation.ts';
 import { release, takeMemory } from './recycled-memory.ts';
 
 const SIZE_BYTES = 4;
+const KEY_BYTES = 2;
 /**
  * A larger frame gets this much memory first, then sixteen times as much, and then twice as much each time. So a client that
  * declares a large size but sends few bytes causes only a small allocation.
@@ -84,6 +85,22 @@ export class FrameReader {
     this.position = 0;
     this.waiting = 0;
     return rest;
+  }
+
+  /** The first int16 of each complete frame that `next` has not returned yet. In a request, this is the API key. */
+  waitingKeys(): number[] {
+    const rest = Buffer.concat(this.chunks).subarray(this.position);
+    const keys: number[] = [];
+    let end = this.frameBytes < 0 ? 0 : this.frameBytes - this.filled;
+    if (this.frameBytes >= 0 && end <= rest.length)
+      keys.push(Buffer.concat([this.frame.subarray(0, this.filled), rest], KEY_BYTES).readInt16BE());
+    while (end + SIZE_BYTES <= rest.length) {
+      const start = end + SIZE_BYTES;
+      end = start + rest.readInt32BE(end);
+      if (end < start + KEY_BYTES || end > rest.length) break;
+      keys.push(rest.readInt16BE(start));
+    }
+    return keys;
   }
 
   /** Adds received bytes. The caller must not change the memory of `chunk` until it has called `own`. */

@@ -2,8 +2,7 @@
 import { ZSTD } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { ErrorCode } from './generated/errors.ts';
-import type { RequestHead } from './header.ts';
-import { RecordBatch, RECORDS_AT, sizeOfBatchAt } from './record-batch.ts';
+import { MAGIC_AT, PRODUCER_ID_AT, RecordBatch, RECORDS_AT, sizeOfBatchAt } from './record-batch.ts';
 
 /** Why a record set is invalid in any Produce request. */
 export interface ProduceRejection {
@@ -55,15 +54,6 @@ function rejection(apiVersion: number, error: ErrorCode, what: string): ProduceR
   return { error, message: null, ofWholeRequest: false, reason: `Produce requests with version ${apiVersion} ${what}` };
 }
 
-/** Reads only the beginning of a Produce request. Undefined if that is unreadable, which the request's handler reports. */
-export function acksOf({ served, apiVersion, body }: RequestHead): number | undefined {
-  try {
-    // From version 3 on, the transactional id comes first.
-    if (apiVersion >= served.api.flexibleFrom) body.compactNullableString();
-    else if (apiVersion >= 3) body.nullableString();
-    return body.int16();
-  } catch (e) {
-    if (!(e instanceof DecodeError)) throw e;
-    return undefined;
-  }
-}
+/** Whether the first batch has a producer id. It creates no object, since each request needs it. */
+export const isIdempotent = (records: Buffer): boolean =>
+  records.length >= RECORDS_AT && records[MAGIC_AT] === 2 && records.readInt8(PRODUCER_ID_AT) >= 0;

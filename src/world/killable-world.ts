@@ -211,6 +211,7 @@ export class KillableWorld implements GivenWorld {
           },
           target: () => (isKilled() ? undefined : events.target?.()),
           drain: () => void (isKilled() || events.drain()),
+          ...(events.ended === undefined ? {} : { ended: () => void (isKilled() || events.ended?.()) }),
           closed: () => {
             ended();
             if (!isKilled()) events.closed();

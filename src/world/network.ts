@@ -103,6 +103,11 @@ export interface ConnectionEvents {
   target?(): Buffer | undefined;
   /** Called when the operating system has accepted all bytes, after `write` had returned false. */
   drain(): void;
+  /**
+   * Called after the last `data` if the peer has closed its side. It may still read, so this side stays open until `end`. Without
+   * this member, the connection closes by itself. A network may call only `closed`.
+   */
+  ended?(): void;
   /** Called once when the connection has closed for any reason. `failure` is set if a file range could not be sent. */
   closed(failure?: StorageFailure): void;
 }

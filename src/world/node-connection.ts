@@ -131,6 +131,10 @@ export class NodeConnection implements Connection {
     socket.on('drain', () => {
       if (this.outgoing?.isEmpty !== false) events.drain();
     });
+    if (events.ended !== undefined) {
+      socket.allowHalfOpen = true;
+      socket.on('end', () => this.events?.ended?.());
+    }
     socket.once('close', () => events.closed(this.outgoing?.failure));
     socket.resume();
   }

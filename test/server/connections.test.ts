@@ -6,12 +6,12 @@ import type { Facts, Logger } from '../../src/server/logger.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
+import { readProduceRequest } from '../../src/wire/generated/produce.ts';
 import { type RequestHead, responseFrame } from '../../src/wire/header.ts';
-import { acksOf } from '../../src/wire/produced-records.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
-import { FakeNetwork, type FakeNetworkOptions } from '../sim/fake-network.ts';
+import { FakeNetwork, type FakeNetworkOptions, type FakeSide } from '../sim/fake-network.ts';
 import { correlationIdsIn, requestFrame } from '../support/requests.ts';
 
 interface Started {
@@ -68,7 +68,8 @@ async function started(
       (head, connection) =>
         new Promise<Answer>((resolve, reject) => {
           // As the handler does once it has appended. A request without an answer has not appended until the test says so.
-          if (head.served.name === 'produce' && acksOf(head) !== 0) connection.startNextProduce?.();
+          if (head.served.name === 'produce' && readProduceRequest(head.body, head.apiVersion).acks !== 0)
+            connection.startNextProduce?.();
           requests.push({
             correlationId: head.correlationId,
             api: head.served.name,
@@ -134,21 +135,23 @@ describe('Connections', () => {
     expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2, 3, 4]);
   });
 
-  for (const isWatching of [false, true]) {
-    const outcome = isWatching ? 'drop it if the earlier one watches for the close' : 'start it although the client has left';
+  for (const isWithheld of [false, true]) {
+    const outcome = isWithheld ? 'drop it if a fault withholds the earlier one' : 'start it although the client has left';
     it(`hold a Produce request until the earlier one has appended, and with acks=0 ${outcome}`, async () => {
       const { network, port, requests, serve } = await started();
       serve();
       const client = network.connect(port);
       client.connection.write([1, 2].map((id) => requestFrame('produce', 9, id, { acks: 0, timeoutMs: 1, topicData: [] })));
       await turns();
-      if (isWatching) requests[0]?.connection.onClosed(() => undefined);
+      if (isWithheld) requests[0]?.connection.closeWithClient?.();
       client.connection.end();
       await turns();
       expect(requests).to.have.length(1);
       requests[0]?.send(undefined);
       await turns();
-      expect(requests).to.have.length(isWatching ? 1 : 2);
+      expect(requests).to.have.length(isWithheld ? 1 : 2);
+      requests[1]?.send(undefined);
+      await turns();
       expect(requests[0]?.connection.closed).to.equal(true);
     });
   }
@@ -166,6 +169,70 @@ describe('Connections', () => {
     await turns();
     expect(requests).to.have.length(2);
   });
+
+  for (const leave of ['halfClose', 'end', 'destroy'] as const)
+    it(`start the Produce requests behind other requests, a throttle and unread responses after ${leave}`, async () => {
+      const { network, port, requests, serve, clock } = await started({ 'connections.max.idle.ms': '1500' });
+      serve();
+      const client = network.connect(port).connection as FakeSide;
+      if (leave === 'destroy') client.pause();
+      client.write([heartbeat(1), heartbeat(2), heartbeat(3), produce(4), produce(5).subarray(0, -1)]);
+      await turns();
+      for (const index of [0, 1, 2, 3]) {
+        requests[index]?.connection.mute(1000);
+        requests[index]?.answer(100_000);
+        await turns();
+        if (index === 0) client[leave]();
+        await turns();
+        await clock.advance(1000);
+        await turns();
+      }
+      expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2, 3, 4]);
+      expect(requests[0]?.connection.closed).to.equal(true);
+      expect(network.inUse.connections).to.equal(0);
+    });
+
+  it('close with their client if no Produce request waits', async () => {
+    const { network, port, requests, serve } = await started();
+    serve();
+    const client = network.connect(port);
+    client.connection.write([heartbeat(1), heartbeat(2), heartbeat(3), produce(4).subarray(0, -1)]);
+    (client.connection as FakeSide).halfClose();
+    await turns();
+    expect([requests.length, requests[0]?.connection.closed, client.closed]).to.deep.equal([1, true, true]);
+  });
+
+  it('leave at most five requests of an idempotent producer unanswered', async () => {
+    const { network, port, requests, serve } = await started();
+    serve();
+    const client = network.connect(port);
+    client.connection.write([produce(0)]);
+    await turns();
+    requests[0]?.connection.startNextProduce?.(true);
+    client.connection.write([1, 2, 3, 4, 5, 6].map((id) => produce(id)));
+    await turns();
+    expect(requests).to.have.length(5);
+    requests[0]?.answer();
+    await turns();
+    expect(requests).to.have.length(6);
+  });
+
+  for (const bad of ['size', 'request'])
+    it(`answer the earlier Produce requests before a bad ${bad} closes them`, async () => {
+      const { network, port, requests, serve } = await started();
+      serve();
+      const client = network.connect(port);
+      const third = requestFrame('produce', 9, 3, { acks: 0, timeoutMs: 1, topicData: [] });
+      client.connection.write([produce(1), produce(2), bad === 'size' ? Buffer.alloc(4, 0xff) : third, produce(4)]);
+      await turns();
+      requests[2]?.fail(new ProtocolViolation('it is bad'));
+      await turns();
+      for (const request of requests) request.answer();
+      await turns();
+      expect(correlationIdsIn(client.take())).to.deep.equal([1, 2]);
+      expect(client.closed).to.equal(true);
+      expect(requests.map(({ correlationId }) => correlationId)).not.to.include(4);
+    });
 
   it('process Produce requests one at a time while quotas are set', async () => {
     const { network, port, requests, serve } = await started({}, { areSet: true });

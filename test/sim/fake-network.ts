@@ -97,9 +97,14 @@ export class FakeSide implements Connection {
     if (this.arrivedBytes > 0 || this.peerWaits || this.endsAfterData) this.deliverLater();
   }
 
-  end(): void {
+  /** Sends nothing more, but still reads. */
+  halfClose(): void {
     this.peer.endsAfterData = true;
     this.peer.deliverLater();
+  }
+
+  end(): void {
+    this.halfClose();
     this.later(() => this.close());
   }
 
@@ -159,7 +164,10 @@ export class FakeSide implements Connection {
       this.peerWaits = false;
       this.later(() => this.peer.drained());
     }
-    if (this.endsAfterData && this.arrived.length === 0) this.close();
+    if (!this.endsAfterData || this.arrived.length > 0) return;
+    this.endsAfterData = false;
+    if (this.events.ended === undefined || this.peer.isClosed) this.close();
+    else this.events.ended();
   }
 
   /**

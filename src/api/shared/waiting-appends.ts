@@ -1,6 +1,7 @@
 /**
  * Appends the batches of a Produce request in their order, without blocking other clients. A batch waits for a worker thread if
- * it is large. It waits for its turn if earlier batches have used up the slice. Most requests never wait, and get no promise.
+ * it is large. It waits for its turn if earlier batches have used up the slice. A repeated batch may wait for a read of the log.
+ * Most requests never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
@@ -9,6 +10,7 @@ import { type Answer, refused } from './produce-answers.ts';
 
 type Wait =
   | { readonly kind: 'turn' }
+  | { readonly kind: 'read'; readonly reading: Promise<void> }
   | {
       readonly kind: 'thread';
       readonly partition: Partition;
@@ -44,6 +46,8 @@ const WIDE_SLICE = { sliceMs: 10 };
 export const done = <T>(result: T): Attempt<T> => ({ kind: 'done', result });
 
 export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppend): Attempt<AppendResult> {
+  const reading = partition.isLeader ? partition.log.readEarlierBatches(records) : undefined;
+  if (reading !== undefined) return { kind: 'read', reading };
   try {
     return done(partition.append(records, options));
   } catch (error) {
@@ -85,6 +89,8 @@ async function appendAfter<Q extends Queue>(wait: Wait, at: number, queue: Q, ap
   const batch = queue.batches[at] as QueuedBatch;
   if (wait.kind === 'turn') {
     await giveWay(clock);
+  } else if (wait.kind === 'read') {
+    await wait.reading;
   } else {
     const { partition, records, recordCheck } = wait;
     batch.prevalidated = await partition.log.prevalidate(records, {

@@ -107,6 +107,7 @@ export class FaultyDispatch {
     }
     const drop = (): Promise<Answer> => {
       if ((effect.kind satisfies 'disconnect' | 'silence') === 'disconnect') connection.destroy();
+      else connection.closeWithClient?.();
       return unanswered();
     };
     if (isAfter) return Promise.resolve(go()).then(drop);
@@ -121,8 +122,10 @@ export class FaultyDispatch {
     connection: MutableConnection,
     go: () => Answer | Promise<Answer>,
   ): Promise<Answer> {
-    // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
+    const keepOpen = connection.closeWithClient?.();
     const start = async (): Promise<Answer> => {
+      keepOpen?.();
+      // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
       const replacement = replacementIn(this.#services);
       return replacement === undefined || isOfBroker(head, requestOf(head)) ? go() : replacement.then(go);
     };

@@ -29,8 +29,12 @@ export function holdRequests(running: RunningBroker, isReplaced: boolean): Hold 
   const { layer, open } = gate(isOfFollower);
   const remove = running.intercept(layer);
   const endings = [open, remove];
+  const earlier = [...running.connections()];
   const ready = allWritten(running).then(() => {
-    if (isReplaced) endings.push(rememberIds(running));
+    if (!isReplaced) return;
+    endings.push(rememberIds(running));
+    // The waiting records of a producer that has left belong to the old topics.
+    for (const connection of earlier) if (connection.hasLeft) connection.destroy();
   });
   return {
     ready,
