@@ -339,6 +339,12 @@ export class LogDirectory {
     return this.checkpoints.setCleanedOffset(log, offset);
   }
 
+  /** Whether the checkpoints at startup say that the partition had records here. After a crash, their offsets may be too low. */
+  mayHaveHadRecords(name: string): boolean {
+    const offsets = [this.checkpoints.recoveryPoints.get(name), this.checkpoints.highWatermarks.get(name)];
+    return offsets.some((offset) => offset !== undefined && (offset > 0 || !this.cleanShutdown));
+  }
+
   checkpoint(): Promise<void> {
     return this.checkpoints.saveAll();
   }

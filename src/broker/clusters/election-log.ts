@@ -3,12 +3,13 @@
  * is concerned, because the controller may be Apache Kafka's.
  */
 import { groupedBy } from '../../basics/grouped-by.ts';
+import { firstNames } from '../../basics/shortened.ts';
 import type { Metadata } from '../../host/metadata/controller.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { hasKeptDirectory, isLostReplica } from '../../machine/metadata/lost-replicas.ts';
+import { hasKeptDirectory, hasLostAllDirectories, isLostReplica, isReportedLost } from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
-import { lostReplicasOf } from '../../wire/lost-replicas.ts';
+import { lostReplicasOf, NAMED } from '../../wire/lost-replicas.ts';
 import type { Logger } from '../../server/logger.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 import { partitionName } from '../../wire/topic-name.ts';
@@ -19,6 +20,7 @@ type IsReported = (brokerId: number) => boolean;
 export function logElections(metadata: Pick<Metadata, 'image' | 'onChange'>, log: Logger, isReported: IsReported): void {
   let said: readonly string[] = [];
   metadata.onChange((changes) => {
+    for (const line of emptyStarts(metadata.image, changes, isReported)) log.warn(line);
     for (const line of uncleanElections(changes, isReported)) log.warn(line);
     if (!changes.some(mayBeginWait)) return;
     const lines = waitingPartitions(metadata.image, isReported);
@@ -30,6 +32,20 @@ export function logElections(metadata: Pick<Metadata, 'image' | 'onChange'>, log
 
 const mayBeginWait = (change: MetadataChange): boolean =>
   change.kind === 'brokerChanged' || (change.kind === 'partitionChanged' && change.partition.leader === NO_LEADER);
+
+function emptyStarts(image: MetadataImage, changes: readonly MetadataChange[], isReported: IsReported): readonly string[] {
+  const started = changes.flatMap((change) => {
+    if (change.kind !== 'partitionChanged' || !hasLostAllDirectories(image, change.previous)) return [];
+    const { topic, partition } = change;
+    const [brokerId, ...others] = partition.replicas.filter((id) => !isReportedLost(partition, id));
+    if (brokerId === undefined || others.length > 0 || !isReported(brokerId)) return [];
+    return hasKeptDirectory(image, partition, brokerId) ? [{ topic: topic.name, index: partition.index }] : [];
+  });
+  return [...groupedBy(started, ({ topic }) => topic).values()].map((some) => {
+    const names = some.map(({ topic, index }) => partitionName(topic, index));
+    return `no replica has kept the log directory of ${firstNames(names, NAMED)}: each starts empty, unless its leader has a copy of the log`;
+  });
+}
 
 /** The only replica of a partition is left out: it is elected in this way after each crash, and replaces no other. */
 function uncleanElections(changes: readonly MetadataChange[], isReported: IsReported): readonly string[] {
@@ -58,6 +74,7 @@ function waitingPartitions(image: MetadataImage, isReported: IsReported): readon
   const waits = (partition: PartitionImage): boolean => {
     const { leader, replicas, isr, elr, lastKnownElr } = partition;
     if (leader !== NO_LEADER || !replicas.some((id) => isReported(id) && isLostReplica(image, partition, id))) return false;
+    if (hasLostAllDirectories(image, partition)) return false;
     const candidates = isr.length > 0 ? isr : [...elr, ...lastKnownElr];
     return !candidates.some((id) => hasKeptDirectory(image, partition, id));
   };

@@ -22,6 +22,7 @@ import { applyCordons, concernsCordons } from './cordons.ts';
 import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
 import { registeredEndpoints } from '../../server/endpoints.ts';
 import { emptiedReplicas, missingDirectories } from './known-directories.ts';
+import { missingLogs, returnedLogs } from './missing-logs.ts';
 import { isWildcard } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker, isMember, listedVoters, namesSeveralControllers } from '../roles.ts';
@@ -77,16 +78,17 @@ export async function openStorage(options: StorageOptions, listening: Listening,
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
   const removedTopics = await removeTopicsWithoutDirectories(world.files, directories.all, controller);
   for (const sentence of removedTopics) directoriesLog(options).warn(sentence);
-  if (!node.metadata.isOnlyVoter) {
-    // Once the empty logs exist, nothing shows that they replace others.
-    for (const lost of emptiedReplicas(world.files, directories.all, image, nodeId)) void assignments.assign(lost);
-    await assignments.settled();
-  }
+  // Once the empty logs exist, nothing shows that they replace others.
+  const emptied = node.metadata.isOnlyVoter ? [] : emptiedReplicas(world.files, directories.all, image, nodeId);
+  const missing = missingLogs(world.files, directories.all, controller, (message) => directoriesLog(options).warn(message));
+  for (const lost of [...emptied, ...missing]) void assignments.assign(lost);
+  await assignments.settled();
   await node.hold(async () => {
     if (!node.metadata.isOnlyVoter) warnOfMissing(options, directories, controller.image);
     await partitions.start(controller.image, controller.log);
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
+    for (const returned of returnedLogs(partitions, controller)) void assignments.assign(returned);
     await followMetadata(options, affected);
   });
   // Directory assignments are recorded before the broker may lead, as in Kafka.

@@ -42,7 +42,7 @@ export class ReplicaAssignments {
     const { image, nodeId } = this.#controller;
     const partition = image.topicsById.get(assignment.topicId)?.partitions.get(assignment.partitionIndex);
     this.#held.delete(key);
-    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId)) {
+    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId, assignment.directoryId)) {
       this.#held.set(key, assignment);
       return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
     }

@@ -5,11 +5,11 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Decision, Surroundings } from './decision.ts';
-import { isLostReplica, mustCatchUpFirst } from './lost-replicas.ts';
+import { mustCatchUpFirst, mustWaitForOthers } from './lost-replicas.ts';
 import { NO_EVENT, partitionChange, partitionChanges } from './partition-change.ts';
 import { hasDirectories, knowsCordons } from './record-versions.ts';
 import type { PartitionImage } from './topic-image.ts';
-import { directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
+import { DIRECTORY_LOST, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 
 export interface ReplicaAssignment {
   readonly topicId: string;
@@ -31,6 +31,7 @@ export function assignReplicasToDirs(
   const broker = around.image.brokers.get(brokerId);
   if (broker === undefined) return { records: [], reply: request.assignments.map(() => ErrorCode.BROKER_ID_NOT_REGISTERED) };
   const records: MetadataRecordDraft[] = [];
+  const offline = new Set<PartitionImage>();
   const lost = new Set<PartitionImage>();
   const reply = request.assignments.map((assignment) => {
     const topic = around.image.topicsById.get(assignment.topicId);
@@ -40,16 +41,18 @@ export function assignReplicasToDirs(
     if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const { directoryId: directory } = assignment;
     const isOnline = isDirectoryOnline(directory, broker.logDirs);
-    if (isOnline && mustCatchUpFirst(around.image, partition, brokerId)) return ErrorCode.REPLICA_NOT_AVAILABLE;
-    const isEmpty = isOnline && isLostReplica(around.image, partition, brokerId);
-    const record = partitionChange(around, topic, partition, { directory: { brokerId, id: directory, isEmpty } });
+    if (isOnline && mustCatchUpFirst(around.image, partition, brokerId, directory)) return ErrorCode.REPLICA_NOT_AVAILABLE;
+    const waits = isOnline && mustWaitForOthers(around.image, partition, brokerId);
+    const record = partitionChange(around, topic, partition, { directory: { brokerId, id: waits ? DIRECTORY_LOST : directory } });
     if (record !== undefined) records.push(record);
-    if (!isOnline) lost.add(partition);
-    return ErrorCode.NONE;
+    if (directory === DIRECTORY_LOST && partition.replicas.length > 1) lost.add(partition);
+    else if (!isOnline) offline.add(partition);
+    return waits ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
   });
-  if (lost.size > 0) {
-    records.push(...partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, (partition) => lost.has(partition)));
-  }
+  if (offline.size > 0) records.push(...partitionChanges(around, { ...NO_EVENT, leaving: brokerId }, (one) => offline.has(one)));
+  // A replica without its log leaves the ELR too.
+  if (lost.size > 0)
+    records.push(...partitionChanges(around, { ...NO_EVENT, uncleanlyStopped: brokerId }, (one) => lost.has(one)));
   return { records, reply };
 }
 

@@ -8,7 +8,7 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isActive } from './broker-image.ts';
 import { type ConfigLayers, configLayers } from '../../config/sources.ts';
 import type { Surroundings } from './decision.ts';
-import { hasKeptDirectory } from './lost-replicas.ts';
+import { hasKeptDirectory, hasLostAllDirectories, isReportedLost } from './lost-replicas.ts';
 import {
   changeOf,
   type ChangeRules,
@@ -80,8 +80,8 @@ interface Change {
   readonly to?: Partial<PartitionTarget>;
   /** If not set, the topic's configs decide whether the change may elect an unclean leader. */
   readonly election?: Election | undefined;
-  /** The log directory of one broker's replica. `isEmpty`: the directory replaces a lost one. */
-  readonly directory?: { readonly brokerId: number; readonly id: string; readonly isEmpty: boolean };
+  /** The log directory of one broker's replica. */
+  readonly directory?: { readonly brokerId: number; readonly id: string };
 }
 
 /** Undefined if nothing changes. */
@@ -92,11 +92,9 @@ export function partitionChange(
   { to, election, directory }: Change,
 ): MetadataRecordDraft | undefined {
   const rules = rulesOf(around, topic, layersOf(around));
-  const moved = directory === undefined || directory.isEmpty ? partition : withRestoredDirectory(around, partition, directory);
+  const moved = directory === undefined ? partition : withRestoredDirectory(around, partition, directory);
   const events = changeRules(around, moved, NO_EVENT, election ?? onlineElection(rules), rules);
   const change = changeOf(partition, { ...partition, ...to }, events);
-  // An empty log is not the log of the last known leader.
-  if (directory?.isEmpty === true && partition.lastKnownElr.includes(directory.brokerId)) change.lastKnownElr = [];
   return changeRecord(around, topic, partition, change, directory);
 }
 
@@ -148,18 +146,26 @@ function changeRules(
     minInsyncReplicas,
     uncleanlyStopped: event.uncleanlyStopped,
     raisesEpochOnShrink: raisesEpochOnShrink(around.image),
-    mayLead: acceptable(around, event, partition),
+    mayLead: acceptable(around, event, partition, election),
   };
 }
 
 /**
  * Tells whether a broker may lead the partition: the broker must be active, and its log directory with the replica must be
- * online.
+ * online. If no replica has such a directory, an unclean election may choose one that is reported lost.
  */
-function acceptable({ image }: Surroundings, event: BrokerEvent, partition: PartitionImage): (broker: number) => boolean {
+function acceptable(
+  { image }: Surroundings,
+  event: BrokerEvent,
+  partition: PartitionImage,
+  election: Election,
+): (broker: number) => boolean {
   return (id) => {
     if (id === event.leaving || id === event.uncleanlyStopped) return false;
-    return (id === event.joining || isActive(image.brokers.get(id))) && hasKeptDirectory(image, partition, id);
+    if (id !== event.joining && !isActive(image.brokers.get(id))) return false;
+    if (hasKeptDirectory(image, partition, id)) return true;
+    const mayBeEmpty = election === 'unclean' || id === partition.leader;
+    return mayBeEmpty && isReportedLost(partition, id) && hasLostAllDirectories(image, partition);
   };
 }
 

@@ -100,10 +100,34 @@ for (const elr of [true, false]) {
       const cluster = stopped(elr);
       startEmpty(cluster, 3);
       cluster.perform('unregisterBroker', { brokerId: 2 });
-      expect(startEmpty(cluster, 1)).to.equal(ErrorCode.NONE);
+      expect(startEmpty(cluster, 1)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
       expect(partitionOf(cluster).leader).to.equal(-1);
       expect(electUnclean(cluster)).to.equal(ErrorCode.NONE);
       expect(partitionOf(cluster).leader).to.equal(1);
+      reportIsr(cluster, [1]);
+      expect(assign(cluster, 1)).to.equal(ErrorCode.NONE);
+      expect(partitionOf(cluster).leader).to.equal(1);
+    });
+
+    for (const order of ['123', '132', '213', '231', '312', '321']) {
+      it(`is elected as the last leader once all replicas have reported new directories, in the order ${order}`, () => {
+        const cluster = stopped(elr);
+        const ids = order.split('').map(Number);
+        for (const id of ids) startEmpty(cluster, id);
+        expect(partitionOf(cluster).leader).to.equal(-1);
+        for (const id of [...ids, ...ids]) assign(cluster, id);
+        expect(partitionOf(cluster)).to.deep.include({ leader: 3, isr: [3] });
+      });
+    }
+
+    it('does not replace a replica whose directory was only offline', () => {
+      const cluster = stopped(elr);
+      cluster.register(2, -1, [newDirectory(2)]);
+      for (const id of [1, 3]) startEmpty(cluster, id);
+      for (const id of [1, 3]) assign(cluster, id);
+      startIntact(cluster, 2);
+      electUnclean(cluster);
+      expect(partitionOf(cluster).leader).to.equal(2);
     });
 
     it('starts empty if it is the only replica', () => {
@@ -140,7 +164,7 @@ describe('A replica that has lost its directory', () => {
   it('is not elected as the last leader while the directories of the others are offline', () => {
     const cluster = stopped(true);
     for (const brokerId of [1, 2]) cluster.register(brokerId, -1, [newDirectory(brokerId)]);
-    expect(startEmpty(cluster, 3)).to.equal(ErrorCode.NONE);
+    expect(startEmpty(cluster, 3)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
     expect(partitionOf(cluster).leader).to.equal(-1);
   });
 });

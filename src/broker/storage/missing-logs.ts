@@ -1,0 +1,100 @@
+/** Finds replicas whose logs are missing at startup, although the checkpoints of their directory name them. */
+import type { LogDirectory } from '../../log/log-directory.ts';
+import { directoryName, partitionFolders } from '../../log/partition-directory-name.ts';
+import { LOG_SUFFIX } from '../../log/segment-names.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
+import { isReportedLost, lastLeaderOf } from '../../machine/metadata/lost-replicas.ts';
+import type { Partitions } from '../../partition/partitions.ts';
+import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
+import { DIRECTORY_LOST, DIRECTORY_UNASSIGNED, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { type Files, StorageFailure } from '../../world/files.ts';
+import { shownPartitions } from './known-directories.ts';
+
+interface Node {
+  readonly image: MetadataImage;
+  readonly nodeId: number;
+}
+
+/** Warns of missing logs, and returns the assignments that report them as lost. The only replica needs no report. */
+export function missingLogs(
+  files: Files,
+  all: readonly LogDirectory[],
+  node: Node,
+  warn: (message: string) => void,
+): ReplicaAssignment[] {
+  const online = all.filter(({ failure }) => failure === undefined);
+  return online.flatMap((directory) => {
+    const missing = missingIn(files, directory, online, node);
+    for (const isReplicated of [true, false]) {
+      const names = missing.filter((one) => one.isReplicated === isReplicated).map(({ name }) => name);
+      if (names.length === 0) continue;
+      const effect = isReplicated
+        ? 'each replica counts as lost until it has copied the log of a leader'
+        : 'each starts empty; to bring the records back, stop this broker, and replace the new folder with the former one';
+      warn(`${directory.path} lacks the log of ${shownPartitions(names)}, which its checkpoints name: ${effect}`);
+    }
+    return missing.filter(({ isReplicated }) => isReplicated).map(({ assignment }) => assignment);
+  });
+}
+
+function missingIn(files: Files, directory: LogDirectory, online: readonly LogDirectory[], { image, nodeId }: Node) {
+  const missing = [];
+  let folders: ReadonlyMap<string, string> | undefined;
+  for (const topic of image.topicsByName.values()) {
+    for (const partition of topic.partitions.values()) {
+      const name = directoryName(topic.name, partition.index);
+      if (!partition.replicas.includes(nodeId) || !directory.mayHaveHadRecords(name)) continue;
+      if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
+      folders ??= foldersFor(files, directory, online);
+      if (folders === undefined) return [];
+      const folder = folders.get(name);
+      const isReplicated = partition.replicas.length > 1;
+      // A look into each folder would delay the startup of a single broker.
+      if (folder !== undefined && !(isReplicated && lacksSegments(files, folder))) continue;
+      const assignment = { topicId: topic.id, partitionIndex: partition.index, directoryId: DIRECTORY_LOST };
+      missing.push({ name, isReplicated, assignment });
+    }
+  }
+  return missing;
+}
+
+/** Paths by partition. A log may be in another directory, or be the future log of a move. Undefined if `home` is unreadable. */
+function foldersFor(files: Files, home: LogDirectory, online: readonly LogDirectory[]): Map<string, string> | undefined {
+  const paths = new Map<string, string>();
+  for (const directory of [home, ...online.filter((one) => one !== home)]) {
+    const folders = ifReadable(() => partitionFolders(files, directory.path));
+    if (folders === undefined && directory === home) return undefined;
+    for (const { topic, partition, state, name } of folders ?? []) {
+      const key = directoryName(topic, partition);
+      const isLog = state === 'live' || (state === 'future' && directory === home);
+      if (isLog && !paths.has(key)) paths.set(key, `${directory.path}/${name}`);
+    }
+  }
+  return paths;
+}
+
+const lacksSegments = (files: Files, folder: string): boolean =>
+  ifReadable(() => files.list(folder))?.some(({ name }) => name.includes(LOG_SUFFIX)) === false;
+
+/** A failing disk goes offline when its logs are opened. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof StorageFailure) return undefined;
+    throw error;
+  }
+}
+
+/** The assignments that report lost logs as back. The last leader had nobody to copy records from, so they are its own. */
+export function returnedLogs(partitions: Partitions, { image, nodeId }: Node): ReplicaAssignment[] {
+  const returned: ReplicaAssignment[] = [];
+  for (const replica of partitions.all()) {
+    const partition = image.partition(replica.topic, replica.index);
+    if (partition === undefined || !isReportedLost(partition, nodeId) || lastLeaderOf(partition) !== nodeId) continue;
+    if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
+    returned.push({ topicId: replica.topicId, partitionIndex: replica.index, directoryId: DIRECTORY_UNASSIGNED });
+  }
+  return returned;
+}
