@@ -12,6 +12,12 @@ export interface MetaProperties {
   readonly directoryId: string;
 }
 
+const FORMAT_REMEDY =
+  'run `blumfeld kafka-storage format --ignore-formatted --config FILE --cluster-id CLUSTER_ID`, which keeps the records. ' +
+  "FILE has this node's node.id, log.dirs and any metadata.log.dir. " +
+  `CLUSTER_ID is the cluster.id in another ${META_PROPERTIES_FILE} of the cluster, or any id if there is none`;
+const DAMAGE_REMEDY = `restore the file, or remove it and ${FORMAT_REMEDY}`;
+
 const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
@@ -59,8 +65,7 @@ export function readMetaProperties(files: Files, directory: string): MetaPropert
   }
   const need = (name: string): string => {
     const value = values.get(name);
-    if (value === undefined || value === '')
-      throw new Error(`${path} has no ${name}; restore the file or reformat the directory`);
+    if (value === undefined || value === '') throw new Error(`${path} has no ${name}; ${DAMAGE_REMEDY}`);
     return value;
   };
   if (need('version') === '0') {
@@ -73,7 +78,7 @@ export function readMetaProperties(files: Files, directory: string): MetaPropert
     throw new Error(`${path} is of version ${need('version')}, and only version 1 is supported; restore the file`);
   const nodeId = Number(need('node.id'));
   if (!Number.isInteger(nodeId) || nodeId < 0)
-    throw new Error(`${path} has node.id ${JSON.stringify(need('node.id'))}, which is not a valid node id; restore the file`);
+    throw new Error(`${path} has node.id ${JSON.stringify(need('node.id'))}, which is not a valid node id; ${DAMAGE_REMEDY}`);
   return { clusterId: need('cluster.id'), nodeId, directoryId: values.get('directory.id') ?? '' };
 }
 
@@ -89,7 +94,7 @@ export async function settleIdentity(
     const partition = files.list(directory).find((entry) => entry.directory && parseDirectoryName(entry.name) !== undefined);
     if (partition !== undefined) {
       throw new Error(
-        `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or name another directory; it identifies the node and cluster`,
+        `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or ${FORMAT_REMEDY}`,
       );
     }
     await Promise.all([

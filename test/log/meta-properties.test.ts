@@ -44,7 +44,7 @@ describe('meta.properties', () => {
       '/data/meta.properties is of version 2, and only version 1 is supported; restore the file',
     ],
     'that of ZooKeeper': ['version=1', 'version=0', '/data belongs to a broker in ZooKeeper mode'],
-    'no cluster': ['cluster.id=', 'x=', '/data/meta.properties has no cluster.id; restore the file or reformat the directory'],
+    'no cluster': ['cluster.id=', 'x=', '/data/meta.properties has no cluster.id; restore the file, or remove it and run'],
     'a node that is none': [
       'node.id=1',
       'node.id=one',

@@ -132,7 +132,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
   const reminder = async (others: readonly OtherVoter[]): Promise<string> => {
     if (voters.length === 0) {
       const servers = options.settings.list('controller.quorum.bootstrap.servers').join();
-      return `this controller is no voter, and waits for the leader of the quorum at ${servers}: start its voters, or format the controllers of a new cluster with --initial-controllers`;
+      return `this controller is no voter, and waits for the leader of the quorum at ${servers}: start its voters; for a new cluster, stop the controllers, empty their data directories, and run \`blumfeld kafka-storage format --config FILE --cluster-id CLUSTER_ID --initial-controllers VOTERS\` for each`;
     }
     const silent = await silentAmong(others);
     const names = shownVoters(silent);

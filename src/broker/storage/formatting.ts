@@ -22,7 +22,7 @@ export interface Formatting {
 const BOOTSTRAP_ID = { endOffset: 0, epoch: 0 };
 
 /** `path`: the data directory that will contain the metadata log. */
-export async function writeFormatting(
+async function writeFormatting(
   { files, clock }: Pick<World, 'files' | 'clock'>,
   path: string,
   { records, voters, listenerName }: Formatting,
@@ -43,7 +43,7 @@ export async function writeFormatting(
 }
 
 /** Also completes a formatting that a crash has interrupted after `meta.properties` was written. */
-export async function formatIfNew(world: World, path: string, formatting: Formatting): Promise<void> {
+export async function formatIfNew(world: Pick<World, 'files' | 'clock'>, path: string, formatting: Formatting): Promise<void> {
   const { files } = world;
   const directory = `${path}/${METADATA_DIRECTORY}`;
   const names = files.stat(directory) === undefined ? [] : files.list(directory).map(({ name }) => name);

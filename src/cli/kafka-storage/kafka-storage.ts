@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { plural } from '../../basics/plural.ts';
 import { sourceOfFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { writeFormatting } from '../../broker/storage/formatting.ts';
+import { formatIfNew } from '../../broker/storage/formatting.ts';
 import { formatMetaProperties, META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -17,6 +17,7 @@ import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { featureDependencies, versionMapping } from './format-features.ts';
 import { formattingOf, storageOptions } from './format-options.ts';
+import { formerDirectoryId } from './former-directory.ts';
 import type { ToolOptions } from '../kafka-tools/tool-options.ts';
 
 const USAGE =
@@ -84,9 +85,10 @@ async function format(settings: Settings, options: ToolOptions): Promise<number>
   for (const path of directories.filter((one) => !formatted.includes(one))) {
     files.makeDirectory(path);
     const hasMetadata = path === directories[0];
-    if (hasMetadata) await writeFormatting(world, path, formatting);
+    if (hasMetadata) await formatIfNew(world, path, formatting);
     const voter = hasMetadata ? formatting.voters?.find(({ id }) => id === nodeId) : undefined;
-    const identity = { clusterId, nodeId, directoryId: voter?.directoryId ?? randomUuid(new NodeRandom()) };
+    const directoryId = formerDirectoryId(files, path, directories, nodeId) ?? voter?.directoryId ?? randomUuid(new NodeRandom());
+    const identity = { clusterId, nodeId, directoryId };
     await files.replaceFile(`${path}/${META_PROPERTIES_FILE}`, formatMetaProperties(identity, clock.now()));
     await files.syncDirectory(dirname(path));
     const kind = voter === undefined ? 'metadata' : 'dynamic metadata voter';
