@@ -57,6 +57,8 @@ export interface BrokerOptions {
   readonly users?: Readonly<Record<string, string>>;
   /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
   readonly likeProduction?: boolean;
+  /** `true` takes each step as late as Apache Kafka may, so that races show every time. A number multiplies the delays. */
+  readonly worstCase?: boolean | number;
   /** [An older release](older-releases.md) that clients should see, from `'kafka:0.11'` to `'kafka:3.9'`. */
   readonly like?: string;
   /** `'virtual'`: time advances only with `broker.time.advance`, from now or from `{ virtual: new Date('2030-01-01') }`. */
@@ -181,6 +183,10 @@ export const OPTIONS: Readonly<Record<keyof BrokerOptions, Kind>> = {
     isSecret: true,
   }),
   likeProduction: ofBlumfeld(optional(trueOrFalse)),
+  worstCase: optional({
+    described: 'true, false, or a factor for the delays above 0 and up to 10',
+    has: (value) => typeof value === 'boolean' || (typeof value === 'number' && value > 0 && value <= 10),
+  }),
   like: ofBlumfeld(optional({ ...text, described: "a release such as 'kafka:2.8'" })),
   clock: optional({
     described: "'virtual', { virtual: new Date('2030-01-01') } or an object with the functions of a clock",

@@ -37,6 +37,7 @@ export const BROKER_FLAGS = {
     otherwise: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
   }),
   'like-production': toggle("uses Apache Kafka's defaults instead of [those for development](settings.md)"),
+  'worst-case': toggle('takes each step as late as Apache Kafka may, so that races show every time'),
   ...SECURITY_FLAGS,
 };
 
@@ -55,7 +56,12 @@ export const NODE_FLAGS = {
 export function optionsOfFlags(values: Values<typeof BROKER_FLAGS> & { readonly requests?: boolean }, environment: Environment) {
   // The variable is for the container image, whose users seldom set flags.
   const like = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
-  return { likeProduction: values['like-production'], ...(like === '' ? {} : { like }), requests: values.requests === true };
+  return {
+    likeProduction: values['like-production'],
+    ...(like === '' ? {} : { like }),
+    worstCase: values['worst-case'],
+    requests: values.requests === true,
+  };
 }
 
 export const START_FLAGS = {
