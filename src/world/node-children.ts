@@ -17,8 +17,13 @@ export interface Child {
   kill(): void;
 }
 
-/** `tell` receives each line that the child writes to standard error once it is ready. */
-export function startChild(args: readonly string[], environment: Environment, tell: (line: string) => void): Child {
+/** `tell` receives each line that the child writes to standard error once it is ready, after the earlier ones that are kept. */
+export function startChild(
+  args: readonly string[],
+  environment: Environment,
+  tell: (line: string) => void,
+  isKept: (earlyLine: string) => boolean,
+): Child {
   const child = fork(process.argv[1] ?? '', [...args], {
     env: environment,
     detached: process.platform !== 'win32',
@@ -37,6 +42,7 @@ export function startChild(args: readonly string[], environment: Environment, te
   });
   const first = new Promise<string | undefined>((resolve) => {
     eachLine(child.stdout, (line) => {
+      if (!isReady) for (const early of complaint.split('\n').filter(isKept)) tell(early);
       isReady = true;
       resolve(line);
     });

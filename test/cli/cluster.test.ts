@@ -119,6 +119,19 @@ describe('blumfeld cluster', function () {
     expect(readdirSync(folder)).to.deep.equal(['Doe, Jane']);
   });
 
+  it("passes on a broker's warning that it has lost a log", async () => {
+    const command = ['cluster', '--brokers', '1', '--port', '0', '--data-dir', folder, '--topic', 'orders'];
+    const first = runCommand(command);
+    await runCommand(['produce', 'orders', 'a', '--bootstrap-server', `127.0.0.1:${await first.port()}`]).ended;
+    first.process.kill('SIGTERM');
+    expect((await first.ended).stderr).to.equal('');
+    rmSync(join(folder, 'broker-1/orders-0'), { recursive: true });
+    const second = runCommand(command);
+    await second.ready;
+    second.process.kill('SIGTERM');
+    expect((await second.ended).stderr).to.match(/^broker-1: .* lacks the log of orders-0/);
+  });
+
   it('warns once of each --property that has no effect, and applies the others', async () => {
     const properties = ['num.partition=1', 'node.id=7', 'num.partitions=2'].flatMap((line) => ['--property', line]);
     const child = runCommand(['cluster', '--port', '0', '--temporary', '--brokers', '1', '--topic', 'orders', ...properties]);

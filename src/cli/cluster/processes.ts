@@ -206,8 +206,9 @@ export class ClusterProcesses {
           ...flags,
           ...(id === FIRST_BROKER_ID || isController(id) ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
         ];
-        const start = (): Child =>
-          startChild(args, environment, (line) => void process.stderr.write(`${folderOf(id)}: ${line}\n`));
+        const tell = (line: string): void => void process.stderr.write(`${folderOf(id)}: ${line}\n`);
+        // This command reports the settings and the progress of a start itself, but only the node sees lost data.
+        const start = (): Child => startChild(args, environment, tell, (line) => line.includes(`${dataDir}/${folderOf(id)}`));
         nodes.push({ id, address, file, flags, start, child: start(), isAlive: true });
       }
       processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
