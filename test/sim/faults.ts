@@ -46,6 +46,7 @@ const OF_CLUSTERS = {
   'all nodes stop': stopAll,
   'all nodes stop, and a disk is replaced': async (strike) => (await stopAll(strike)) && replaceDisk(strike),
   'a voter lags, all voters stop, and another loses its disk': emptyOneOfMajority,
+  'all voters stop, and a majority loses its disks': emptyMajority,
   'power cut, then a kill': async (strike) => {
     const { world, random, others } = strike;
     if (!die({ ...strike, forMs: random.below(300) }, 'power cut')) return false;
@@ -166,6 +167,19 @@ async function emptyOneOfMajority(strike: Strike): Promise<boolean> {
   for (const one of world.controllers) one.state === 'down' ? one.startAfter(1) : one.die('kill', random.between(1, 3000));
   node.replaceDisk(false);
   await world.scheduler.sleep(8000, 'fault');
+  return true;
+}
+
+/** The intact voter has all metadata, and starts first. No other fault may keep it from answering the empty ones. */
+async function emptyMajority({ world, random }: Strike): Promise<boolean> {
+  const { controllers, scheduler } = world;
+  if (controllers.length < 3 || controllers.some((one) => world.brokers.includes(one))) return false;
+  await world.until(() => world.nodes.every(({ hasFault }) => !hasFault));
+  const intact = controllers.find(({ broker }) => broker?.services.controller.isActive);
+  if (!world.isWhole || controllers.some(({ promises }) => promises?.epoch !== intact?.promises?.epoch)) return false;
+  for (const one of controllers) one.die('kill', one === intact ? 1 : random.between(1500, 1505));
+  for (const one of controllers) if (one !== intact) one.replaceDisk(false);
+  await scheduler.sleep(8000, 'fault');
   return true;
 }
 

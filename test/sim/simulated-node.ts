@@ -2,6 +2,7 @@
 import { Broker } from '../../src/broker/broker.ts';
 import type { Facts } from '../../src/server/logger.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
+import { OtherHistory } from '../../src/host/quorum/history.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
@@ -31,6 +32,8 @@ interface Promises {
 }
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAABQ';
+/** A start that fails has closed its files after this time. */
+const EXIT_MS = 1000;
 const IDENTITY = '/data/meta.properties';
 
 export class SimulatedNode {
@@ -43,6 +46,8 @@ export class SimulatedNode {
   lastEnd: Death | 'clean stop' = 'clean stop';
   /** True after a disk error. The node may then log errors, and exit. */
   isFailing = false;
+  /** If set, the node may refuse a quorum with another history. It then stays down. */
+  onRefusal: ((message: string) => void) | undefined;
   /** Called before each operation of the disk. It may kill the node, or throw a StorageFailure. */
   beforeOperation: ((operation: string, path: string) => void) | undefined;
   /** Additional time for an asynchronous operation of the disk that begins now. */
@@ -112,10 +117,14 @@ export class SimulatedNode {
     const say = (sentence: string): void => trace.log(scheduler.nowMs, `${id} logs: ${sentence}`);
     const report = (sentence: string, facts: Facts = {}): void => {
       const why = facts['error'] instanceof Error ? facts['error'].stack : JSON.stringify(facts);
-      if (this.isFailing) say(sentence);
+      if (this.isFailing || (this.onRefusal !== undefined && sentence.includes('has another history'))) say(sentence);
       else if (clock.isRunning) world.fail(new Violation(`node ${id} reports: ${sentence} ${why}`));
     };
     const exit = (error: unknown): void => {
+      if (error instanceof OtherHistory && this.onRefusal !== undefined) {
+        this.onRefusal(error.message);
+        return void clock.after(EXIT_MS, () => this.die('kill'));
+      }
       if (!this.isFailing) return report('cannot go on', { error });
       clock.after(0, () => this.die('kill', random.below(1000)));
     };

@@ -3,12 +3,15 @@
  *
  * The voter takes the id of any other voter. Only the voter with the lowest node id creates an id, so there are never two
  * clusters. It does so once a majority has answered that it has none. This majority has to include the first listed voter, since
- * earlier releases stored the cluster's data only there.
+ * earlier releases stored the cluster's data only there. The remaining voters are then asked once more, since the majority may
+ * have lost its disks.
  */
 import { sleep } from '../../basics/sleep.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import { answerTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
+import { within } from '../../world/pause.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { isMajority, type OtherVoter, remindWhile, shownVoters, withOtherVoters } from './other-voters.ts';
 import { unlessGone } from './peers.ts';
@@ -29,7 +32,7 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
   const mayCreate = (): boolean =>
     nodeId === lowestId && withoutId.has(voters[0]?.id ?? nodeId) && isMajority(withoutId.size, voters);
   let isOver = false;
-  const ask = async ({ id, peer }: OtherVoter): Promise<string> => {
+  const ask = async ({ id, peer }: OtherVoter, others: readonly OtherVoter[]): Promise<string> => {
     for (;;) {
       const answer = await unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS));
       if (answer?.errorCode === ErrorCode.NONE) return answer.clusterId;
@@ -39,8 +42,14 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
       }
       if (answer?.errorMessage === NOT_FORMATTED) withoutId.add(id);
       else withoutId.delete(id);
-      if (mayCreate()) return randomUuid(world.random);
       if (isOver) throw new Error('another controller has returned the cluster id');
+      if (mayCreate())
+        return (
+          (await clusterIdAmong(
+            options,
+            others.filter((other) => !withoutId.has(other.id)),
+          )) ?? randomUuid(world.random)
+        );
       await sleep(world.clock.steady, RETRY_MS);
     }
   };
@@ -50,9 +59,16 @@ export function agreedClusterId(options: StorageOptions, voters: readonly Listed
   };
   return withOtherVoters(options, voters, async (others) => {
     try {
-      return await remindWhile(options, Promise.race(others.map(ask)), reminder);
+      return await remindWhile(options, Promise.race(others.map((other) => ask(other, others))), reminder);
     } finally {
       isOver = true;
     }
   });
+}
+
+async function clusterIdAmong({ settings, world }: StorageOptions, others: readonly OtherVoter[]): Promise<string | undefined> {
+  const timeoutMs = answerTimeoutMs({ electionTimeoutMs: settings.int('controller.quorum.election.timeout.ms') });
+  const ask = ({ peer }: OtherVoter) =>
+    within(world.clock.steady, timeoutMs, unlessGone(peer.request('describeCluster', DESCRIBE_CONTROLLERS)), undefined);
+  return (await Promise.all(others.map(ask))).find((answer) => answer?.errorCode === ErrorCode.NONE)?.clusterId;
 }

@@ -7,12 +7,14 @@
  * registers like any other, even while its own node is the leader. Both roles share one log and one image.
  */
 import { SettingsError } from '../../config/settings-error.ts';
+import type { BrokerLifecycle } from '../../host/metadata/broker-lifecycle.ts';
 import type { ControllerChannel } from '../../host/metadata/controller-channel.ts';
 import { bootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
 import { joinQuorum, registerWithLeader } from '../../host/metadata/quorum-member.ts';
 import { RemoteController } from '../../host/metadata/remote-controller.ts';
+import { OtherHistory } from '../../host/quorum/history.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
@@ -44,6 +46,7 @@ export async function openQuorumNode(
   const { settings, world } = options;
   // The controller listener stays open until a successor is elected, since the election needs this node's vote.
   const undo: Undo[] = [() => metadata.resign(), () => metadata.stop()];
+  const { logEndOffset } = metadata.log;
   try {
     listening.turnAwayClients();
     const memberHost = isMember(settings) ? await localHostOfMember(options) : undefined;
@@ -67,7 +70,7 @@ export async function openQuorumNode(
     const node = { metadata, controller, hold: controller.hold.bind(controller), close: () => undoAll(undo) };
     if (broker === undefined) return { ...node, serve: () => Promise.resolve() };
     undo.push(() => broker.kill());
-    await broker.join();
+    await joinAsBroker(broker, metadata);
     const { close, ...peers } = await peersOf(options, controller, (request) => controller.alterPartition(request));
     undo.push(close);
     const leave = (): Promise<void> => {
@@ -78,8 +81,23 @@ export async function openQuorumNode(
     return { ...node, ...peers, serve: () => broker.serve(), leave };
   } catch (error) {
     await undoAll(undo);
+    if (error instanceof OtherHistory && metadata.log.logEndOffset === logEndOffset) await leaveAsFound(directories);
     throw error;
   }
+}
+
+/** The controller judges a broker by its offset alone. Partitions are opened only after a fetch has compared the histories. */
+async function joinAsBroker(broker: BrokerLifecycle, { quorum }: MetadataLog): Promise<void> {
+  const { conditions } = quorum;
+  await Promise.race([broker.join(), conditions.until(() => quorum.isStopped)]);
+  await conditions.until(() => quorum.isStopped || quorum.firstReportedOffset !== undefined);
+  if (quorum.failure !== undefined) throw quorum.failure;
+}
+
+/** Without its mark of a clean shutdown, the broker would no longer be an eligible leader in its own cluster. */
+async function leaveAsFound({ all, metadata }: DataDirectories): Promise<void> {
+  for (const directory of new Set([...all, metadata]))
+    await directory.stop({ clean: directory.cleanShutdown, brokerEpoch: directory.previousBrokerEpoch });
 }
 
 export function clusterIdOfVoter(options: StorageOptions, listening: Listening, voters: readonly ListedVoter[]): Promise<string> {

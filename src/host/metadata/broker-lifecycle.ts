@@ -77,7 +77,7 @@ export class BrokerLifecycle {
     const { clock, registrationTimeoutMs, heartbeatIntervalMs } = this.#o;
     const deadline = clock.monotonic() + registrationTimeoutMs;
     let lastError: ErrorCode | undefined;
-    while (this.#epoch < 0) {
+    while (this.#epoch < 0 && this.#phase !== 'gone') {
       const error = await this.#register();
       if (error === ErrorCode.NONE) break;
       if (error === ErrorCode.UNSUPPORTED_VERSION) throw new Error((await this.#unsupported()) ?? this.#refusal(error));

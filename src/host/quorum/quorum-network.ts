@@ -9,13 +9,14 @@ import { Peer, type PeerOptions } from '../../client/connections/peer.ts';
 import type { Address, QuorumEffect, QuorumInput, WriteEffect } from '../../machine/quorum/contract.ts';
 import type { QuorumRequest, QuorumResponse } from '../../machine/quorum/messages.ts';
 import { hasVotedEmpty } from '../../machine/quorum/empty-voter.ts';
-import { currentLeader } from '../../machine/quorum/quorum.ts';
+import { currentLeader, isVoter } from '../../machine/quorum/quorum.ts';
 import { checkQuorumMs } from '../../machine/quorum/roles.ts';
 import { step } from '../../machine/quorum/step.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
+import { HistoryCheck, restoring } from './history.ts';
 import type { QuorumDriver, QuorumRemote } from './quorum-driver.ts';
-import { type Received, sendRequest } from './quorum-requests.ts';
+import { batchRequest, type Received, sendRequest } from './quorum-requests.ts';
 import { SnapshotDownload } from './snapshot-transfer.ts';
 
 export interface QuorumConnections extends Omit<PeerOptions, 'address'> {
@@ -39,9 +40,12 @@ const REFUSALS_OF_ONLY_VOTER: Partial<Record<QuorumRequest['kind'], ErrorCode>> 
   endQuorumEpoch: ErrorCode.INCONSISTENT_VOTER_SET,
 };
 
+const readsLog = ({ kind }: QuorumRequest): boolean => kind === 'fetch' || kind === 'fetchSnapshot';
+
 export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
   readonly #download: SnapshotDownload;
+  readonly #history: HistoryCheck;
   readonly #peers = new Map<string, Peer>();
   /** The requests of other nodes that have no reply yet. */
   readonly #replies = new Map<number, (response: QuorumResponse) => void>();
@@ -59,6 +63,7 @@ export class QuorumNetwork implements QuorumRemote {
   private constructor(driver: QuorumDriver) {
     this.#driver = driver;
     this.#download = new SnapshotDownload(driver.log);
+    this.#history = new HistoryCheck(driver, (from, epoch, logEnd) => this.#request(from, batchRequest(epoch, logEnd)));
   }
 
   static of(driver: QuorumDriver): QuorumNetwork {
@@ -69,7 +74,8 @@ export class QuorumNetwork implements QuorumRemote {
 
   /** Starts to fetch, and to take part in elections. */
   join({ bootstrap, ...connections }: QuorumConnections): void {
-    const { configs } = this.#driver.options;
+    const driver = this.#driver;
+    const { configs, self } = driver.options;
     const requestTimeoutMs = configs.int('controller.quorum.request.timeout.ms');
     this.#connections = {
       ...connections,
@@ -78,12 +84,16 @@ export class QuorumNetwork implements QuorumRemote {
       // The machine waits between its attempts.
       backoffMs: 0,
     };
-    this.#driver.start(bootstrap);
+    // The machine has its own message for a founder whose quorum has gone on without it.
+    if (!isVoter(driver.state) || driver.log.endOffset === 0 || driver.state.founderId === self.id) driver.start(bootstrap);
+    else driver.track(this.#history.beforeVoting().then(() => driver.start(bootstrap)));
   }
 
   /** Answers the request of another node. */
   async answer(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
+    // Voters that start together ask each other for a leader, and must not wait for each other.
+    if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) return this.#unavailable();
     if (driver.isNew) await driver.conditions.until(() => !driver.isNew || this.#isLeaving);
     if (driver.isStopped || this.#isLeaving || driver.state.held.length >= MOST_HELD) return this.#unavailable();
     const refusal = driver.isOnlyVoter ? REFUSALS_OF_ONLY_VOTER[request.kind] : undefined;
@@ -158,7 +168,10 @@ export class QuorumNetwork implements QuorumRemote {
 
   async #send(requestId: number, to: Address, request: QuorumRequest): Promise<void> {
     const driver = this.#driver;
+    const sentMs = driver.steadyClock.monotonic();
     const received = await this.#request(to, request);
+    if (readsLog(request) && !(await this.#history.admits(to, received, sentMs)))
+      return this.pass({ kind: 'failure', requestId });
     if (received.kind === 'response') {
       const { response, bytes } = received;
       const { errorCode, highWatermark = -1 } = response;
@@ -171,9 +184,9 @@ export class QuorumNetwork implements QuorumRemote {
 
   async #request(to: Address, request: QuorumRequest): Promise<Received> {
     const connections = this.#connections;
-    if (connections === undefined) return { kind: 'failure' };
+    if (connections === undefined || this.#driver.isStopped) return { kind: 'failure' };
     // The leader holds a fetch, and with it all later requests of the connection.
-    const lane = request.kind === 'fetch' || request.kind === 'fetchSnapshot' ? 'log' : 'election';
+    const lane = readsLog(request) ? 'log' : 'election';
     const address = { host: to.host, port: to.port };
     const peer = getOrAdd(this.#peers, `${lane} ${hostAndPort(to)}`, () => new Peer({ ...connections, address }));
     try {
@@ -234,6 +247,11 @@ export class QuorumNetwork implements QuorumRemote {
     if (remedy === undefined || this.#refusals.get(name) === errorCode) return;
     this.#refusals.set(name, errorCode);
     const error = ERROR_NAMES.get(errorCode) ?? errorCode;
-    this.#driver.options.report?.('warn', `the controller at ${name} refuses this node's requests with ${error}: ${remedy}`);
+    const { options, state, log } = this.#driver;
+    const mayBeIntact = errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID && isVoter(state) && log.endOffset > 0;
+    const loss = mayBeIntact
+      ? `. If all other controllers refuse, they may have lost their data and founded a new cluster. ${restoring(this.#driver)}`
+      : '';
+    options.report?.('warn', `the controller at ${name} refuses this node's requests with ${error}: ${remedy}${loss}`);
   }
 }

@@ -111,17 +111,19 @@ function ofElection({ errorCode, topics, nodeEndpoints }: ElectionResponse, send
   return { kind: 'response', response };
 }
 
-/** A fetch that returns at once. It names no replica, so that the leader does not count it as progress. */
+/** A fetch of one batch that returns at once. It names no replica, so that the leader does not count it as progress. */
+export function batchRequest(epoch: number, logEnd: EpochEnd): FetchRequest {
+  return { kind: 'fetch', epoch, replica: { id: -1, directoryId: ZERO_UUID }, logEnd, highWatermark: -1, maxWaitMs: 0 };
+}
+
 export function highWatermarkRequest({ state, log, options }: QuorumDriver): ApiTypes['fetch']['requestDraft'] {
-  const replica = { id: -1, directoryId: ZERO_UUID };
   const logEnd = { epoch: log.lastEpoch, endOffset: log.endOffset };
-  return fetchDraft({ epoch: state.epoch, replica, logEnd, highWatermark: -1, maxWaitMs: 0 }, options.clusterId, 1);
+  return fetchDraft(batchRequest(state.epoch, logEnd), options);
 }
 
 function fetchDraft(
-  { epoch, replica, logEnd, highWatermark, maxWaitMs }: Omit<FetchRequest, 'kind'>,
-  clusterId: string,
-  maxBytes: number,
+  { epoch, replica, logEnd, highWatermark, maxWaitMs }: FetchRequest,
+  { clusterId, configs }: Sender,
 ): ApiTypes['fetch']['requestDraft'] {
   const partition = {
     partition: 0,
@@ -137,16 +139,15 @@ function fetchDraft(
     replicaState: { replicaId: replica.id, replicaEpoch: -1 },
     maxWaitMs,
     minBytes: 0,
-    maxBytes,
+    maxBytes: replica.id < 0 ? 1 : configs.int('controller.quorum.fetch.max.bytes'),
     topics: [{ topic: CLUSTER_METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
     forgottenTopicsData: [],
   };
 }
 
 async function fetch(peer: Peer, request: FetchRequest, sender: Sender): Promise<Received> {
-  const { clusterId, configs } = sender;
-  const draft = fetchDraft(request, clusterId, configs.int('controller.quorum.fetch.max.bytes'));
-  const timeoutMs = request.maxWaitMs + configs.int('controller.quorum.request.timeout.ms');
+  const draft = fetchDraft(request, sender);
+  const timeoutMs = request.maxWaitMs + sender.configs.int('controller.quorum.request.timeout.ms');
   const { errorCode, responses, nodeEndpoints } = await peer.request('fetch', draft, { timeoutMs });
   const data = responses[0]?.partitions[0];
   if (errorCode !== ErrorCode.NONE || data === undefined) return { kind: 'failure', errorCode };

@@ -1,6 +1,6 @@
 /** Pre-votes and votes on both sides (KIP-595, KIP-996), and the announcements of a leader's start and end. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { abstains, endAbstention } from './empty-voter.ts';
+import { abstains, awaitOtherVoters, endAbstention, noteAbsence, noteObjection } from './empty-voter.ts';
 import { lacksLeaderChange, mayStand, maySupport, releaseIfFounder } from './founder.ts';
 import { ACCEPTED, addressIn, type Answer, backOff, laneTo, otherVoters, send } from './lanes.ts';
 import type {
@@ -35,7 +35,7 @@ export function answerVote(q: Quorum, request: VoteRequest): Answer {
   if (logEnd.endOffset === 0) {
     releaseIfFounder(q, candidate.id);
     endAbstention(q);
-  }
+  } else noteObjection(q, candidate.id);
   if (abstains(q)) return { errorCode, isGranted: false };
   return { errorCode, isGranted: isPreVote ? grantsPreVote(q, request) : grantsVote(q, request) };
 }
@@ -49,7 +49,10 @@ function grantsPreVote(q: Quorum, request: VoteRequest): boolean {
   if (order < 0 && lane !== undefined) lane.readyAtMs = q.nowMs;
   // If two requests cross, both voters would become candidates and split the vote. The lower id goes first.
   const isCrossing = lane?.inFlight !== undefined && q.nowMs - lane.inFlight.sentMs < roundTripMs(q);
-  if (order === 0 && isCrossing && q.options.self.id < request.candidate.id && mayStand(q)) return false;
+  // So would two empty voters that wait for the same third one.
+  const isFounding = q.role === 'prospective' && q.log.endOffset === 0 && hasMajority(q) && mayStand(q);
+  if (order === 0 && (isCrossing || isFounding) && q.options.self.id < request.candidate.id && mayStand(q)) return false;
+  if (isFounding) q.answers.delete(request.candidate.id);
   return order >= 0 && maySupport(q, request);
 }
 
@@ -67,7 +70,7 @@ function grantsVote(q: Quorum, request: VoteRequest): boolean {
 /** As prospective or candidate: moves on with a majority, and else asks the voters that have not answered. */
 export function campaign(q: Quorum): void {
   const isReady = mayStand(q) && isLogSynced(q) && !q.isStalled && (!abstains(q) || q.log.endOffset === 0);
-  if (q.role === 'prospective' && hasMajority(q) && isReady) {
+  if (q.role === 'prospective' && hasMajority(q) && isReady && (q.log.endOffset > 0 || !awaitOtherVoters(q))) {
     endAbstention(q);
     voteForSelf(q);
     q.rounds++;
@@ -102,6 +105,8 @@ export function countVote(q: Quorum, lane: Lane, request: VoteRequest, response:
   const isAnswer = response.errorCode === ErrorCode.NONE && response.leader.epoch === request.epoch;
   const isGranted = isAnswer && response.isGranted === true;
   if (isGranted) releaseIfFounder(q, id);
+  else if (response.errorCode === ErrorCode.NONE || response.errorCode === ErrorCode.FENCED_LEADER_EPOCH) noteObjection(q, id);
+  else voteFailed(q, request);
   if (!isGranted || q.role === 'follower') backOff(q, lane);
   if (request.epoch !== q.epoch || q.role !== (request.isPreVote ? 'prospective' : 'candidate')) return;
   if (isGranted) q.answers.set(id, true);
@@ -110,6 +115,10 @@ export function countVote(q: Quorum, lane: Lane, request: VoteRequest, response:
     // The vote may be split, and the voter that would decide it may be down.
     q.deadlineMs = Math.min(q.deadlineMs, q.nowMs + electionBackoffMs(q));
   }
+}
+
+export function voteFailed(q: Quorum, { voter }: VoteRequest): void {
+  noteAbsence(q, voter.id, hasMajority(q));
 }
 
 /** A voter of Apache Kafka 3.9 cannot protect a live leader, so its consent is assumed only after the whole fetch timeout. */

@@ -62,6 +62,8 @@ export interface Quorum {
   founderId: number;
   /** Until this time, a voter that has started with an empty log helps to elect no leader with records. */
   abstainsUntilMs: number;
+  /** Until when this voter waits for the consent of each other voter, before it founds a cluster. */
+  readonly awaitedUntilMs: Map<number, number>;
   leadership: Leadership | undefined;
 
   effects: QuorumEffect[];
@@ -115,6 +117,7 @@ export function newQuorum(options: QuorumOptions, log: QuorumLog, stored: Electi
     votedFor: current?.votedFor,
     founderId: founderOf(options, log, stored?.voterIds ?? []),
     abstainsUntilMs: -Infinity,
+    awaitedUntilMs: new Map(),
     leadership: undefined,
     effects: [],
     held: [],

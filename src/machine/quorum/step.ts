@@ -10,6 +10,7 @@ import {
   campaign,
   countVote,
   probeLeader,
+  voteFailed,
 } from './election.ts';
 import { abstainIfEmpty } from './empty-voter.ts';
 import { fetchFailed, finishWrite, keepFetching, takeFetched } from './follower.ts';
@@ -107,6 +108,7 @@ function settle(q: Quorum, input: Extract<QuorumInput, { kind: 'response' | 'fai
   if (input.kind === 'response') return takeResponse(q, lane, request, input.response);
   if (request.kind === 'fetch' || request.kind === 'fetchSnapshot') return fetchFailed(q, lane);
   backOff(q, lane);
+  if (request.kind === 'vote') voteFailed(q, request);
   if (request.kind === 'vote' && input.lacksPreVote === true) assumePreVote(q, request);
   // A node that stops does not wait for a voter that is down.
   else if (request.kind === 'endQuorumEpoch' && q.isStopping) noteTold(q, lane);

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { directoryOf } from '../../../src/wire/directory-id.ts';
 import { runClient } from '../../support/client-command.ts';
-import { found, VotingCluster } from '../../support/voting-cluster.ts';
+import { COMBINED, found, VotingCluster } from '../../support/voting-cluster.ts';
 
 const ROLES = { 1: 'broker', 2: 'broker', 3: 'broker', 100: 'controller' };
 const VALUES = ['a', 'b', 'c'];
@@ -85,6 +85,35 @@ describe('A cluster in which a broker has lost its disk', () => {
     expect(await logged(ahead, 'orders-0 is truncated'))
       .to.include('from offset 4 to 3')
       .and.include('below offset 4 were committed');
+  });
+});
+
+describe('Two of three voters that have lost their disks, and are given no cluster id', () => {
+  let cluster: VotingCluster;
+  afterEach(() => cluster.end());
+
+  it('found a new cluster without the third, whose remedy brings the records back', async () => {
+    // The empty voters wait half of this time for an answer.
+    const variables = () => ({ ...cluster.staticVoters(), KAFKA_CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS: '6000' });
+    const loseTwo = async (): Promise<void> => {
+      await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+      for (const id of [1, 2]) rmSync(cluster.dataDir(id), { recursive: true });
+    };
+    const warning = (text: string) => found(() => cluster.warnings.find((line) => line.startsWith('3: ') && line.includes(text)));
+    cluster = await VotingCluster.of({ roles: COMBINED, variables });
+    await cluster.start(...cluster.ids);
+    await cluster.createTopic('orders', 1, 3);
+    for (const value of VALUES) await cluster.produce('orders', 0, value);
+    await found(() => cluster.running.get(3)?.services.partitions.find('orders', 0)?.log.writtenOffset === VALUES.length);
+    await loseTwo();
+    await cluster.start(1, 2);
+    const late = cluster.start(3);
+    expect(await warning('INCONSISTENT_CLUSTER_ID')).to.include('move the data directories of the other controllers away');
+    await loseTwo();
+    await late;
+    await Promise.all([cluster.start(3), warning('waiting for a majority').then(() => cluster.start(1, 2))]);
+    await cluster.ask('broker', 3, 'electLeaders', { electionType: 1, topicPartitions: null, timeoutMs: 30_000 }, 2);
+    expect(await cluster.values('orders', 0)).to.deep.equal(VALUES);
   });
 });
 

@@ -91,6 +91,29 @@ describe('a quorum with the default timeouts', () => {
     });
   });
 
+  it('elects the only voter that has a log, if it answers the two empty ones', () => {
+    for (const index of [0, 1, 2])
+      expectWithin(2500, (seed) => {
+        const nodes = running(seed);
+        for (const node of nodes.all) node.crash('kill');
+        const intact = nodes.all[index] as SimulatedVoter;
+        intact.start();
+        nodes.world.run(1000 + seed);
+        for (const node of nodes.all) if (node !== intact) new SimulatedVoter(nodes.world, node.settings).start();
+        const ms = nodes.msUntilCommit();
+        expect(intact.isLeader).to.equal(true);
+        return ms;
+      });
+  });
+
+  it('commits within 50 ms if only two of three new voters start', () => {
+    expectWithin(50, (seed) => {
+      const nodes = new Nodes(seed, [1, 2, 3]);
+      for (const node of nodes.all.slice(0, 2)) node.start();
+      return nodes.msUntilCommit();
+    });
+  });
+
   it('lets a voter with an empty disk vote after ten election timeouts', () => {
     expectWithin(3000, (seed) => {
       const { nodes, intact, empty } = withEmptyVoter(seed);
