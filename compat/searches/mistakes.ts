@@ -32,6 +32,18 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'records',
     changes: [['client/connections/channel.js', 'addressesOfHost(network, clock, address.host)', 'Promise.resolve()']],
   },
+  'snapshot-forgets-unanswered-batches': {
+    workload: 'pipelines',
+    changes: [['log/earlier-batches.js', '!log.producerState.isFromSnapshot', 'true']],
+  },
+  'waiting-requests-leave-with-producer': {
+    workload: 'pipelines',
+    changes: [['server/connection.js', 'frames > 0 || isProduce(this.#next)', 'false']],
+  },
+  'half-close-drops-responses': {
+    workload: 'pipelines',
+    changes: [['server/connection.js', '(this.#peerSlow || isProduce(this.#inFlight[0]))', 'false']],
+  },
   'successor-inherits-cleaner-offset': {
     workload: 'topics',
     changes: [

@@ -126,6 +126,14 @@ export async function setConfig(client: Client, topic: TopicModel, name: string,
   return true;
 }
 
+/** Sets or removes the client's own quota, and retries until the change is made. */
+export async function setProduceQuota(client: Client, bytesPerSecond: number | undefined): Promise<void> {
+  const ops = [{ key: 'producer_byte_rate', value: bytesPerSecond ?? 0, remove: bytesPerSecond === undefined }];
+  const entries = [{ entity: [{ entityType: 'client-id', entityName: client.name }], ops }];
+  const attempt = () => client.askAny('alterClientQuotas', 0, { entries, validateOnly: false });
+  while (!isMade(client, `the quota of ${client.name}`, (await attempt())?.entries[0])) await client.pause(100);
+}
+
 /** Sets the finalized level of a feature, and retries until the change is made. */
 export async function finalize(client: Client, feature: string, maxVersionLevel: number, isRaised: boolean): Promise<void> {
   const upgradeType = isRaised ? UPGRADE : SAFE_DOWNGRADE;

@@ -6,7 +6,7 @@ import { type Api, APIS, type ApiName, type ApiTypes } from '../../src/wire/gene
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { Writer } from '../../src/wire/writer.ts';
-import type { FakeClient } from './fake-network.ts';
+import type { FakeClient, FakeSide } from './fake-network.ts';
 import type { SeededRandom } from './seeded-random.ts';
 import { demand, Violation } from './violation.ts';
 import type { Environment } from './environment.ts';
@@ -33,6 +33,7 @@ export class Link {
   private readonly asked: Asked[] = [];
   private received = Buffer.alloc(0);
   private correlationId: number;
+  private losesResponses = false;
   isOpen = true;
 
   /** Connects to the broker. Throws Disconnected if the port is closed. */
@@ -103,6 +104,7 @@ export class Link {
   }
 
   private take(chunk: Buffer): void {
+    if (this.losesResponses) return;
     this.world.trace.bytes(chunk);
     this.received = Buffer.concat([this.received, chunk]);
     while (this.received.length >= 4) {
@@ -146,6 +148,18 @@ export class Link {
     this.isOpen = false;
     this.world.links.delete(this);
     for (const { reject } of this.asked.splice(0)) reject(new Disconnected(`${this.name} lost its connection`));
+  }
+
+  /** From now on, requests arrive and responses do not. */
+  loseResponses(): void {
+    this.losesResponses = true;
+  }
+
+  /** Closes the connection after all requests have arrived. After a half-close, responses arrive too. */
+  end(isHalfClose: boolean): void {
+    const side = this.client.connection as FakeSide;
+    if (isHalfClose) side.halfClose();
+    else side.end();
   }
 
   close(): void {

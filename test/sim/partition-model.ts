@@ -55,6 +55,11 @@ export class PartitionModel {
     this.acknowledgedTo = Math.max(this.acknowledgedTo, baseOffset + records.length);
   }
 
+  /** Undefined unless the record was acknowledged or read. */
+  offsetOf(record: SentRecord | undefined): number | undefined {
+    return record && this.offsets.get(record.value);
+  }
+
   refuse(records: readonly SentRecord[]): void {
     for (const { value } of records) this.refused.add(value);
   }

@@ -1,6 +1,6 @@
 /**
- * Two kinds of producers. Plain producers send each batch once, without retries. Idempotent producers have several batches in
- * flight, and resend each batch unchanged until it is acknowledged, often on a new connection.
+ * Two kinds of producers. Plain producers send each batch once, without retries. Idempotent producers have five batches in
+ * flight, and resend each batch until it is acknowledged, often on a new connection.
  */
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -27,10 +27,11 @@ const REFUSALS: readonly number[] = [
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ];
 
-interface Batch extends Target {
+export interface Batch extends Target {
   readonly records: readonly SentRecord[];
   readonly codec: CompressionCodec;
-  readonly bytes: Buffer;
+  readonly isLarge: boolean;
+  readonly sequence: Sequence | undefined;
 }
 
 interface Sequence {
@@ -40,7 +41,13 @@ interface Sequence {
 }
 
 /** The records are numbered from `first` on. A large batch has a large header, which the model need not remember. */
-function draftBatch(client: Client, { topic, index }: Target, first: number, mayBeLarge: boolean, sequence?: Sequence): Batch {
+export function draftBatch(
+  client: Client,
+  { topic, index }: Target,
+  first: number,
+  mayBeLarge: boolean,
+  sequence?: Sequence,
+): Batch {
   const { random, world, name } = client;
   const isLarge = mayBeLarge && random.oneIn(12);
   if (isLarge) world.count('large batch');
@@ -56,8 +63,11 @@ function draftBatch(client: Client, { topic, index }: Target, first: number, may
   });
   modelOf({ topic, index }).willSend(records);
   const smallCodec = random.oneIn(6) ? random.pick([1, 2, 3, 4] as const) : 0;
-  const codec = isLarge ? GZIP : smallCodec;
-  const bytes = buildBatch({
+  return { topic, index, records, codec: isLarge ? GZIP : smallCodec, isLarge, sequence };
+}
+
+function bytesOf({ records, codec, isLarge, sequence }: Batch): Buffer {
+  return buildBatch({
     baseOffset: 0,
     partitionLeaderEpoch: -1,
     codec,
@@ -72,7 +82,6 @@ function draftBatch(client: Client, { topic, index }: Target, first: number, may
     })),
     ...sequence,
   });
-  return { topic, index, records, codec, bytes };
 }
 
 /** Converts the request to an API version. From version 13 on, requests identify topics by id, before that by name. */
@@ -85,15 +94,19 @@ export function atVersion(request: ProduceRequestDraft, apiVersion: number): Pro
   };
 }
 
+export function requestOf(client: Client, batches: readonly Batch[], acks: number) {
+  const apiVersion = client.version('produce', batches.some(({ codec }) => codec === ZSTD) ? 7 : 3, 13);
+  const topicData = batches.map((batch) => ({
+    name: batch.topic.name,
+    topicId: batch.topic.id,
+    partitionData: [{ index: batch.index, records: bytesOf(batch) }],
+  }));
+  return { apiVersion, request: atVersion({ acks, timeoutMs: TIMEOUT_MS, topicData }, apiVersion) };
+}
+
 /** Sends batches of different partitions in one request. Returns their error codes, or none without a response. */
 async function send(client: Client, node: SimulatedNode, batches: readonly Batch[], acks: number): Promise<readonly number[]> {
-  const apiVersion = client.version('produce', batches.some(({ codec }) => codec === ZSTD) ? 7 : 3, 13);
-  const topicData = batches.map(({ topic, index, bytes }) => ({
-    name: topic.name,
-    topicId: topic.id,
-    partitionData: [{ index, records: bytes }],
-  }));
-  const request = atVersion({ acks, timeoutMs: TIMEOUT_MS, topicData }, apiVersion);
+  const { apiVersion, request } = requestOf(client, batches, acks);
   if (acks === 0) client.linkTo(node)?.send('produce', apiVersion, request);
   const answer = acks === 0 ? undefined : await client.askNode(node, 'produce', apiVersion, request);
   if (answer === undefined) return [];
@@ -146,46 +159,76 @@ export async function producePlainly(
   await Promise.all(waiting);
 }
 
-/** Produces batches to one partition, each exactly once and in order. Begins again with a new id if records were lost. */
-export async function produceIdempotently(client: Client, target: Target, count: number, mayBeLarge = false): Promise<void> {
+interface Pending {
+  readonly batch: Batch;
+  /** Undefined while the batch waits to be sent. Resolves to undefined if the response is lost. */
+  errorCode?: Promise<number | undefined> | undefined;
+}
+
+/** Produces batches to one partition, each exactly once and in order. */
+export async function produceIdempotently(
+  client: Client,
+  target: Target,
+  count: number,
+  { mayBeLarge = false, backOff = (): Promise<void> => client.pause(100) } = {},
+): Promise<void> {
   const { random, world } = client;
   const model = modelOf(target);
-  let number = 0;
-  for (let made = 0; made < count; ) {
-    const { losses } = model;
-    const identity = await newIdentity(client);
-    const firstNumber = number;
+  let { losses } = model;
+  let next = { ...(await newIdentity(client)), baseSequence: 0 };
+  const sequenced = (batch: Batch): Pending => {
+    const sequence = next;
+    next = { ...next, baseSequence: next.baseSequence + batch.records.length };
+    return { batch: { ...batch, sequence } };
+  };
+  // Java's producer repeats one batch at a time, and other clients repeat all at once.
+  const repeatsAll = random.oneIn(2);
+  let window: Pending[] = [];
+  let acknowledgedOffset = 0;
+  for (let made = 0, number = 0; made < count || window.length > 0; ) {
+    const { node } = await client.leaderOf(target);
+    const isRepeating = window.some(({ errorCode }) => errorCode === undefined);
+    for (; !isRepeating && window.length < MAX_IN_FLIGHT && made < count; made++) {
+      const batch = draftBatch(client, target, number, mayBeLarge, next);
+      number += batch.records.length;
+      window.push(sequenced(batch));
+    }
+    const oldest = window[0] as Pending;
     // If a broker does not know the producer, it accepts any batch as the first one, even if an earlier batch is still in
     // transit. So the producer sends its first batch alone.
-    let mostInFlight = 1;
-    let window: { readonly batch: Batch; isStored: boolean }[] = [];
-    while (made < count || window.length > 0) {
-      for (const size = random.between(1, mostInFlight); window.length < size && made < count; made++) {
-        const batch = draftBatch(client, target, number, mayBeLarge, { ...identity, baseSequence: number - firstNumber });
-        number += batch.records.length;
-        window.push({ batch, isStored: false });
-      }
-      const { node } = await client.leaderOf(target);
-      const open = window.filter(({ isStored }) => !isStored);
-      const sent = open.map(({ batch }) => send(client, node, [batch], ALL));
-      if (random.oneIn(20)) world.scheduler.at(random.below(20), `${client.name} closes its connections`, () => client.close());
-      const errors = (await Promise.all(sent)).map(([errorCode]) => errorCode);
-      for (const [at, one] of open.entries()) one.isStored = errors[at] === ErrorCode.NONE;
-      if (errors[0] === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
-        if (model.losses > losses) break;
-        demand(
-          window.length > 1,
-          () => `${client.name}: node ${node.id} has lost what came before ${open[0]?.batch.records[0]?.value}`,
-        );
-        // After a restart, a broker knows only the last batch of each producer, as in Apache Kafka. It rejects a retry of an
-        // earlier batch, which is stored nevertheless.
-        if (window.some(({ isStored }) => isStored)) window = window.slice(1);
-      }
-      while (window[0]?.isStored === true) window = window.slice(1);
-      if (mostInFlight === 1 && window.length === 0) mostInFlight = random.between(1, MAX_IN_FLIGHT);
-      await (errors.includes(ErrorCode.NONE) ? client.rest() : client.pause(100));
+    const isAlone = oldest.batch.sequence?.baseSequence === 0 || (isRepeating && !repeatsAll);
+    for (const one of isAlone ? [oldest] : window)
+      one.errorCode ??= send(client, node, [one.batch], ALL).then(([errorCode]) => errorCode);
+    if (random.oneIn(40)) world.scheduler.at(random.below(20), `${client.name} closes its connections`, () => client.close());
+    const errorCode = await oldest.errorCode;
+    if (errorCode === ErrorCode.NONE) {
+      acknowledgedOffset = model.offsetOf(oldest.batch.records[0]) ?? acknowledgedOffset;
+      window.shift();
+      if (random.oneIn(2)) await client.rest();
+      continue;
     }
+    for (const one of window) if ((await one.errorCode) !== ErrorCode.NONE) one.errorCode = undefined;
+    const open = window.filter((one) => one.errorCode === undefined);
+    if (open.length === MAX_IN_FLIGHT) world.count('five batches repeated');
+    // For a later batch, this error follows from the failure of an earlier one. For the oldest batch, Java's producer
+    // concludes that none is stored, and writes them again under a new epoch (KIP-360).
+    if (errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+      // A broker cannot know lost batches. Of the deleted ones, it may know only the last.
+      const mayBeForgotten = model.losses > losses || (window.length > 1 && model.deletedTo > acknowledgedOffset);
+      if (!mayBeForgotten) failAtEnd(client, node, oldest.batch);
+      losses = model.losses;
+      next = { ...next, producerEpoch: next.producerEpoch + 1, baseSequence: 0 };
+      window = mayBeForgotten ? [] : open.map(({ batch }) => sequenced(batch));
+    }
+    await backOff();
   }
+}
+
+/** The run goes on, so that the model can report the harm first: a record that is stored twice, or out of order. */
+function failAtEnd({ world }: Client, node: SimulatedNode, { records }: Batch): void {
+  const problem = `node ${node.id} has refused the sequence of ${records[0]?.value.split(' ')[0]} at ${world.scheduler.nowMs} ms`;
+  world.note(problem);
+  world.checkers.push({ atEnd: () => demand(false, () => problem) });
 }
 
 async function newIdentity(client: Client): Promise<Omit<Sequence, 'baseSequence'>> {

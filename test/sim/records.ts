@@ -49,7 +49,7 @@ async function scenario(world: SimulatedWorld, random: SeededRandom): Promise<vo
   const targets = targetsOf(topics);
   const work = [
     producePlainly(client('all'), targets, -1, random.between(3, 25), mayBeLarge),
-    produceIdempotently(client('once'), random.pick(targets), random.between(5, 40), mayBeLarge),
+    produceIdempotently(client('once'), random.pick(targets), random.between(5, 40), { mayBeLarge }),
   ];
   if (random.oneIn(2)) work.push(produceIdempotently(client('once-too'), random.pick(targets), random.between(5, 40)));
   if (random.oneIn(2)) work.push(producePlainly(client('one'), targets, 1, random.between(3, 25), mayBeLarge));

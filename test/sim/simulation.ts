@@ -3,6 +3,7 @@ import { spoilReleased } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
 import { CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { LABORATORY } from './laboratory.ts';
+import { PIPELINES } from './pipelines.ts';
 import { QUORUM } from './quorum-simulation.ts';
 import { RECORDS } from './records.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -12,6 +13,7 @@ import type { SimulatedWorld } from './world.ts';
 
 export const WORKLOADS = {
   records: RECORDS,
+  pipelines: PIPELINES,
   transactions: TRANSACTIONS,
   topics: TOPICS,
   quorum: QUORUM,
@@ -26,7 +28,7 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
   'transactions',
   'records',
   'quorum',
-  'records',
+  'pipelines',
   'own client',
   'topics',
   'laboratory',

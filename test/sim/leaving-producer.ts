@@ -1,0 +1,103 @@
+/**
+ * A producer that sends many requests at once, and closes its connection in an orderly way. Whatever the requests wait for, the
+ * broker has to store all of them in order, and to answer them after a half-close. No other fault may happen meanwhile.
+ */
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { recordsOf } from '../../src/wire/record.ts';
+import { setProduceQuota } from './admin.ts';
+import type { Client } from './client.ts';
+import type { Target } from './cluster-model.ts';
+import { strike } from './faults.ts';
+import { Link } from './link.ts';
+import { draftBatch, requestOf } from './producer.ts';
+import { batchesBetween } from './transaction-log.ts';
+import { demand } from './violation.ts';
+
+const WAITS = ['earlier requests', 'a fetch', 'a quota', 'a disk', 'a paused broker', 'a worker thread', 'a follower'] as const;
+/** Too short for a change of the leader. */
+const WAIT_MS = 300;
+const BOUND_MS = 40_000;
+/** More requests than overlap, and more bytes than a connection reads ahead. */
+const MANY = 300;
+
+const eventOf = (wait: string): string => `producer leaves while it waits for ${wait}`;
+
+export const LEAVING_EVENTS = WAITS.map(eventOf);
+
+export async function produceAndLeave(client: Client, target: Target): Promise<void> {
+  const { world, random, name } = client;
+  const leading = () =>
+    world
+      .replicas()
+      .find(({ partition }) => partition.topicId === target.topic.id && partition.index === target.index && partition.isLeader);
+  let leader = leading();
+  for (; leader === undefined; leader = leading()) await client.pause(20);
+  const { node, partition } = leader;
+  const { leaderEpoch, log } = partition;
+  const wait = random.pick(WAITS.filter((one) => one !== 'a follower' || !world.isSingle));
+  const acks = wait === 'a follower' ? -1 : random.pick([0, 0, 1, -1]);
+  const isHalfClose = !random.oneIn(3);
+  const mayBeLarge = wait === 'a worker thread';
+  const count = mayBeLarge ? 12 : random.between(2, random.pick([20, 20, MANY]));
+  const batches = Array.from({ length: count }, (_, at) => draftBatch(client, target, 10 * at, mayBeLarge));
+  const what = `${name} has sent ${count} requests with acks=${acks}, which wait for ${wait}, and has left`;
+
+  const hit = { world, random, node, forMs: WAIT_MS };
+  if (wait === 'a quota') {
+    await setProduceQuota(client, 150 * count);
+    await world.until(() => node.broker?.services.quotas.areSet === true);
+  }
+  if (wait === 'a disk') await strike('hanging disk', hit);
+  if (wait === 'a paused broker') await strike('pause', hit);
+  if (wait === 'a follower') await strike('pause', { ...hit, node: random.pick(world.brokers.filter((one) => one !== node)) });
+
+  const firstOffset = log.logEndOffset;
+  const link = new Link(world, node.port, name, random);
+  if (wait === 'a fetch') {
+    const partitions = [{ partition: target.index, fetchOffset: firstOffset, partitionMaxBytes: 1000 }];
+    const request = { maxWaitMs: WAIT_MS, minBytes: 1, topics: [{ topic: target.topic.name, partitions }] };
+    link.request('fetch', 4, request).catch(() => undefined);
+  }
+  const errorCodes: (number | undefined)[] = [];
+  for (const batch of batches) {
+    const { apiVersion, request } = requestOf(client, [batch], acks);
+    if (acks === 0) link.send('produce', apiVersion, request);
+    else
+      link.request('produce', apiVersion, request).then(
+        ({ responses }) => errorCodes.push(responses[0]?.partitionResponses[0]?.errorCode),
+        () => undefined,
+      );
+  }
+  await client.rest();
+  link.end(isHalfClose);
+  world.note(what);
+
+  const sent = batches.flatMap(({ records }) => records.map(({ value }) => value));
+  const stored = (): string[] =>
+    [...batchesBetween(log, firstOffset, log.writtenOffset)]
+      .flatMap((batch) => recordsOf(batch).map(({ value }) => value?.toString('latin1') ?? ''))
+      .filter((value) => value.startsWith(`${name}:`));
+  const hasMoved = (): boolean => partition.leaderEpoch !== leaderEpoch;
+  const isStored = (): boolean => log.writtenOffset >= firstOffset + sent.length && stored().length >= sent.length;
+  await world.within(
+    BOUND_MS,
+    () => `${what}: ${stored().length} of ${sent.length} records are stored`,
+    () => hasMoved() || isStored(),
+  );
+  await world.within(
+    BOUND_MS,
+    () => `${what}: the broker keeps the connection open`,
+    () => !link.isOpen,
+  );
+  if (!hasMoved()) {
+    demand(stored().join() === sent.join(), () => `${what}: its records are out of order`);
+    const answered = errorCodes.filter((errorCode) => errorCode === ErrorCode.NONE).length;
+    demand(
+      acks === 0 || !isHalfClose || answered === count,
+      () => `${what}: ${errorCodes.length} are answered, ${answered} without an error`,
+    );
+    world.count(eventOf(wait));
+  }
+  // Produce requests do not overlap while any quota is set.
+  if (wait === 'a quota') await setProduceQuota(client, undefined);
+}
