@@ -1,12 +1,32 @@
 /** Runs the program of one client. It writes to its own topic and reads from it until it receives the command to stop. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { endsWithThis } from '../../test/support/own-children.ts';
 import { isAcknowledged, type Line } from './history.ts';
 
 const END_PATIENCE_MS = 20_000;
+
+/** Returns the command of each client in the output of `compat/failover/programs`. ONLY selects one client. */
+export function commandsIn(programs: string): Map<string, readonly string[]> {
+  const only = process.env['ONLY'];
+  const commands = new Map<string, readonly string[]>();
+  for (const line of programs.split('\n')) {
+    const [name = '', ...command] = line.split(' ');
+    if (only === undefined || name === only) commands.set(name, command);
+  }
+  return commands;
+}
+
+interface Work {
+  /** Default: `write` and `read`. */
+  readonly roles?: readonly ('write' | 'transact' | 'read')[];
+  /** The number of partitions of the topic. */
+  readonly partitions?: number;
+}
 
 export class Client {
   readonly name: string;
@@ -19,13 +39,19 @@ export class Client {
    * The topic and the group are named after the client. `inFlight` is the maximum number of pending requests of the client's
    * producer.
    */
-  constructor(name: string, command: readonly string[], bootstrapServers: string, inFlight = 5) {
+  constructor(name: string, command: readonly string[], bootstrapServers: string, inFlight = 5, work: Work = {}) {
+    const { roles = ['write', 'read'], partitions } = work;
     this.name = name;
     const [program = '', ...args] = command;
-    const environment = { ...process.env, BOOTSTRAP: bootstrapServers, TOPIC: name, GROUP: name, IN_FLIGHT: String(inFlight) };
-    this.#process = endsWithThis(
-      spawn(program, [...args, 'write', 'read'], { env: environment, stdio: ['pipe', 'pipe', 'inherit'] }),
-    );
+    const environment = {
+      ...process.env,
+      BOOTSTRAP: bootstrapServers,
+      TOPIC: name,
+      GROUP: name,
+      IN_FLIGHT: String(inFlight),
+      PARTITIONS: partitions?.toString(),
+    };
+    this.#process = endsWithThis(spawn(program, [...args, ...roles], { env: environment, stdio: ['pipe', 'pipe', 'inherit'] }));
     this.#process.stdin.on('error', () => undefined);
     this.#ended = once(this.#process, 'close');
     createInterface({ input: this.#process.stdout }).on('line', (text) => {
@@ -55,6 +81,21 @@ export class Client {
   positionIn(partition: number): number {
     const last = this.lines.findLast((line) => line.op === 'read' && line.partition === partition);
     return last?.op === 'read' ? last.offset + 1 : 0;
+  }
+
+  printErrors(): void {
+    const errors = new Map<string, number>();
+    for (const line of this.lines) {
+      if (!('error' in line) || line.error === undefined) continue;
+      const text = `${line.op === 'error' ? line.by : line.op}: ${line.error.replaceAll(/\d+/g, 'N')}`;
+      errors.set(text, (errors.get(text) ?? 0) + 1);
+    }
+    for (const [text, count] of errors) console.log(`   ${count} x ${text.slice(0, 300)}`);
+  }
+
+  saveHistory(folder: string): void {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, `${this.name}.jsonl`), this.lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   }
 
   /** Tells the producer to finish. The program prints an event when the producer has closed. */

@@ -35,6 +35,20 @@ export interface Commit {
   readonly ms: number;
 }
 
+/**
+ * The end of a transaction with `count` records, whose numbers begin at `first`. After an error, the program continues with a
+ * new producer and the next transaction.
+ */
+export interface Transaction {
+  readonly op: 'transaction';
+  readonly first: number;
+  readonly count: number;
+  /** Whether the program has asked for a commit. If it has got an error, the outcome is unknown. */
+  readonly commits: boolean;
+  readonly error?: string;
+  readonly ms: number;
+}
+
 /** An error that does not concern a single record or commit. */
 export interface ErrorTold {
   readonly op: 'error';
@@ -50,11 +64,17 @@ export interface End {
   readonly ms: number;
 }
 
-export type Line = Write | Read | Commit | ErrorTold | End;
+export type Line = Write | Read | Commit | Transaction | ErrorTold | End;
 
 export type Acknowledged = Write & { readonly partition: number; readonly offset: number };
 
 export const isAcknowledged = (line: Line): line is Acknowledged => line.op === 'write' && line.error === undefined;
 
-/** The values in a partition. Their index is the offset. Only this client writes to the partition. */
-export type Log = readonly string[];
+export const isCommitted = (line: Line): line is Transaction =>
+  line.op === 'transaction' && line.commits && line.error === undefined;
+
+/**
+ * The values in a partition. Their index is the offset, so markers and aborted records leave gaps. Only this client writes to
+ * the partition.
+ */
+export type Log = readonly (string | undefined)[];

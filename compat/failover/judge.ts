@@ -2,7 +2,7 @@
  * Compares the history of one client with the logs at the end of the run. Returns a sentence for each violation, and nothing if
  * the history is valid.
  */
-import { type Commit, isAcknowledged, type Line, type Log, type Read } from './history.ts';
+import { type Commit, isAcknowledged, isCommitted, type Line, type Log, type Read } from './history.ts';
 
 /**
  * Checks that every acknowledged record exists once, at its acknowledged offset, and that the numbers of the records increase
@@ -12,13 +12,15 @@ export function faultsOfWrites(lines: readonly Line[], logs: readonly Log[]): st
   const faults: string[] = [];
   const places = new Map<string, { partition: number; offset: number }>();
   for (const [partition, log] of logs.entries()) {
+    let previous = -1;
     for (const [offset, value] of log.entries()) {
+      if (value === undefined) continue;
       const at = `partition ${partition}, offset ${offset}`;
       const other = places.get(value);
       if (other !== undefined)
         faults.push(`${at}: record ${value} is at offset ${other.offset} of partition ${other.partition} too`);
-      else if (Number(value) < Number(log[offset - 1] ?? -1))
-        faults.push(`${at}: record ${value} stands behind ${log[offset - 1]}`);
+      else if (Number(value) < previous) faults.push(`${at}: record ${value} stands behind ${previous}`);
+      previous = Number(value);
       places.set(value, { partition, offset });
     }
   }
@@ -28,6 +30,26 @@ export function faultsOfWrites(lines: readonly Line[], logs: readonly Log[]): st
       faults.push(`record ${value} was acknowledged at offset ${offset} of partition ${partition} and is lost`);
     else if (place.partition !== partition || (offset >= 0 && place.offset !== offset))
       faults.push(`record ${value} is at offset ${place.offset} of partition ${place.partition}, not ${offset} of ${partition}`);
+  }
+  return faults;
+}
+
+/**
+ * Checks that a committed transaction has all its records, an aborted one has none, and one whose commit has failed has all or
+ * none. The visible records must also pass `faultsOfWrites`.
+ */
+export function faultsOfTransactions(lines: readonly Line[], logs: readonly Log[]): string[] {
+  const visible = new Set(logs.flat());
+  const faults = faultsOfWrites(
+    lines.filter((line) => line.op === 'write' && visible.has(line.value)),
+    logs,
+  );
+  for (const line of lines) {
+    if (line.op !== 'transaction') continue;
+    const { first, count, commits } = line;
+    const found = Array.from({ length: count }, (_, index) => String(first + index)).filter((value) => visible.has(value)).length;
+    const expected = commits && (found > 0 || isCommitted(line)) ? count : 0;
+    if (found !== expected) faults.push(`the transaction from record ${first} has ${found} visible records, not ${expected}`);
   }
   return faults;
 }

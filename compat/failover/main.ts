@@ -7,23 +7,20 @@
  * PROGRAMS is the output of `compat/failover/programs`. With JARS, the cluster runs Apache Kafka. Prints the longest pauses and
  * the errors of each client. There are three checks for each client. The last line is `N passed, N failed`.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { THREE_BROKERS } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { allOf, type Cluster, CommandCluster, Nodes } from '../nodes.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { Client } from './client.ts';
-import { isAcknowledged, type Log } from './history.ts';
+import { Client, commandsIn } from './client.ts';
+import { isAcknowledged } from './history.ts';
 import { faultsOfReads, faultsOfWrites, longestGapMs } from './judge.ts';
-import { allInSync, BROKER_IDS, committedOf, coordinatorOf, createTopics, logOf, placesOf } from './questions.ts';
+import { allInSync, BROKER_IDS, committedOf, coordinatorOf, createTopics, logsOf, placesOf, SESSION } from './questions.ts';
 import { lastAnswer, until } from '../until.ts';
 
 const PARTITIONS = 6;
 /** Creates __consumer_offsets with a single partition, so that all groups have the same coordinator. */
 const SETTINGS = ['offsets.topic.num.partitions=1'];
-/** The session settings that `blumfeld cluster` uses by default. */
-const SESSION = ['broker.session.timeout.ms=2000', 'broker.heartbeat.interval.ms=400'];
 const START_PATIENCE_MS = 60_000;
 /** Longer than the session timeout of the consumer groups. */
 const PATIENCE_MS = 60_000;
@@ -85,26 +82,16 @@ async function strikes(cluster: Cluster, clients: readonly Client[]): Promise<Ev
   ];
 }
 
-async function logsOf(cluster: Cluster, name: string): Promise<Log[]> {
-  const places = (await placesOf(cluster)).filter(({ topic }) => topic === name).sort((a, b) => a.partition - b.partition);
-  return Promise.all(places.map((place) => logOf(cluster, place)));
-}
-
-function tell({ name, lines }: Client, events: readonly Event[]): void {
+function tell(client: Client, events: readonly Event[]): void {
+  const { name, lines } = client;
   const [writes, reads] = [lines.filter(isAcknowledged), lines.filter((line) => line.op === 'read')];
   const gaps = events.map(({ what, atMs }, i) => {
     const toMs = events[i + 1]?.atMs ?? Number.POSITIVE_INFINITY;
     const [writer, reader] = [writes, reads].map((places) => (longestGapMs(places, atMs, toMs) / 1000).toFixed(1));
     return `${what}: writer ${writer} s, reader ${reader} s`;
   });
-  const errors = new Map<string, number>();
-  for (const line of lines) {
-    if (!('error' in line) || line.error === undefined) continue;
-    const text = `${line.op === 'error' ? line.by : line.op}: ${line.error.replaceAll(/\d+/g, 'N')}`;
-    errors.set(text, (errors.get(text) ?? 0) + 1);
-  }
   console.log(`-- ${name}: ${writes.length} records acknowledged. Longest pause of a partition: ${gaps.join('; ')}`);
-  for (const [text, count] of errors) console.log(`   ${count} x ${text.slice(0, 300)}`);
+  client.printErrors();
 }
 
 async function run(commands: ReadonlyMap<string, readonly string[]>, jars: string | undefined): Promise<void> {
@@ -150,9 +137,7 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
     checks.broke('the run', error);
   } finally {
     await Promise.all(clients.map((client) => client.end()));
-    mkdirSync(KEPT, { recursive: true });
-    for (const { name, lines } of clients)
-      writeFileSync(join(KEPT, `${name}.jsonl`), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+    for (const client of clients) client.saveHistory(KEPT);
     await cluster.end();
     removeFolder(folder);
   }
@@ -160,10 +145,4 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
 }
 
 const [programs = '', jars] = process.argv.slice(2);
-const only = process.env['ONLY'];
-const commands = new Map<string, readonly string[]>();
-for (const line of programs.split('\n')) {
-  const [name = '', ...command] = line.split(' ');
-  if (only === undefined || name === only) commands.set(name, command);
-}
-await run(commands, jars);
+await run(commandsIn(programs), jars);

@@ -8,6 +8,8 @@ import type { Log } from './history.ts';
 import { until } from '../until.ts';
 
 export const BROKER_IDS: readonly number[] = [1, 2, 3];
+/** The session settings that `blumfeld cluster` uses by default. */
+export const SESSION = ['broker.session.timeout.ms=2000', 'broker.heartbeat.interval.ms=400'];
 const PATIENCE_MS = 30_000;
 const FETCH_BYTES = 1_000_000;
 
@@ -95,13 +97,26 @@ export async function committedOf(cluster: Cluster, group: string, partitions: n
 export async function logOf(cluster: Cluster, { topic, partition, leaderId }: Placed): Promise<Log> {
   const connection = new Connection({ host: 'localhost', port: cluster.portOf(leaderId) }, 'failover', PATIENCE_MS);
   const at = { topic, index: partition };
-  const log: string[] = [];
+  const log: (string | undefined)[] = [];
   try {
     const end = await endOf(connection, at, PATIENCE_MS);
-    while (log.length < end)
-      log.push(...(await fetchCommitted(connection, at, log.length, { maxBytes: FETCH_BYTES, untilMs: PATIENCE_MS })).texts);
+    const readMore = async (): Promise<boolean> => {
+      const { entries, texts, next } = await fetchCommitted(connection, at, log.length, {
+        maxBytes: FETCH_BYTES,
+        untilMs: PATIENCE_MS,
+      });
+      for (const [index, { offset }] of entries.entries()) log[offset] = texts[index];
+      log.length = next;
+      return next >= end;
+    };
+    await until(`the last stable offset of ${topic}-${partition} reaches ${end}`, readMore);
     return log;
   } finally {
     connection.cut();
   }
+}
+
+export async function logsOf(cluster: Cluster, name: string): Promise<Log[]> {
+  const places = (await placesOf(cluster)).filter(({ topic }) => topic === name).sort((a, b) => a.partition - b.partition);
+  return Promise.all(places.map((place) => logOf(cluster, place)));
 }

@@ -24,6 +24,8 @@ public final class Failover {
     private static final int KEYS = 24;
     private static final long INTERVAL_MS = 20;
     private static final long COMMIT_EVERY_MS = 250;
+    private static final int TRANSACTION_RECORDS = 24;
+    private static final int ABORT_EVERY = 4;
 
     private static String quoted(Object text) {
         StringBuilder quoted = new StringBuilder("\"");
@@ -40,15 +42,56 @@ public final class Failover {
         System.out.println("{\"op\":\"" + op + "\"," + line + why + ",\"ms\":" + System.currentTimeMillis() + "}");
     }
 
+    private static KafkaProducer<String, String> producer(Map<String, Object> more) {
+        Map<String, Object> settings = new HashMap<>(more);
+        settings.put("bootstrap.servers", BOOTSTRAP);
+        settings.put("max.in.flight.requests.per.connection", System.getenv("IN_FLIGHT"));
+        return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    }
+
+    private static void send(KafkaProducer<String, String> producer, int n) {
+        String key = "key-" + n % KEYS;
+        String what = "\"key\":" + quoted(key) + ",\"value\":\"" + n + "\",\"sentMs\":" + System.currentTimeMillis();
+        producer.send(new ProducerRecord<>(TOPIC, key, String.valueOf(n)), (place, error) ->
+            say("write", error == null ? what + ",\"partition\":" + place.partition() + ",\"offset\":" + place.offset() : what, error));
+    }
+
     private static void write(CountDownLatch stopped) throws InterruptedException {
-        Map<String, Object> settings = Map.of("bootstrap.servers", BOOTSTRAP, "max.in.flight.requests.per.connection", System.getenv("IN_FLIGHT"));
-        try (KafkaProducer<String, String> producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+        try (KafkaProducer<String, String> producer = producer(Map.of())) {
             long begun = System.currentTimeMillis();
-            for (int n = 0; !stopped.await(begun + n * INTERVAL_MS - System.currentTimeMillis(), TimeUnit.MILLISECONDS); n++) {
-                String key = "key-" + n % KEYS;
-                String what = "\"key\":" + quoted(key) + ",\"value\":\"" + n + "\",\"sentMs\":" + System.currentTimeMillis();
-                producer.send(new ProducerRecord<>(TOPIC, key, String.valueOf(n)), (place, error) ->
-                    say("write", error == null ? what + ",\"partition\":" + place.partition() + ",\"offset\":" + place.offset() : what, error));
+            for (int n = 0; !stopped.await(begun + n * INTERVAL_MS - System.currentTimeMillis(), TimeUnit.MILLISECONDS); n++) send(producer, n);
+        }
+    }
+
+    /** Returns whether the transaction has ended without an error. */
+    private static boolean transaction(KafkaProducer<String, String> producer, int number) throws InterruptedException {
+        int first = number * TRANSACTION_RECORDS;
+        boolean commits = false;
+        KafkaException failure = null;
+        try {
+            producer.beginTransaction();
+            for (int n = first; n < first + TRANSACTION_RECORDS; n++) {
+                send(producer, n);
+                Thread.sleep(INTERVAL_MS);
+            }
+            producer.flush();
+            commits = (number + 1) % ABORT_EVERY != 0;
+            if (commits) producer.commitTransaction();
+            else producer.abortTransaction();
+        } catch (KafkaException error) {
+            failure = error;
+        }
+        say("transaction", "\"first\":" + first + ",\"count\":" + TRANSACTION_RECORDS + ",\"commits\":" + commits, failure);
+        return failure == null;
+    }
+
+    private static void transact(CountDownLatch stopped) throws InterruptedException {
+        for (int number = 0; ; ) {
+            try (KafkaProducer<String, String> producer = producer(Map.of("transactional.id", TOPIC))) {
+                producer.initTransactions();
+                while (transaction(producer, number++)) if (stopped.getCount() == 0) return;
+            } catch (KafkaException error) {
+                say("error", "\"by\":\"writer\"", error);
             }
         }
     }
@@ -92,11 +135,15 @@ public final class Failover {
         CountDownLatch allStopped = new CountDownLatch(1);
         List<Thread> threads = new ArrayList<>();
         for (String role : roles) {
-            Role played = role.equals("write") ? () -> write(writingStopped) : () -> read(allStopped);
+            Role played = switch (role) {
+                case "write" -> () -> write(writingStopped);
+                case "transact" -> () -> transact(writingStopped);
+                default -> () -> read(allStopped);
+            };
             Thread thread = new Thread(() -> {
                 try {
                     played.play();
-                    say("end", "\"by\":\"" + (role.equals("write") ? "writer" : "reader") + "\"", null);
+                    say("end", "\"by\":\"" + (role.equals("read") ? "reader" : "writer") + "\"", null);
                 } catch (InterruptedException error) {
                     throw new IllegalStateException(error);
                 }

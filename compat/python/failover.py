@@ -1,5 +1,6 @@
 """librdkafka through confluent-kafka, idempotent."""
 
+import itertools
 import json
 import os
 import sys
@@ -12,6 +13,8 @@ BOOTSTRAP, TOPIC, GROUP = os.environ["BOOTSTRAP"], os.environ["TOPIC"], os.envir
 KEYS = 24
 INTERVAL_SECONDS = 0.02
 COMMIT_EVERY_SECONDS = 0.25
+TRANSACTION_RECORDS = 24
+ABORT_EVERY = 4
 output = threading.Lock()
 
 
@@ -28,35 +31,77 @@ def say(op, error=None, **line):
         print(text, flush=True)
 
 
-def write(stopped):
-    producer = Producer(
+def new_producer(in_flight, more):
+    return Producer(
         {
             "bootstrap.servers": BOOTSTRAP,
             "enable.idempotence": True,
-            # With more, a batch that follows a refused one is out of order. librdkafka then takes a new epoch, and writes again what other partitions have.
-            "max.in.flight.requests.per.connection": 1,
+            "max.in.flight.requests.per.connection": in_flight,
             "error_cb": lambda error: say("error", error, by="writer"),
+            # The history has the errors.
+            "log_level": 2,
+            **more,
         }
     )
 
-    def told(key, value, sent):
-        def on_delivery(error, message):
-            place = {} if error else {"partition": message.partition(), "offset": -1 if message.offset() is None else message.offset()}
-            say("write", error, key=key, value=value, sentMs=milliseconds(sent), **place)
 
-        return on_delivery
+def send(producer, n):
+    key, value, sent = f"key-{n % KEYS}", str(n), time.time()
 
+    def on_delivery(error, message):
+        place = {} if error else {"partition": message.partition(), "offset": -1 if message.offset() is None else message.offset()}
+        say("write", error, key=key, value=value, sentMs=milliseconds(sent), **place)
+
+    producer.produce(TOPIC, value, key, on_delivery=on_delivery)
+
+
+def write(stopped):
+    # With more than one, a batch that follows a refused one is out of order. librdkafka then takes a new epoch, and writes again what other partitions have.
+    producer = new_producer(os.environ["IN_FLIGHT"] if os.environ.get("PARTITIONS") == "1" else 1, {})
     begun, n = time.monotonic(), 0
     while not stopped.is_set():
         wait = begun + n * INTERVAL_SECONDS - time.monotonic()
         if wait > 0:
             producer.poll(wait)
             continue
-        key, value = f"key-{n % KEYS}", str(n)
-        producer.produce(TOPIC, value, key, on_delivery=told(key, value, time.time()))
+        send(producer, n)
         n += 1
     producer.flush()
     say("end", by="writer")
+
+
+def transaction(producer, number):
+    """Returns whether the transaction has ended without an error."""
+    first, commits, failure = number * TRANSACTION_RECORDS, False, None
+    try:
+        producer.begin_transaction()
+        for n in range(first, first + TRANSACTION_RECORDS):
+            send(producer, n)
+            time.sleep(INTERVAL_SECONDS)
+        producer.flush()
+        commits = (number + 1) % ABORT_EVERY != 0
+        if commits:
+            producer.commit_transaction()
+        else:
+            producer.abort_transaction()
+    except KafkaException as error:
+        failure = error
+    say("transaction", failure, first=first, count=TRANSACTION_RECORDS, commits=commits)
+    return failure is None
+
+
+def transact(stopped):
+    numbers = itertools.count()
+    while True:
+        producer = new_producer(os.environ["IN_FLIGHT"], {"transactional.id": TOPIC})
+        try:
+            producer.init_transactions()
+            while transaction(producer, next(numbers)):
+                if stopped.is_set():
+                    say("end", by="writer")
+                    return
+        except KafkaException as error:
+            say("error", error, by="writer")
 
 
 def read(stopped):
@@ -99,8 +144,15 @@ def read(stopped):
     say("end", by="reader")
 
 
+def crash(failure):
+    """Ends the process, so that the test does not wait for a thread that has died."""
+    threading.__excepthook__(failure)
+    os._exit(1)
+
+
+threading.excepthook = crash
 writing_stopped, all_stopped = threading.Event(), threading.Event()
-roles = [threading.Thread(target={"write": write, "read": read}[role], args=[writing_stopped if role == "write" else all_stopped]) for role in sys.argv[1:]]
+roles = [threading.Thread(target={"write": write, "transact": transact, "read": read}[role], args=[all_stopped if role == "read" else writing_stopped]) for role in sys.argv[1:]]
 for role in roles:
     role.start()
 for _ in sys.stdin:

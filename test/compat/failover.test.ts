@@ -1,7 +1,7 @@
 /** Tests the checks of `compat/failover`: they must accept valid histories of clients, and reject invalid ones. */
 import { expect } from 'chai';
-import type { Commit, Line, Log, Read, Write } from '../../compat/failover/history.ts';
-import { faultsOfReads, faultsOfWrites, longestGapMs } from '../../compat/failover/judge.ts';
+import type { Commit, Line, Log, Read, Transaction, Write } from '../../compat/failover/history.ts';
+import { faultsOfReads, faultsOfTransactions, faultsOfWrites, longestGapMs } from '../../compat/failover/judge.ts';
 
 const LOGS: readonly Log[] = [['0', '2', '5'], ['1']];
 
@@ -51,6 +51,27 @@ describe('the history of a client during a failover', () => {
       expect(faults[0]).to.match(fault);
     });
   }
+
+  const committed: Transaction = { op: 'transaction', first: 0, count: 2, commits: true, ms: 1 };
+  const transactions: Record<string, readonly [Transaction, readonly number[]]> = {
+    'a committed transaction': [committed, [2]],
+    'an aborted transaction': [{ ...committed, commits: false }, [0]],
+    'a transaction that failed before its commit': [{ ...committed, commits: false, error: 'timed out' }, [0]],
+    'a transaction whose commit failed': [{ ...committed, error: 'timed out' }, [0, 2]],
+  };
+  for (const [what, [transaction, validCounts]] of Object.entries(transactions)) {
+    it(`is valid only with ${validCounts.join(' or ')} of the 2 records of ${what}`, () => {
+      const lines = [write('0', 0, 0), write('1', 0, 1), transaction];
+      const isValid = (count: number): boolean => faultsOfTransactions(lines, [['0', '1'].slice(0, count)]).length === 0;
+      expect([0, 1, 2].filter(isValid)).to.deep.equal(validCounts);
+    });
+  }
+
+  it('is invalid if records changed places around a marker', () => {
+    expect(faultsOfTransactions([committed], [['1', undefined, '0']])).to.deep.equal([
+      'partition 0, offset 2: record 0 stands behind 1',
+    ]);
+  });
 
   const all = [read(1, 0, 0), read(1, 1, 0), read(2, 0, 1), commit(3, 2)];
 

@@ -11,6 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+const (
+	transactionRecords = 24
+	abortEvery         = 4
+)
+
 func client(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(history.Brokers...))...)
 	if err != nil {
@@ -19,15 +24,20 @@ func client(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+func send(producer *kgo.Client, n int, done func(*kgo.Record, error)) {
+	key, value := history.Record(n)
+	sent := time.Now()
+	producer.Produce(context.Background(), &kgo.Record{Key: []byte(key), Value: []byte(value)}, func(record *kgo.Record, err error) {
+		history.Written(key, value, sent, record.Partition, record.Offset, err)
+		done(record, err)
+	})
+}
+
 func write(ctx context.Context) {
 	producer := client(kgo.DefaultProduceTopic(history.Topic))
 	defer producer.Close()
 	for n := range history.Numbers(ctx) {
-		key, value := history.Record(n)
-		sent := time.Now()
-		producer.Produce(context.Background(), &kgo.Record{Key: []byte(key), Value: []byte(value)}, func(record *kgo.Record, err error) {
-			history.Written(key, value, sent, record.Partition, record.Offset, err)
-		})
+		send(producer, n, func(*kgo.Record, error) {})
 		// An idempotent producer has up to five requests in flight, regardless of its options.
 		if history.InFlight() == 1 {
 			producer.Flush(context.Background())
@@ -35,6 +45,40 @@ func write(ctx context.Context) {
 	}
 	if err := producer.Flush(context.Background()); err != nil {
 		history.Failed("writer", err)
+	}
+}
+
+func transaction(producer *kgo.Client, number int) (err error) {
+	first, commits := number*transactionRecords, false
+	defer func() { history.Transaction(first, transactionRecords, commits, err) }()
+	if err := producer.BeginTransaction(); err != nil {
+		return err
+	}
+	var sends kgo.FirstErrPromise
+	for n := range transactionRecords {
+		send(producer, first+n, sends.Promise())
+		time.Sleep(history.Interval)
+	}
+	if err := errors.Join(producer.Flush(context.Background()), sends.Err()); err != nil {
+		return err
+	}
+	commits = (number+1)%abortEvery != 0
+	return producer.EndTransaction(context.Background(), kgo.TransactionEndTry(commits))
+}
+
+func transact(ctx context.Context) {
+	options := []kgo.Opt{kgo.DefaultProduceTopic(history.Topic), kgo.TransactionalID(history.Topic)}
+	producer := client(options...)
+	for number := 0; ; number++ {
+		if transaction(producer, number) != nil {
+			producer.Close()
+			// A refused connection fails at once.
+			time.Sleep(transactionRecords * history.Interval)
+			producer = client(options...)
+		} else if ctx.Err() != nil {
+			producer.Close()
+			return
+		}
 	}
 }
 
@@ -75,4 +119,4 @@ func read(ctx context.Context) {
 	}
 }
 
-func main() { history.Run(write, read) }
+func main() { history.Run(history.Roles{"write": write, "transact": transact, "read": read}) }

@@ -15,7 +15,7 @@ import (
 
 const (
 	Keys     = 24
-	interval = 20 * time.Millisecond
+	Interval = 20 * time.Millisecond
 	// CommitEvery is the commit interval of consumers.
 	CommitEvery = 250 * time.Millisecond
 )
@@ -72,6 +72,15 @@ func Committed(offsets map[int32]int64, err error) {
 	say(line)
 }
 
+// Transaction prints the outcome of a transaction.
+func Transaction(first, count int, commits bool, err error) {
+	line := map[string]any{"op": "transaction", "first": first, "count": count, "commits": commits, "ms": now()}
+	if err != nil {
+		line["error"] = err.Error()
+	}
+	say(line)
+}
+
 // Failed prints an error that concerns no single record or commit.
 func Failed(by string, err error) {
 	say(map[string]any{"op": "error", "by": by, "error": err.Error(), "ms": now()})
@@ -89,7 +98,7 @@ func Numbers(ctx context.Context) <-chan int {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(time.Until(begun.Add(time.Duration(n) * interval))):
+			case <-time.After(time.Until(begun.Add(time.Duration(n) * Interval))):
 			}
 			select {
 			case <-ctx.Done():
@@ -103,9 +112,12 @@ func Numbers(ctx context.Context) <-chan int {
 
 func Record(n int) (key, value string) { return fmt.Sprintf("key-%d", n%Keys), fmt.Sprint(n) }
 
+// Roles has the function of each role that a program supports.
+type Roles map[string]func(ctx context.Context)
+
 // Run runs the roles from the command line. A line on standard input stops the producer, and the end of the input stops the
 // program.
-func Run(write, read func(ctx context.Context)) {
+func Run(supported Roles) {
 	reading, stopAll := context.WithCancel(context.Background())
 	writing, stopWriting := context.WithCancel(reading)
 	go func() {
@@ -116,20 +128,18 @@ func Run(write, read func(ctx context.Context)) {
 	}()
 	var roles sync.WaitGroup
 	for _, role := range os.Args[1:] {
-		switch role {
-		case "write":
-			roles.Go(func() {
-				write(writing)
-				ended("writer")
-			})
-		case "read":
-			roles.Go(func() {
-				read(reading)
-				ended("reader")
-			})
-		default:
-			panic("roles are write and read, not " + role)
+		play, found := supported[role]
+		if !found {
+			panic("this program has no role " + role)
 		}
+		ctx, by := writing, "writer"
+		if role == "read" {
+			ctx, by = reading, "reader"
+		}
+		roles.Go(func() {
+			play(ctx)
+			ended(by)
+		})
 	}
 	roles.Wait()
 }

@@ -98,4 +98,4 @@ func read(ctx context.Context) {
 	failures.Wait()
 }
 
-func main() { history.Run(write, read) }
+func main() { history.Run(history.Roles{"write": write, "read": read}) }
