@@ -262,11 +262,16 @@ client.id=\${env:NOBODY}\nsasl.jaas.config=a.B required username="\${env:${name}
       'sasl.client.callback.handler.class',
       'security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.client.callback.handler.class=x.Y',
     ],
-    ['request.timeout.ms', 'request.timeout.ms=soon'],
   ] as const)
     it(`names ${refused} in the error, without secrets`, () => {
       expect(() => of(file))
         .to.throw(new RegExp(`^${refused.replaceAll('.', '\\.')} \\(`))
         .and.not.to.match(/secret/);
     });
+
+  it("names an unusable timeout in the error of Apache Kafka's tools, and otherwise uses the default", () => {
+    const sources = { servers: undefined, file: undefined, properties: new Map([['request.timeout.ms', 'soon']]) };
+    expect(() => clientConfig({ ...sources, refusesTimeouts: true }, {})).to.throw(/^request\.timeout\.ms \(/);
+    expect(clientConfig(sources, {}, () => undefined).requestTimeoutMs).to.equal(30_000);
+  });
 });

@@ -16,6 +16,37 @@ const LINES = Array.from({ length: 5000 }, (_unused, i) => `line ${i}`.padEnd(30
 const INPUT = `${LINES.join('\n')}\n`;
 const IGNORED = 'These client configs have no effect on this command:';
 
+const OF_ALL = [
+  'request.timeout.ms',
+  'default.api.timeout.ms',
+  'socket.connection.setup.timeout.ms',
+  'retry.backoff.ms',
+  'retry.backoff.max.ms',
+  'reconnect.backoff.ms',
+  'metadata.max.age.ms',
+];
+const OF_WRITERS = [
+  'batch.size',
+  'linger.ms',
+  'max.request.size',
+  'buffer.memory',
+  'retries',
+  'max.in.flight.requests.per.connection',
+  'delivery.timeout.ms',
+  'max.block.ms',
+  'metadata.max.idle.ms',
+];
+const OF_READERS = ['fetch.min.bytes', 'fetch.max.bytes', 'fetch.max.wait.ms', 'max.partition.fetch.bytes', 'check.crcs'];
+const OF_MEMBERS = [
+  'heartbeat.interval.ms',
+  'session.timeout.ms',
+  'max.poll.interval.ms',
+  'max.poll.records',
+  'auto.commit.interval.ms',
+];
+
+const replacedIn = (stderr: string): string[] => stderr.match(/[\w.]+(?==.*uses the default)/g) ?? [];
+
 describe("the commands with a client's file", function () {
   this.timeout(60_000);
   let broker: Broker;
@@ -25,7 +56,7 @@ describe("the commands with a client's file", function () {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-limits-'));
     const small = { configs: { 'internal.segment.bytes': '2000' } };
-    const topics = { a: 1, b: 1, c: 1, d: 1, small, plain: { configs: { 'compression.type': 'uncompressed' } } };
+    const topics = { a: 1, b: 1, c: 1, d: 1, e: 1, small, plain: { configs: { 'compression.type': 'uncompressed' } } };
     broker = await Broker.start({ port: 0, settings: { 'message.max.bytes': '50000' }, topics });
   });
 
@@ -69,6 +100,43 @@ describe("the commands with a client's file", function () {
     const { stdout } = await run(['consume', 'b', ...fileWith('max.partition.fetch.bytes=1')]);
     expect([String(stdout), fetches.hits.length]).to.deep.equal(['a\nb\nc\n', 3]);
     broker.faults.clear();
+  });
+
+  for (const [index, value] of ['', '${LINGER}', '-1'].entries())
+    it(`warn once about each size, time or count of "${value}", and use its default`, async () => {
+      const topic = `unusable-${index}`;
+      const file = fileWith(...[...OF_ALL, ...OF_WRITERS, ...OF_READERS, ...OF_MEMBERS].map((name) => `${name}=${value}`));
+      expect((await run(['topic', 'create', topic])).code).to.equal(0);
+      for (const [args, names, printed] of [
+        [['produce', topic, 'v'], OF_WRITERS, ''],
+        [['consume', topic], OF_READERS, 'v\n'],
+        [['consume', topic, '--group', topic, '--max', '1'], [...OF_READERS, ...OF_MEMBERS], 'v\n'],
+      ] as const) {
+        const { code, stdout, stderr } = await run([...args, ...file]);
+        expect([code, String(stdout)], stderr).to.deep.equal([0, printed]);
+        expect(replacedIn(stderr)).to.have.members([...OF_ALL, ...names]);
+      }
+    });
+
+  it('use the default for a number that does not fit into a request', async () => {
+    const file = fileWith('fetch.max.bytes=4294967296', 'max.block.ms=9223372036854775807', 'connections.max.idle.ms=-1');
+    expect(await run(['produce', 'e', 'v', ...file])).to.deep.include({ code: 0, stderr: '' });
+    const { stdout, stderr } = await run(['consume', 'e', ...file]);
+    expect([String(stdout), replacedIn(stderr)]).to.deep.equal(['v\n', ['fetch.max.bytes']]);
+  });
+
+  it("refuse in Apache Kafka's tools only the values that every release has refused", async () => {
+    const tool = (name: string, ...args: readonly string[]) =>
+      run([name, '--bootstrap-server', broker.bootstrapServers, '--topic', 'tools', ...args], 'v\n');
+    const file = fileWith('connections.max.idle.ms=', 'metadata.max.idle.ms=', 'max.poll.records=');
+    expect((await tool('kafka-console-producer', ...file)).code).to.equal(0);
+    const { stdout, stderr } = await tool('kafka-console-consumer', '--from-beginning', '--max-messages', '1', ...file);
+    expect([String(stdout), replacedIn(stderr)]).to.deep.equal(['v\n', ['connections.max.idle.ms', 'max.poll.records']]);
+    for (const name of ['linger.ms', 'request.timeout.ms']) {
+      const refused = await tool('kafka-console-producer', ...fileWith(`${name}=soon`));
+      expect(refused.code).to.be.above(0);
+      expect(refused.stderr).to.include(name);
+    }
   });
 
   it('warn only about the configs that would change what they do', async () => {

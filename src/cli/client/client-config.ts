@@ -23,6 +23,7 @@ import { contextOf } from '../../world/node-tls.ts';
 import { type Properties, refused, requireOwnClasses } from './client-file.ts';
 import { EXIT, Failure } from './failure.ts';
 import { OF_CONNECTIONS, warnOfIgnored } from './ignored-configs.ts';
+import { lenientReaderOf } from './java-configs.ts';
 import { misspeltNames } from './misspelt-names.ts';
 import { shownLines } from './output.ts';
 import { JAAS_FILE, loginOf } from './sasl-login.ts';
@@ -68,6 +69,8 @@ export function clientConfig(
     readonly file: string | undefined;
     /** Additional properties. They override the file. */
     readonly properties?: Properties;
+    /** An unusable timeout is an error, as in Apache Kafka's tools. */
+    readonly refusesTimeouts?: boolean;
   },
   environment: Environment,
   warn: (warning: string) => void = warnOnStandardError,
@@ -82,12 +85,13 @@ export function clientConfig(
   if (!PROTOCOLS.includes(protocol))
     throw refused('security.protocol', where, `${protocol} is not one of ${PROTOCOLS.join(', ')}`);
   const servers = o.servers ?? properties.get('bootstrap.servers') ?? (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
-  const ms = (name: string): number | undefined => msOf(properties, name, where);
+  const { count: ms } = lenientReaderOf(properties, warn);
+  const timeout = (name: string): number | undefined => (o.refusesTimeouts === true ? msOf(properties, name, where) : ms(name));
   return {
     clientId: properties.get('client.id') ?? 'blumfeld',
     brokers: addressesOf(servers),
-    connectTimeoutMs: ms('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
-    requestTimeoutMs: ms('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
+    connectTimeoutMs: timeout('socket.connection.setup.timeout.ms') ?? CONNECT_TIMEOUT_MS,
+    requestTimeoutMs: timeout('request.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
     maxIdleMs: properties.get('connections.max.idle.ms')?.startsWith('-') ? Infinity : ms('connections.max.idle.ms'),
     backoff: { firstMs: ms('retry.backoff.ms'), mostMs: ms('retry.backoff.max.ms') },
     reconnectBackoffMs: ms('reconnect.backoff.ms'),
@@ -96,7 +100,7 @@ export function clientConfig(
     login: protocol.startsWith('SASL')
       ? loginOf({ properties, where, jaasFile: system.get(JAAS_FILE), warn, trust: termsOf })
       : undefined,
-    timeoutMs: ms('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
+    timeoutMs: timeout('default.api.timeout.ms') ?? DEFAULT_TIMEOUT_MS,
     others: properties,
   };
 }

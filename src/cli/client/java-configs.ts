@@ -1,7 +1,8 @@
-/** Reads the configs of Java's producer and consumer from a client's properties. Invalid values cause Java's messages. */
+/** Reads the configs of Java's producer and consumer from a client's properties. */
 import type { AssignorName } from '../../client/member/assignors.ts';
 import { isoDurationMs } from '../../basics/duration.ts';
 import type { Harmless } from './ignored-configs.ts';
+import { warn as warnOnStandardError } from './output.ts';
 
 const ASSIGNORS: ReadonlyMap<string, AssignorName> = new Map([
   ['org.apache.kafka.clients.consumer.RangeAssignor', 'range'],
@@ -9,6 +10,9 @@ const ASSIGNORS: ReadonlyMap<string, AssignorName> = new Map([
   ['org.apache.kafka.clients.consumer.StickyAssignor', 'sticky'],
   ['org.apache.kafka.clients.consumer.CooperativeStickyAssignor', 'cooperative-sticky'],
 ]);
+
+/** The largest size or time that a request can contain. */
+const MOST_IN_REQUEST = 2 ** 31 - 1;
 
 export type Configs = ReadonlyMap<string, string>;
 
@@ -24,14 +28,45 @@ export function readerOf(configs: Configs) {
   };
   const flag = (name: string): boolean | undefined =>
     configs.has(name) ? oneOf(name, ['true', 'false'], '', true) === 'true' : undefined;
-  const count = (name: string, least = 0): number | undefined => {
+  const count = (name: string, least = 0, most = Infinity): number | undefined => {
     const text = configs.get(name);
     if (text === undefined) return undefined;
     if (!/^[+-]?\d+$/.test(text)) throw invalid(name, 'Not a number');
     if (Number(text) < least) throw invalid(name, `Value must be at least ${least}`);
+    if (Number(text) > most) throw invalid(name, `Value must be no more than ${most}`);
     return Number(text);
   };
   return { invalid, oneOf, flag, count };
+}
+
+/** Several parts of a command read the same config. */
+const warnedNames = new WeakMap<Configs, Set<string>>();
+
+/**
+ * Like `readerOf`, but an unusable value causes one warning, and counts as not set. An application's file often has empty values
+ * and placeholders, which its framework fills in.
+ */
+export function lenientReaderOf(configs: Configs, warn = warnOnStandardError) {
+  const { flag, count } = readerOf(configs);
+  const warned = warnedNames.get(configs) ?? new Set();
+  warnedNames.set(configs, warned);
+  function usable<T>(name: string, expected: string, read: () => T): T | undefined {
+    try {
+      return read();
+    } catch {
+      if (!warned.has(name))
+        warn(`The client config ${name}=${configs.get(name)} is not ${expected}; the command uses the default`);
+      warned.add(name);
+      return undefined;
+    }
+  }
+  return {
+    flag: (name: string) => usable(name, 'true or false', () => flag(name)),
+    count(this: void, name: string, least = 0, most = Infinity) {
+      const range = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`;
+      return usable(name, `a whole number ${range}`, () => count(name, least, most));
+    },
+  };
 }
 
 /** The configs that no consumer applies. */
@@ -41,27 +76,26 @@ export const OF_CONSUMERS: Harmless = {
   'partition.assignment.strategy': (value) => value.split(',').every((name) => ASSIGNORS.has(name.trim())),
 };
 
-/** The sizes and times that apply to every command that reads records. Throws an Error. */
-export function readerLimits(configs: Configs) {
-  const { flag, count } = readerOf(configs);
+/** The sizes and times that apply to every command that reads records. */
+export function readerLimits(configs: Configs, { flag, count } = lenientReaderOf(configs)) {
   return {
-    minBytes: count('fetch.min.bytes'),
-    maxBytes: count('fetch.max.bytes'),
-    maxWaitMs: count('fetch.max.wait.ms'),
-    partitionMaxBytes: count('max.partition.fetch.bytes'),
+    minBytes: count('fetch.min.bytes', 0, MOST_IN_REQUEST),
+    maxBytes: count('fetch.max.bytes', 0, MOST_IN_REQUEST),
+    maxWaitMs: count('fetch.max.wait.ms', 0, MOST_IN_REQUEST),
+    partitionMaxBytes: count('max.partition.fetch.bytes', 0, MOST_IN_REQUEST),
     checksCrcs: flag('check.crcs'),
     metadataMaxAgeMs: count('metadata.max.age.ms'),
   };
 }
 
 /** The same for every member of a group. */
-export function memberLimits(configs: Configs) {
-  const { count } = readerOf(configs);
+export function memberLimits(configs: Configs, { count } = lenientReaderOf(configs)) {
   return {
     heartbeatIntervalMs: count('heartbeat.interval.ms'),
-    sessionTimeoutMs: count('session.timeout.ms'),
-    rebalanceTimeoutMs: count('max.poll.interval.ms', 1),
-    recordsAtOnce: count('max.poll.records', 1),
+    sessionTimeoutMs: count('session.timeout.ms', 0, MOST_IN_REQUEST),
+    rebalanceTimeoutMs: count('max.poll.interval.ms', 1, MOST_IN_REQUEST),
+    // Released tools accept any value.
+    recordsAtOnce: lenientReaderOf(configs).count('max.poll.records', 1),
     commitIntervalMs: count('auto.commit.interval.ms'),
     metadataMaxAgeMs: count('metadata.max.age.ms'),
   };
@@ -81,13 +115,13 @@ export function consumerConfigs(configs: Configs) {
       autoOffsetReset:
         startIn(configs) ??
         (oneOf('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as 'earliest' | 'latest' | 'none'),
-      ...readerLimits(configs),
+      ...readerLimits(configs, readerOf(configs)),
     },
     protocol: oneOf('group.protocol', ['classic', 'consumer'], 'classic', true) as 'classic' | 'consumer',
     instanceId: configs.get('group.instance.id'),
     assignors: assignors.length > 0 ? assignors : undefined,
     serverAssignor: configs.get('group.remote.assignor'),
-    ...memberLimits(configs),
+    ...memberLimits(configs, readerOf(configs)),
     ...(flag('enable.auto.commit') === false && { commitIntervalMs: Infinity }),
     createsTopics: flag('allow.auto.create.topics') ?? true,
     includesInternalTopics: flag('exclude.internal.topics') === false,

@@ -2,7 +2,7 @@
 import { CODEC_NAMES, type CompressionCodec } from '../../wire/compression/codec.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import type { Harmless } from './ignored-configs.ts';
-import { type Configs, readerOf } from './java-configs.ts';
+import { type Configs, lenientReaderOf, readerOf } from './java-configs.ts';
 
 /** Undefined values were not set. */
 export type ProducerConfigs = ReturnType<typeof producerConfigs>;
@@ -32,17 +32,17 @@ export function producerConfigs(configs: Configs) {
     codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
     isIdempotent,
     level: count(`compression.${compression}.level`, -Infinity),
-    ...producerLimits(configs),
+    ...producerLimits(configs, readerOf(configs)),
     ignoresKeys: partitioner === ROUND_ROBIN || builtIn?.[1] !== undefined || flag('partitioner.ignore.keys'),
     isRoundRobin: partitioner === ROUND_ROBIN,
   };
 }
 
-/** The sizes, times and counts, which apply to every command that writes records. Throws an Error. */
-export function producerLimits(configs: Configs) {
-  const { count } = readerOf(configs);
-  // Java forgets the leaders of an idle topic.
-  const agesMs = ['metadata.max.age.ms', 'metadata.max.idle.ms'].flatMap((name) => count(name) ?? []);
+/** The sizes, times and counts, which apply to every command that writes records. */
+export function producerLimits(configs: Configs, { count } = lenientReaderOf(configs)) {
+  // Java forgets the leaders of an idle topic. Released tools accept any value for this time.
+  const idleMs = lenientReaderOf(configs).count('metadata.max.idle.ms');
+  const agesMs = [count('metadata.max.age.ms'), idleMs].filter((ms) => ms !== undefined);
   return {
     batchBytes: count('batch.size'),
     lingerMs: count('linger.ms'),

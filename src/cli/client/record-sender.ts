@@ -7,7 +7,7 @@ import { RecordWriter } from '../../client/writer/record-writer.ts';
 import type { WriterOptions } from '../../client/writer/writer-options.ts';
 import { EXIT, exitCodeOf, Failure } from './failure.ts';
 import { warnOfIgnored } from './ignored-configs.ts';
-import { readerOf } from './java-configs.ts';
+import { lenientReaderOf } from './java-configs.ts';
 import { warn } from './output.ts';
 import { harmlessFor, producerLimits } from './producer-configs.ts';
 import type { ReadRecord } from './record-json.ts';
@@ -65,7 +65,7 @@ export class RecordSender {
     const { others: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
       ...producerLimits(configs),
-      blockMs: readerOf(configs).count('max.block.ms') ?? timeoutMs,
+      blockMs: lenientReaderOf(configs).count('max.block.ms') ?? timeoutMs,
       requestTimeoutMs,
       stopsAtFailure: true,
       skipsInvalid: onRefused !== undefined,

@@ -67,7 +67,10 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
       return value === undefined ? [] : [[config, value] as const];
     });
     const properties = new Map([...options.pairs(...(tool.propertyOptions ?? [])), ...configs]);
-    const config = clientConfig({ servers, file, properties }, { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined });
+    const config = clientConfig(
+      { servers, file, properties, refusesTimeouts: true },
+      { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
+    );
     // Other clients ignore this config, which a shared file may contain.
     const maxBlockMs = name.includes('producer') ? msOf(config.others, 'max.block.ms', file ?? 'property') : undefined;
     const waits = { patienceMs: maxBlockMs ?? PATIENCE_MS, timeoutMs: maxBlockMs ?? config.timeoutMs };
