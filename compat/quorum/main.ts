@@ -4,6 +4,7 @@
  * Runs all scenarios, or only those with the given names.
  */
 import { join } from 'node:path';
+import { SEED } from '../../test/support/property.ts';
 import type { BrokerName } from '../brokers.ts';
 import { Checks } from '../checks.ts';
 import { behind } from './behind.ts';
@@ -23,21 +24,20 @@ import { tools } from './tools.ts';
 const [broker, toolJars, ...chosen] = process.argv.slice(2);
 if (broker === undefined || toolJars === undefined)
   throw new Error("name the folders of the jars of Apache Kafka's broker and of its tools");
-const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
-console.log(`seed ${seed}`);
+console.log(`seed ${SEED}`);
 
 const three = (kind: BrokerName): readonly BrokerName[] => [kind, kind, kind];
 
 const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise<void>>> = {
-  mixed: (checks, folder) => replicated(checks, broker, folder, seed, { isQuick: true }),
+  mixed: (checks, folder) => replicated(checks, broker, folder, SEED, { isQuick: true }),
   four: (checks, folder) =>
-    replicated(checks, broker, folder, seed, {
+    replicated(checks, broker, folder, SEED, {
       isQuick: true,
       controllers: 3,
       brokers: ['Apache Kafka', 'Apache Kafka', 'Blumfeld', 'Blumfeld'],
     }),
   replicated: (checks, folder) =>
-    replicated(checks, broker, folder, seed, {
+    replicated(checks, broker, folder, SEED, {
       raisesMetadata: true,
       formatting: ['--release-version', '4.1-IV1'],
     }),
@@ -46,7 +46,7 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
     for (const jars of (process.env['RELEASE_JARS'] ?? '').split(' ').filter((path) => path !== '')) {
       const release = jars.slice(jars.lastIndexOf('-') + 1);
       console.log(`Apache Kafka ${release}`);
-      await replicated(checks, jars, join(folder, release), seed, {
+      await replicated(checks, jars, join(folder, release), SEED, {
         isQuick: true,
         // There are two ways to list the controllers in the settings, and users have both. Each release is tested with one of
         // them.
@@ -57,7 +57,7 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
   features: (checks, folder) => features(checks, broker, toolJars, folder),
   combined: (checks, folder) => combined(checks, broker, folder),
   export: (checks, folder) => exported(checks, broker, folder),
-  rolling: (checks, folder) => rolling(checks, broker, toolJars, folder, seed),
+  rolling: (checks, folder) => rolling(checks, broker, toolJars, folder, SEED),
   secured: (checks, folder) => secured(checks, broker, folder),
   leaderless: (checks, folder) => leaderless(checks, broker, folder),
   behind: (checks, folder) => behind(checks, broker, folder),
@@ -68,11 +68,11 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
   'static-swap': (checks, folder) => swappedNodes(checks, broker, folder, true),
   'dynamic-swap': (checks, folder) => swappedNodes(checks, broker, folder, false),
   'lost-disks': (checks, folder) =>
-    lostDisks(checks, broker, folder, seed, { controllers: three('Blumfeld'), isCombined: true, brokers: [] }),
+    lostDisks(checks, broker, folder, SEED, { controllers: three('Blumfeld'), isCombined: true, brokers: [] }),
   'lost-disks-brokers': (checks, folder) =>
-    lostDisks(checks, broker, folder, seed, { controllers: 1, brokers: three('Blumfeld') }),
+    lostDisks(checks, broker, folder, SEED, { controllers: 1, brokers: three('Blumfeld') }),
   'lost-disks-controller': (checks, folder) =>
-    lostDisks(checks, broker, folder, seed, { controllers: ['Blumfeld'], brokers: three('Apache Kafka') }),
+    lostDisks(checks, broker, folder, SEED, { controllers: ['Blumfeld'], brokers: three('Apache Kafka') }),
   beside: (checks, folder) => beside(checks, broker, folder),
 };
 

@@ -7,8 +7,7 @@ import { RecordCopier } from '../../src/cli/copy/records.ts';
 import { MaskReport } from '../../src/cli/copy/report.ts';
 import type { WholeSchema } from '../../src/registry/records/codec.ts';
 import { codecOf } from '../../src/registry/records/codecs.ts';
-
-const SEED = Number(process.env['SEED'] ?? 1 + (Date.now() % 1_000_000));
+import { SEED } from '../support/property.ts';
 
 interface Given {
   readonly value: unknown;

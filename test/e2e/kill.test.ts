@@ -12,7 +12,7 @@ import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { NoAnswer, PlainClient, type Address } from '../support/plain-client.ts';
-import { THOROUGH } from '../support/property.ts';
+import { THOROUGH, SEED } from '../support/property.ts';
 
 const ROUNDS = THOROUGH ? 40 : 8;
 const TOPIC = 'counted';
@@ -123,8 +123,7 @@ function verify(ledger: Ledger, values: readonly string[]): void {
 
 describe('kill -9 under load', function () {
   this.timeout(THOROUGH ? 300_000 : 90_000);
-  const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
-  const below = chance(seed);
+  const below = chance(SEED);
   let dataDir = '';
 
   before(() => {
@@ -132,7 +131,7 @@ describe('kill -9 under load', function () {
   });
   after(() => rmSync(dataDir, { recursive: true, force: true }));
 
-  it(`loses no acknowledged record in ${ROUNDS} rounds, SEED=${seed}`, async () => {
+  it(`loses no acknowledged record in ${ROUNDS} rounds, SEED=${SEED}`, async () => {
     const ledgers: Ledger[] = PARTITIONS.map((partition) => ({ partition, acknowledged: [], nextSequence: 0 }));
     const port = await freePort();
     for (let round = 0; round <= ROUNDS; round++) {

@@ -1,8 +1,10 @@
 /** Functions for random tests. A failure prints its seed, and the environment variable `SEED` replays the run. */
 import * as fc from 'fast-check';
+import { seedOfRun } from './seed.ts';
 
-/** The seed of this run. */
-export const SEED = process.env['SEED'] === undefined ? (Date.now() ^ (process.pid << 16)) | 0 : Number(process.env['SEED']);
+export const SEED = seedOfRun(process.env);
+// Without this, a property that names no seed would take one from the clock.
+fc.configureGlobal({ seed: SEED });
 
 /** Random searches are short by default. If `THOROUGH` is set, as in `compat/searches`, they are long. */
 export const THOROUGH = process.env['THOROUGH'] !== undefined;

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { array, assert, integer, property, uint8Array } from 'fast-check';
 import { FrameReader } from '../../src/wire/frame.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
+import { SEED } from '../support/property.ts';
 
 function framed(...bodies: readonly Buffer[]): Buffer {
   return Buffer.concat(bodies.flatMap((body) => [sizeOf(body.length), body]));
@@ -46,7 +47,6 @@ describe('frames', () => {
   });
 
   it('are complete for random frames and chunks', () => {
-    const seed = Number(process.env['SEED'] ?? Date.now() % 0x7fff_ffff);
     assert(
       property(array(uint8Array({ maxLength: 300 })), array(integer({ min: 1, max: 500 }), { minLength: 1 }), (frames, cuts) => {
         const whole = framed(...frames.map((frame) => Buffer.from(frame)));
@@ -61,7 +61,7 @@ describe('frames', () => {
         found.push(...drain(reader));
         expect(found).to.deep.equal(frames.map((frame) => Buffer.from(frame).toString('latin1')));
       }),
-      { seed, numRuns: 200 },
+      { seed: SEED, numRuns: 200 },
     );
   });
 
@@ -79,7 +79,6 @@ describe('frames', () => {
   });
 
   it('are complete when the caller reuses its memory and reads directly into large frames', () => {
-    const seed = Number(process.env['SEED'] ?? Date.now() % 0x7fff_ffff);
     const sizes = array(integer({ min: 0, max: 200_000 }), { minLength: 1, maxLength: 6 });
     const reads = array(integer({ min: 1, max: 70_000 }), { minLength: 1 });
     assert(
@@ -107,7 +106,7 @@ describe('frames', () => {
         expect(found.map((frame) => frame.length)).to.deep.equal(frameSizes);
         for (const [i, frame] of found.entries()) expect(frame.equals(frames[i] as Buffer), `frame ${i}`).to.equal(true);
       }),
-      { seed, numRuns: 100 },
+      { seed: SEED, numRuns: 100 },
     );
   });
 

@@ -3,9 +3,9 @@
  * difference occurs again, the stream is reduced to the fewest requests that show it. They are printed with the seed, and the run
  * fails. If the difference does not occur again, it is only reported.
  */
-import { randomInt } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { SEED } from '../../../../test/support/property.ts';
 import { generate, generateAsUser, generateGroups, generateShares, generateTransactions, STREAM_APIS } from './generate.ts';
 import { type Brokers, type Difference, Play } from './play.ts';
 import type { StreamRequest } from './request.ts';
@@ -67,7 +67,7 @@ export async function playStreams(
   brokers: Brokers,
   o: StreamOptions,
 ): Promise<{ readonly compared: number; readonly failed: number }> {
-  const seed = o.seed ?? (process.env.SEED === undefined ? randomInt(1, 2 ** 31) : Number(process.env.SEED));
+  const seed = o.seed ?? SEED;
   const special =
     o.transactions === true
       ? generateTransactions
