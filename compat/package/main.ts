@@ -5,10 +5,13 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 
 const LONGEST_MS = 900_000;
+/** Each install from git builds the package, so CI makes only one. */
+const NPM_RELEASES = process.env['COMPAT_PART'] === 'fixed' ? [SEED % 2 === 0 ? 10 : 11] : [10, 11];
 const TOOLS = [
   'kafkajs@2.2.4',
   'jest@30',
@@ -96,7 +99,7 @@ const START = `node -e "require('blumfeld').Broker.start({ port: 0 }).then((brok
 const install = 'install --no-fund --no-audit --loglevel=error';
 
 try {
-  for (const npm of ['10', '11']) {
+  for (const npm of NPM_RELEASES) {
     const path = emptyFolder(`git-${npm}`);
     const source = `git+file://${resolve('.')}`;
     check(
