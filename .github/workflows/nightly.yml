@@ -24,6 +24,9 @@ jobs:
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The tests of the last release come from the history.
+          fetch-depth: 0
       - uses: ./.github/actions/languages
       - run: make build
       # Only root can install Debian's packages and create network namespaces.

@@ -1,0 +1,60 @@
+/**
+ * Selects suites for compat/run. `queue COMMAND...` prints them for the script, and `list COMMAND...` prints them for people.
+ * `turn` prints the name of CI's turn.
+ */
+import { seedOfTree } from '../test/support/seed.ts';
+import { changedFiles, neededBy, readPlan, type Suite } from './plan.ts';
+
+const plan = readPlan();
+const turns = [...new Set(plan.flatMap(({ place }) => /^turn:(.+)/.exec(place)?.[1] ?? []))];
+
+const suitesIn = (place: string): readonly Suite[] => plan.filter((suite) => suite.place === place);
+
+function turnOfCi(): string | undefined {
+  const named = process.env['TURN'] ?? '';
+  return named === '' ? turns[seedOfTree() % turns.length] : named;
+}
+
+function turn(name = ''): readonly Suite[] {
+  if (!turns.includes(name)) throw new Error(`there is no turn ${name}; the turns are: ${turns.join(' ')}`);
+  return suitesIn(`turn:${name}`);
+}
+
+function selected(command: string | undefined, argument: string | undefined): readonly Suite[] {
+  const fixed = suitesIn('fixed');
+  if (command === undefined) return plan;
+  if (command === 'turn') return turn(argument);
+  if (command === 'release') return suitesIn('release');
+  if (command === 'changed') return neededBy(plan, changedFiles(argument ?? 'main'));
+  // The turn begins after the suites that compare timing, and before the short ones.
+  if (command === 'ci') return fixed.toSpliced(Math.floor(fixed.length / 3), 0, ...turn(turnOfCi()));
+  if (command !== 'fixed') throw new Error(`there is no list ${command}; use fixed, turn, ci, release or changed`);
+  const suites = fixed.filter(({ folder }) => folder === (argument ?? folder));
+  if (suites.length === 0) throw new Error(`the fixed part contains nothing of compat/${argument}`);
+  return suites;
+}
+
+function printList(suites: readonly Suite[]): void {
+  const column = (seconds: number | undefined): string => String(seconds ?? '?').padStart(5);
+  for (const { place, reason, folder, name, seconds, cpuSeconds } of suites) {
+    const why = reason === undefined ? '' : `: ${reason}`;
+    console.log(`${column(seconds)} s,${column(cpuSeconds)} s of CPU  ${place.padEnd(20)} ${folder} ${name}${why}`);
+  }
+  const known = suites.flatMap(({ seconds }) => seconds ?? []);
+  const sum = known.reduce((a, b) => a + b, 0);
+  console.log(`${column(sum)} s together; the duration of ${suites.length - known.length} of ${suites.length} suites is unknown`);
+}
+
+function printQueue(suites: readonly Suite[], isWhole: boolean): void {
+  for (const { place, folder, name } of suites) console.log(isWhole ? 'whole' : place.split(':')[0], folder, name);
+}
+
+try {
+  const [output, command, argument] = process.argv.slice(2);
+  if (output === 'turn') console.log(turnOfCi());
+  else if (output === 'list') printList(selected(command, argument));
+  else printQueue(selected(command, argument), command === 'release' || command === 'changed');
+} catch (error) {
+  console.error(`not ok: ${error instanceof Error ? error.message : String(error)}`);
+  process.exitCode = 2;
+}

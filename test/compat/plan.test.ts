@@ -1,0 +1,112 @@
+/** Tests how the checks are chosen: the place of each suite, the suites of a change, and the seed. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { changedFiles, neededBy, readPlan, type Suite } from '../../compat/plan.ts';
+import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
+import { seedOfRun, seedOfTree } from '../support/seed.ts';
+
+const run = (...args: string[]): string[] =>
+  execFileSync('compat/run', args, { encoding: 'utf8', stdio: 'pipe' }).trimEnd().split('\n');
+const namesOf = (suites: readonly Suite[]): string[] => suites.map(({ folder, name }) => `${folder} ${name}`);
+
+describe('the plan of the suites', () => {
+  const plan = readPlan();
+  const names = namesOf(plan);
+
+  it('gives each default suite one place', () => {
+    const missing = run('declared').filter((name) => !names.includes(name));
+    expect(missing, `add a line to compat/plan.txt for: ${missing.join(', ')}`).to.deep.equal([]);
+    expect(names).to.deep.equal([...new Set(names)]);
+  });
+
+  it('names only suites that their folders have', () => {
+    expect(run('list')).to.have.length(plan.length + 1);
+  });
+
+  it('gives CI the fixed part and one turn', () => {
+    const lines = run('list', 'ci').slice(0, -1);
+    const turn = /turn:(\S+)/.exec(lines.join('\n'))?.[1] ?? '';
+    expect(lines).to.have.members([...run('list', 'fixed').slice(0, -1), ...run('list', 'turn', turn).slice(0, -1)]);
+  });
+
+  it('has a suite for each file of the product', () => {
+    const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+    expect(files.filter((name) => neededBy(plan, [`src/${name}`]).length === 0)).to.deep.equal([]);
+  });
+
+  it('selects suites by their paths and by the code in their folder', () => {
+    const small = readPlan('paths p src/*txn\nsuite fixed a all ? ? p\nsuite fixed a part ? ? -\nsuite turn:t b all 2 1 p');
+    expect(namesOf(neededBy(small, ['src/api/end-txn.ts']))).to.deep.equal(['a all', 'b all']);
+    expect(namesOf(neededBy(small, ['compat/a/suites', 'compat/b/README.md', 'test/src/txn.ts']))).to.deep.equal(['a all']);
+  });
+
+  it('refuses missing reasons, unknown paths and unknown turns', () => {
+    expect(() => readPlan('suite release a all ? ? -')).to.throw('invalid line');
+    expect(() => readPlan('suite release:slow a all ? ? -')).to.throw('no line "reason slow"');
+    expect(() => readPlan('suite fixed a all ? ? log')).to.throw('no line "paths log"');
+    expect(() => run('list', 'turn', 'none')).to.throw('there is no turn none');
+  });
+});
+
+describe('the checks of a tree', () => {
+  let root = '';
+  const write = (name: string, text: string): void => writeFileSync(join(root, 'src', name), text);
+  const git = (...args: string[]): Buffer =>
+    execFileSync('git', ['-c', 'user.name=Test', '-c', 'user.email=test@example.org', ...args], {
+      cwd: root,
+      stdio: 'pipe',
+      env: { PATH: process.env['PATH'] },
+    });
+
+  beforeEach(() => {
+    root = temporaryFolder('tree');
+    mkdirSync(join(root, 'src'));
+    write('a.ts', 'a');
+    write('b.ts', 'b');
+  });
+  afterEach(() => removeFolder(root));
+
+  it('take a new seed only in a search outside CI, and obey SEED', () => {
+    for (const env of [{}, { THOROUGH: '1', COMPAT_PART: 'fixed' }]) expect(seedOfRun(env)).to.equal(seedOfTree());
+    expect(new Set(Array.from({ length: 10 }, () => seedOfRun({ THOROUGH: '1' }))).size).to.be.above(1);
+    expect(seedOfRun({ SEED: '7', THOROUGH: '1' })).to.equal(7);
+  });
+
+  it('take the seed from the sources without git', () => {
+    const seed = seedOfTree(root);
+    write('a.ts', 'changed');
+    expect(seedOfTree(root)).not.to.equal(seed);
+    write('a.ts', 'a');
+    expect(seedOfTree(root)).to.equal(seed);
+  });
+
+  describe('in a repository (needs git)', () => {
+    beforeEach(function () {
+      if (spawnSync('git', ['--version']).status !== 0) this.skip();
+      git('init');
+      git('add', '.');
+      git('commit', '-m', 'first');
+    });
+
+    it('keep the seed until a commit changes the content', () => {
+      const seed = seedOfTree(root);
+      git('commit', '--allow-empty', '-m', 'second');
+      git('clone', '.', 'clone');
+      write('a.ts', 'changed');
+      expect([seedOfTree(root), seedOfTree(join(root, 'clone'))]).to.deep.equal([seed, seed]);
+      git('commit', '-am', 'third');
+      expect(seedOfTree(root)).not.to.equal(seed);
+    });
+
+    it('cover moved, edited and new files', () => {
+      expect(changedFiles('HEAD', root)).to.deep.equal([]);
+      git('mv', 'src/a.ts', 'src/moved.ts');
+      git('commit', '-m', 'second');
+      write('b.ts', 'changed');
+      write('new.ts', 'new');
+      expect(changedFiles('HEAD~', root)).to.have.members(['src/a.ts', 'src/moved.ts', 'src/b.ts', 'src/new.ts']);
+    });
+  });
+});
