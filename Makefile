@@ -1,4 +1,5 @@
 # All tools come from npm packages. Needs only Node.js 20.19 or newer, npm and make, except for `make compat`.
+# This file must work with the make 3.81 and the Bash 3.2 of macOS.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
@@ -17,21 +18,36 @@ contract := $(filter protocol/%,$(sources))
 shipped := $(filter src/% packaging/%,$(sources))
 path := PATH="$(CURDIR)/node_modules/.bin:$$PATH"
 
+# Each test file belongs to one target. `make check` runs `house`, and `compat/run console browser` runs the tests in a browser.
+tests := $(filter-out house console/browser/%,$(sort $(patsubst test/%.test.ts,%,$(filter test/%.test.ts,$(sources)))))
+costly := cli/% e2e/% hostile/% prove/% sim/% examples executable% image% notices package parts published-types
+kafkajs := e2e/consume e2e/produce e2e/stop e2e/transactions
+system_tests := $(filter-out $(kafkajs),$(filter $(costly),$(tests)))
+daily_tests := $(filter-out $(system_tests),$(tests))
+# Long files and files that wait in real time start first, so that short files keep all cores busy until the end.
+early := examples package surface broker/% client/% console/% control/% e2e/% hostile/% lab/% sim/% throwaway/%
+files_of = $(patsubst %,build/test/%.test.js,$(filter $(early),$(1)) $(filter-out $(early),$(1)))
+
 # Most steps before the tests use one core, so two of them run at a time.
 ifeq ($(MAKECMDGOALS),test)
 MAKEFLAGS += --jobs=2
 endif
 
-.PHONY: help run test quick build check compat consistency fuzz bench image binary clients release clean
+.PHONY: help run test test-system quick build check check-code check-house compat consistency fuzz bench image binary clients release clean
 
 help: ## lists the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
 run: $(built) ## runs the broker on localhost:9092 with its data in ./data, after a build if necessary (PORT=, DATA=)
 	@node build/bin/main.cjs start --port $(PORT) --data-dir $(DATA)
 
-test: $(built) check ## runs `make check`, then the tests in test/, except those that need a browser
-	@MAKEFLAGS= $(path) mocha --ignore build/test/house.test.js
+test: $(built) check ## runs `make check`, the tests of the rooms, and kafkajs against a broker
+	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(daily_tests))
+	@echo 'Left out: commands, prove, hostile input, simulations, more end-to-end tests, packaging and examples' \
+		'(make test-system); the browser and other clients (make compat).'
+
+test-system: $(built) ## runs the costly tests: commands, prove, hostile input, simulations, end-to-end tests, packaging, examples
+	@MAKEFLAGS= $(path) mocha --reporter-option durations=build/$@-durations.txt $(call files_of,$(system_tests))
 
 quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker, a process, a socket or random input
 	@$(path) mocha --no-config --parallel --jobs 2 --timeout 60000 --reporter build/test/support/reporter.js \
@@ -39,9 +55,13 @@ quick: $(compiled) ## runs the fast tests of all rooms: none that uses a broker,
 
 build: $(built) ## generates the codecs and compiles everything into build/
 
-check: $(built) ## checks types, format, lint and the rules in test/house.test.ts
+check: check-code check-house ## checks types, format, lint and the rules in test/house.test.ts
+
+check-code: $(built)
 	@$(path) biome format .
 	@$(path) oxlint --type-aware --deny-warnings src protocol packaging test compat
+
+check-house: $(built)
 	@$(path) mocha --no-config --timeout 60000 --reporter dot build/test/house.test.js
 
 compat: $(built) ## tests with clients in many languages and Apache Kafka's own tools, and compares with Apache Kafka

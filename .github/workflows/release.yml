@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/languages
-      - run: make test
+      - run: make test test-system
       - name: Check that the tag is the version
         run: test "$(node build/bin/main.cjs --version)" = "blumfeld ${GITHUB_REF_NAME#v}"
       - run: make release

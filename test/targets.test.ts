@@ -1,0 +1,30 @@
+/** Tests how the targets of the Makefile divide the test files. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect } from 'chai';
+
+const filesIn = (commands: string): string[] => commands.match(/build\/test\/\S+\.test\.js/g) ?? [];
+const filesOf = (target: string): string[] => filesIn(execFileSync('make', ['--dry-run', target], { encoding: 'utf8' }));
+
+function browserFiles(): string[] {
+  const patterns = filesIn(readFileSync('compat/console/suites', 'utf8'));
+  return filesIn(execFileSync('sh', ['-c', `echo ${patterns.join(' ')}`], { encoding: 'utf8' }));
+}
+
+describe('the test targets', () => {
+  it('run each test file exactly once: in make test, in make test-system or in a browser', () => {
+    const all = readdirSync('test', { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.test\.[cm]?tsx?$/.test(name))
+      .map((name) => `build/test/${name.replace(/tsx?$/, 'js')}`);
+    expect([...filesOf('test'), ...filesOf('test-system'), ...browserFiles()].sort()).to.deep.equal(all.sort());
+  });
+
+  it('keep kafkajs against a broker in make test', () => {
+    const files = ['produce', 'consume', 'transactions', 'stop'].map((name) => `build/test/e2e/${name}.test.js`);
+    expect(filesOf('test')).to.include.members(files);
+  });
+
+  it('both run in CI', () => {
+    expect(readFileSync('.ci/run', 'utf8').match(/(?<=^step .* make )\S+$/gm)).to.have.members(['test', 'test-system']);
+  });
+});
