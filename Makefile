@@ -2,6 +2,9 @@
 # This file must work with the make 3.81 and the Bash 3.2 of macOS.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
+# Otherwise make searches its built-in rules for each source file, which takes more than a second.
+MAKEFLAGS += --no-builtin-rules
+.SUFFIXES:
 
 PORT ?= 9092
 DATA ?= ./data
