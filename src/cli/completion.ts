@@ -51,7 +51,8 @@ function cases(all: readonly Completion[], assign: (words: readonly string[]) =>
   return lines.map((line) => `    ${line}\n`).join('');
 }
 
-const bash = (all: readonly Completion[]): string => `# In ~/.bashrc: source <(blumfeld completion bash)
+/** The advice uses `eval`, because `source <(...)` reads nothing in the Bash 3.2 of macOS. */
+const bash = (all: readonly Completion[]): string => `# In ~/.bashrc: eval "$(blumfeld completion bash)"
 _blumfeld() {
   local words=
   case "$COMP_CWORD:\${COMP_WORDS[1]}:\${COMP_WORDS[COMP_CWORD]}" in

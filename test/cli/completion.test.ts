@@ -4,10 +4,12 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../src/cli/commands.ts';
 
 const MAIN = 'build/bin/main.cjs';
+const ADVICE = 'eval "$(blumfeld completion bash)"';
 
 /** Returns the completions of bash for a line. */
 function offered(...words: string[]): string[] {
-  const script = `source <("${process.execPath}" ${MAIN} completion bash)
+  const script = `blumfeld() { "${process.execPath}" ${MAIN} "$@"; }
+${ADVICE}
 COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _blumfeld; echo "\${COMPREPLY[*]}"`;
   return execFileSync('bash', ['-c', script, 'bash', 'blumfeld', ...words], { encoding: 'utf8' })
     .trim()
@@ -26,6 +28,10 @@ describe('blumfeld completion', () => {
   it('leaves files and other values to the shell', () => {
     expect(offered('dump', '')).to.deep.equal(['']);
     expect(offered('start', '--data-dir', '')).to.deep.equal(['']);
+  });
+
+  it('advises the line with which these tests load it', () => {
+    expect(execFileSync(process.execPath, [MAIN, 'completion', 'bash'], { encoding: 'utf8' })).to.include(ADVICE);
   });
 
   it('answers --help', () => {
