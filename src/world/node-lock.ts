@@ -159,7 +159,8 @@ export function isRemovedWhenUnlocked(path: string): boolean {
  * not be alive.
  */
 export async function lockFile(path: string, smith: LockFunctions = HERE): Promise<(() => void) | undefined> {
-  if (isTemporary(dirname(path))) return lockByName(path);
+  // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is in use.
+  if (isTemporary(dirname(path)) && process.platform !== 'darwin') return lockByName(path);
   const isNew = attempt('open', path, () => madeNow(path));
   const opened = attempt('open', path, () => smith.open(path));
   if (opened === undefined) return undefined;

@@ -115,6 +115,7 @@ export class Outgoing {
   /** Sends the rest, then calls `taken`. Keeps all files open until then, because shutdown closes the logs. */
   end(taken: () => void): void {
     this.attempt(() => {
+      if (this.part !== undefined) this.part.kept ??= this.reading;
       for (const part of this.parts()) part.kept ??= part.range.hold();
     });
     if (!this.socket.destroyed) this.add([], taken);

@@ -63,7 +63,7 @@ export class NodeExaminer implements Examiner {
 const read = (name: string): Promise<string> => readFile(`/proc/self/${name}`, 'utf8').catch(() => '');
 
 const openFiles = (): Promise<number | undefined> =>
-  readdir('/proc/self/fd').then(
+  readdir(process.platform === 'darwin' ? '/dev/fd' : '/proc/self/fd').then(
     // One of the descriptors belongs to the folder that is being listed.
     (names) => names.length - 1,
     () => undefined,

@@ -8,6 +8,12 @@ import { SmallCluster } from '../support/small-cluster.ts';
 import { DASHBOARD_QUERIES, UNTIL_A_FAILURE } from './dashboard-queries.ts';
 
 const IN = 'kafka_server_brokertopicmetrics_messagesin_total';
+/** Only Linux has these values. */
+const FROM_PROC = [
+  'jvm_threads_current',
+  'kafka_server_kafkaserver_linux_disk_read_bytes',
+  'kafka_server_kafkaserver_linux_disk_write_bytes',
+];
 
 /** Parses queries with a metric name and labels that must not be empty. */
 function answerTo(query: string, samples: readonly Sample[]): readonly Sample[] {
@@ -56,7 +62,9 @@ describe('the metrics of a broker', () => {
     await new Promise<void>((resolve) => void consumer.run({ eachMessage: async () => void (++read === 2 && resolve()) }));
     const samples = await scrape(broker);
     await consumer.disconnect();
-    expect(DASHBOARD_QUERIES.filter((query) => answerTo(query, samples).length === 0)).to.deep.equal([]);
+    expect(DASHBOARD_QUERIES.filter((query) => answerTo(query, samples).length === 0)).to.have.members(
+      process.platform === 'linux' ? [] : FROM_PROC,
+    );
     expect(answerTo(UNTIL_A_FAILURE, samples)).to.deep.equal([]);
     expect(valueOf(samples, IN, { topic: 'orders' })).to.equal(2);
     expect(valueOf(samples, 'kafka_server_brokertopicmetrics_failedproducerequests_total', { topic: 'compacted' })).to.be.above(

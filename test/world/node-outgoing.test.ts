@@ -22,6 +22,7 @@ describe('A response with file ranges', () => {
   /** If true, the file cannot be opened any more, because the log is closed or the file is deleted. */
   let isGone = false;
   let drained = (): void => undefined;
+  let givenBack = (): void => undefined;
   let closed: Promise<StorageFailure | undefined>;
 
   beforeEach(async () => {
@@ -54,7 +55,10 @@ describe('A response with file ranges', () => {
   });
 
   function part(position: number, length: number, of: GivenFile = file): FileRange {
-    const giveBack = (): void => void held--;
+    const giveBack = (): void => {
+      held--;
+      givenBack();
+    };
     return {
       position,
       length,
@@ -217,15 +221,20 @@ describe('A response with file ranges', () => {
     });
   }
 
-  it('closes the file if the peer has disconnected', async () => {
-    let taken = false;
-    connection.write([Buffer.alloc(10), part(0, FILE_BYTES)], () => void (taken = true));
-    connection.end();
-    expect(held).to.equal(1);
-    client.destroy();
-    await closed;
-    expect([held, taken]).to.deep.equal([0, false]);
-  });
+  for (const isPlain of [false, true]) {
+    it(`closes the file if the peer has disconnected${isPlain ? ', also while a piece is read' : ''}`, async () => {
+      let taken = false;
+      connection.write([Buffer.alloc(10), part(0, FILE_BYTES, isPlain ? plain() : file)], () => void (taken = true));
+      connection.end();
+      expect(held).to.equal(1);
+      const released = new Promise<void>((resolve) => void (givenBack = resolve));
+      client.destroy();
+      await closed;
+      // A read in another thread keeps the file until it has ended.
+      if (isPlain || process.platform !== 'linux') await released;
+      expect([held, taken]).to.deep.equal([0, false]);
+    });
+  }
 
   it('closes the connection if the file is shorter than expected or deleted', async () => {
     connection.write([Buffer.alloc(10), part(FILE_BYTES - 100_000, 100_001)]);
