@@ -10,7 +10,8 @@ const REPORTER = fileURLToPath(new URL('./support/reporter.js', import.meta.url)
 const END_OF_RUN = fileURLToPath(new URL('./support/end-of-run.js', import.meta.url));
 
 const FILES = {
-  'good.cjs': `describe('good', () => it('passes', () => console.log('noise of the good file')));`,
+  'good.cjs': `describe('good', () => it('passes', () => console.log('noise of the good file')));
+    it.skip('mounts (needs Linux: a reason)', () => {});`,
   'bad.cjs': `describe('bad', () => it('fails', () => { console.error('noise of the bad file'); throw new Error('the cause'); }));`,
   'broken.cjs': `throw new Error('cannot be loaded');`,
 };
@@ -32,7 +33,7 @@ describe('the summary of a test run', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('has the totals that CI reads, and counts a file that cannot be loaded', () => {
-    expect(run.stdout).to.match(/^ {2}1 passing .*\n {2}2 failing$/m);
+    expect(run.stdout).to.match(/^ {2}1 passing .*\n {2}1 pending\n {2}2 failing$/m);
     expect(run.status).to.equal(2);
   });
 
@@ -48,6 +49,10 @@ describe('the summary of a test run', () => {
   it('shows the output of failed files only', () => {
     expect(run.stdout).to.include('  | noise of the bad file');
     expect(run.stdout + run.stderr).not.to.include('noise of the good file');
+  });
+
+  it('says why a test needs Linux', () => {
+    expect(run.stdout).to.include('skipped in good.cjs, needs Linux: a reason\n');
   });
 
   it('writes the duration of each file', () => {

@@ -13,6 +13,28 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/languages
       - run: .ci/run
+  macos:
+    runs-on: macos-14
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - name: make run
+        run: |
+          set -m
+          make run &
+          broker=$!
+          trap 'kill -- "-$broker"; wait' EXIT
+          until curl --silent --fail --output /dev/null http://localhost:9080; do
+            kill -0 "$broker"
+            sleep 1
+          done
+          node build/bin/main.cjs topic create first
+          echo hello | node build/bin/main.cjs produce first
+          node build/bin/main.cjs consume first | grep hello
+      - run: make test
   short:
     strategy:
       fail-fast: false

@@ -87,7 +87,8 @@ describe('Broker.start', function () {
     const outside = others.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
     const hosts = [
       '127.0.0.1',
-      '127.0.0.2',
+      // The loopback interface of macOS has no other IPv4 address.
+      ...(process.platform === 'darwin' ? [] : ['127.0.0.2']),
       ...(others.some(({ address }) => address === '::1') ? ['::1'] : []),
       ...(outside === undefined ? [] : [outside]),
     ];

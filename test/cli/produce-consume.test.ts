@@ -8,6 +8,7 @@ import { shownBytes } from '../../src/cli/client/output.ts';
 import { recordFormat } from '../../src/cli/client/record-format.ts';
 import { type Done, runClient, startClient } from '../support/client-command.ts';
 import { client } from '../support/kafkajs.ts';
+import { needsLinux } from '../support/linux.ts';
 
 const SECONDS = 1000;
 
@@ -142,6 +143,7 @@ describe('blumfeld produce and consume', function () {
   });
 
   it('fail and commit nothing if standard output cannot be written', async function () {
+    needsLinux(this, 'the test writes to /dev/full');
     if (!existsSync('/dev/full')) this.skip();
     await produce(['full'], '1\n2\n');
     const tool = `kafka-console-consumer --bootstrap-server ${broker.bootstrapServers} --topic full --from-beginning`;

@@ -14,6 +14,7 @@ import { type Described, documentOf, requestOf } from '../support/openapi.ts';
 import { PlainClient } from '../support/plain-client.ts';
 import { apiSchemas, type Field, type Schema } from '../support/protocol-data.ts';
 import { batchOf } from './victim.ts';
+import { needsLinux } from '../support/linux.ts';
 
 /** Both numbers exceed the descriptors. The larger one takes minutes on a busy machine. */
 const PARTITIONS = process.env['THOROUGH'] === undefined ? 300 : 3000;
@@ -128,7 +129,7 @@ describe(`${PARTITIONS} partitions with ${DESCRIPTORS} file descriptors and a he
   }
 
   before(async function () {
-    if (process.platform !== 'linux') this.skip();
+    needsLinux(this, 'the test keeps its many partitions in /dev/shm');
     folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'blumfeld-descriptors-'));
     await start();
   });

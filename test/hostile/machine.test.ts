@@ -9,6 +9,7 @@ import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { type Ended, runCommand } from '../support/child-broker.ts';
 import { NoAnswer } from '../support/plain-client.ts';
 import { batchOf, Victim } from './victim.ts';
+import { needsLinux } from '../support/linux.ts';
 
 const MIB = 1024 * 1024;
 const STORAGE_ERROR = 56;
@@ -16,7 +17,7 @@ const STORAGE_ERROR = 56;
 const run = (command: string, ...args: string[]): boolean => spawnSync(command, args, { stdio: 'ignore' }).status === 0;
 
 /** Mounting requires root on Linux. Otherwise, the tests that mount a file system are skipped. */
-const mayMount = process.platform === 'linux' && process.getuid?.() === 0;
+const mayMount = process.getuid?.() === 0;
 
 const startOn = (dataDir: string): Promise<Ended> => runCommand(['start', '--port', '0', '--data-dir', dataDir]).ended;
 
@@ -48,6 +49,7 @@ describe('a data directory', function () {
   });
 
   it('is refused without write permission, and not changed', async function () {
+    needsLinux(this, 'the test mounts a file system');
     if (!mayMount) return this.skip();
     const path = join(folder, 'data');
     mkdirSync(path);
@@ -69,7 +71,8 @@ describe('a data directory', function () {
   });
 
   it('is refused if another process holds Apache Kafka’s lock on it', async function () {
-    if (process.platform !== 'linux' || !run('python3', '--version')) return this.skip();
+    needsLinux(this, 'the test takes a record lock as Java does on Linux');
+    if (!run('python3', '--version')) return this.skip();
     const path = join(folder, 'data');
     mkdirSync(path);
     const script = `import fcntl,sys;f=open(sys.argv[1],'w');fcntl.lockf(f,fcntl.LOCK_EX);print('locked',flush=True);sys.stdin.read()`;
@@ -185,6 +188,7 @@ describe('a data directory', function () {
 
   for (const [what, { settings, use }] of Object.entries(FILLINGS)) {
     it(`that becomes full stops the broker with one sentence, and works again once there is space (${what})`, async function () {
+      needsLinux(this, 'the test mounts a file system');
       if (!mayMount) return this.skip();
       if (!run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'tmpfs', folder)) return this.skip();
       mounts.push(folder);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { Victim } from './victim.ts';
+import { needsLinux } from '../support/linux.ts';
 
 const KIB = 1024;
 const PARTITIONS = 300;
@@ -17,7 +18,7 @@ describe('thousands of partitions', function () {
   this.timeout(60_000);
 
   before(function () {
-    if (process.platform !== 'linux') this.skip();
+    needsLinux(this, 'the test counts open files in /proc');
   });
 
   it('replace their checkpoint files a few at a time', async () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import Mocha from 'mocha';
 import { type FileReport, FOLDER_VARIABLE, readReport } from './file-report.ts';
+import { reasonIn } from './linux.ts';
 
 interface Options extends Mocha.MochaOptions {
   readonly files: readonly string[];
@@ -59,6 +60,11 @@ export default class Reporter extends Mocha.reporters.Base {
     runner.on('suite end', (suite) => {
       if (suite.root) finishedFiles++;
     });
+    const skips = new Set<string>();
+    runner.on('pending', (test) => {
+      const reason = reasonIn(test.fullTitle());
+      if (reason !== undefined) skips.add(`skipped in ${relative('.', test.file ?? '')}, ${reason}`);
+    });
     runner.on('fail', (test, error: Error) => {
       const file = test.file === undefined ? 'a hook' : relative('.', test.file);
       failedFiles.add(file);
@@ -71,6 +77,7 @@ export default class Reporter extends Mocha.reporters.Base {
       const reports = options.files.flatMap((file) => readReport(folder, file) ?? []);
       const path = options.reporterOption?.durations;
       if (path !== undefined && reports.length > 0) printDurations(reports, path);
+      for (const line of skips) print(line);
       this.epilogue();
       for (const report of reports) if (failedFiles.has(report.file)) printFailedFile(report);
     });

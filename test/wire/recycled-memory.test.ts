@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import type * as RecycledMemory from '../../src/wire/recycled-memory.ts';
+import { needsLinux } from '../support/linux.ts';
 
 const room = new URL('../../src/wire/recycled-memory.js', import.meta.url).href;
 // Load a separate instance of the module, since earlier suites in this process have left memory in the shared one.
@@ -36,7 +37,8 @@ describe('Recycled memory', () => {
     expect(() => retain(bytes)).to.throw('after it was released');
   });
 
-  it('is also available in large pieces with little address space', () => {
+  it('is also available in large pieces with little address space', function () {
+    needsLinux(this, 'other systems refuse ulimit -v');
     const program = `import('${room}').then(({ takeMemory }) => console.log(takeMemory(1_000_000).fill(7).length))`;
     const { stdout, stderr } = spawnSync('bash', ['-c', 'ulimit -v 8000000; exec "$0" -e "$1"', process.execPath, program], {
       encoding: 'utf8',

@@ -9,6 +9,7 @@ import { formatClaim, parseClaim } from '../../src/world/lock-claim.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { HERE, lockFile, type LockFunctions } from '../../src/world/node-lock.ts';
 import { thisProcess } from '../../src/world/node-claimant.ts';
+import { needsLinux } from '../support/linux.ts';
 
 /** Locks a file as Java does. The program prints `held` or `taken`, then waits for the end of its input. */
 const AS_JAVA = `
@@ -75,7 +76,7 @@ describe('The lock of a data directory', () => {
   });
 
   it('excludes Java, and is refused while Java holds it', async function () {
-    if (process.platform !== 'linux') return this.skip();
+    needsLinux(this, 'the test calls fcntl with the constants of Linux');
     await asJava(async (answer) => {
       expect(answer).to.equal('held');
       expect(await lock()).to.equal(undefined);
@@ -88,7 +89,8 @@ describe('The lock of a data directory', () => {
 
   it('excludes brokers in other containers, and is free as soon as such a broker is killed', async function () {
     const container = ['--pid', '--net', '--mount-proc', '--fork', '--kill-child'];
-    if (process.platform !== 'linux' || spawnSync('unshare', [...container, 'true']).status !== 0) return this.skip();
+    needsLinux(this, 'containers are namespaces');
+    if (spawnSync('unshare', [...container, 'true']).status !== 0) return this.skip();
     const module = new URL('../../src/world/node-lock.js', import.meta.url).href;
     const script = `
       import(${JSON.stringify(module)})
@@ -119,7 +121,8 @@ describe('The lock of a data directory', () => {
   });
 
   it('is detected without system calls, even if the mount table and stat report different devices', async function () {
-    if (process.platform !== 'linux' || process.getuid?.() !== 0) return this.skip();
+    needsLinux(this, 'the test mounts an overlay');
+    if (process.getuid?.() !== 0) return this.skip();
     for (const name of ['upper', 'lower', 'merged']) mkdirSync(join(directory, name));
     const [upper, lower, merged] = ['upper', 'lower', 'merged'].map((name) => join(directory, name));
     if (spawnSync('mount', ['-t', 'tmpfs', 'tmpfs', upper ?? '']).status !== 0) return this.skip();
@@ -135,7 +138,7 @@ describe('The lock of a data directory', () => {
   });
 
   it("is looked up in the kernel's list of locks only if an existing file cannot be locked", async function () {
-    if (process.platform !== 'linux') return this.skip();
+    needsLinux(this, 'the list of locks is in /proc');
     const { readFile } = promises;
     let asked = 0;
     promises.readFile = ((...args: Parameters<typeof readFile>) => {

@@ -12,6 +12,7 @@ import {
 import { xxhash32 } from '../../../src/wire/compression/xxhash32.ts';
 import { DecodeError } from '../../../src/wire/decode-error.ts';
 import { checked } from '../../support/property.ts';
+import { needsLinux } from '../../support/linux.ts';
 
 const codecs = [0, 1, 2, 3, 4] as const satisfies readonly CompressionCodec[];
 const MIB = 1024 * 1024;
@@ -123,7 +124,8 @@ describe('codecs in WebAssembly', () => {
   };
 
   // Node.js 24 and later work with little address space without the flag.
-  it('work with little address space, or name the flag that helps', () => {
+  it('work with little address space, or name the flag that helps', function () {
+    needsLinux(this, 'other systems refuse ulimit -v');
     const alone = limited('');
     if (alone !== 'abc\n') expect(alone).to.include('start Node.js with --disable-wasm-trap-handler');
     expect(limited('--disable-wasm-trap-handler')).to.equal('abc\n');
