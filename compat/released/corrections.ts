@@ -1,0 +1,11 @@
+/** The wrong results of the last release that have been corrected. No other difference is accepted. */
+export interface Correction {
+  /** The first cell of its row under "When you update" in CHANGELOG.md. */
+  readonly ifYou: string;
+  /** What the release did, and why that was wrong. */
+  readonly wrongResult: string;
+  /** The released tests that expect the wrong result, as a suite prints them: `FILE: TITLE`. */
+  readonly tests: readonly string[];
+}
+
+export const CORRECTIONS: readonly Correction[] = [];

@@ -1,0 +1,75 @@
+/** main SUITE COMMIT FOLDER: runs a suite of the release's tests against today's build. FOLDER is for temporary files. */
+import { readFileSync } from 'node:fs';
+import { Checks } from '../checks.ts';
+import { CORRECTIONS } from './corrections.ts';
+import { javaSuite, pythonSuite } from './library-tests.ts';
+import { nodeSuite } from './node-tests.ts';
+import { git, type Suite, type TestFile } from './release.ts';
+import { correctedIn, type Result, verdictOfNames, verdictsOfChangelog, verdictsOfFile } from './verdicts.ts';
+
+const [suiteName = '', commit = '', work = ''] = process.argv.slice(2);
+
+const SUITES: Readonly<Record<string, () => Suite>> = {
+  node: () => nodeSuite(commit, work, ['test/lab', 'test/throwaway', 'test/broker']),
+  commands: () => nodeSuite(commit, work, ['test/cli', 'test/prove']),
+  http: () => nodeSuite(commit, work, ['test/control', 'test/metrics', 'test/registry', 'test/e2e/schema-registry.test.ts']),
+  java: () => javaSuite(commit, work),
+  python: () => pythonSuite(commit, work),
+};
+
+const checks = new Checks();
+/** A file in which no test was recognised runs as a whole. */
+const canRun = ({ declared, leftOut }: TestFile): boolean => declared === 0 || leftOut.length < declared;
+
+function report(verdicts: readonly Result[]): void {
+  for (const { name, fault } of verdicts) checks.check(name, fault);
+}
+
+function checkChangelog(): void {
+  report(verdictsOfChangelog(git('show', `${commit}:CHANGELOG.md`), readFileSync('CHANGELOG.md', 'utf8'), CORRECTIONS));
+  if (CORRECTIONS.every(({ tests }) => tests.length === 0)) return;
+  const files = Object.values(SUITES).flatMap((open) => open().files.filter(canRun));
+  report([
+    verdictOfNames(
+      files.map(({ path }) => path),
+      CORRECTIONS,
+    ),
+  ]);
+}
+
+function runFiles(suite: Suite, paths: readonly string[]): void {
+  const run = suite.prepare(paths);
+  for (const path of paths) {
+    const { results, skipped } = run(path);
+    if (skipped > 0) console.log(`${path}: ${skipped} tests skip themselves on this machine`);
+    else if (results.length === 0) checks.check(path, 'no test of this file has run');
+    report(verdictsOfFile(path, results, CORRECTIONS));
+  }
+}
+
+function runSuite(suite: Suite): void {
+  const only = process.env['ONLY'] ?? '';
+  const files = suite.files.filter(({ path }) => path.includes(only));
+  const runnable = files.filter(canRun);
+  checks.check(`${commit} has public tests`, runnable.length > 0 ? undefined : `no path of such a test contains "${only}"`);
+  const isFixed = process.env['COMPAT_PART'] === 'fixed';
+  const chosen = runnable.filter((file) => !isFixed || correctedIn(file.path, CORRECTIONS).length > 0 || !file.isUnchanged());
+  if (chosen.length > 0)
+    runFiles(
+      suite,
+      chosen.map(({ path }) => path),
+    );
+  const reasons = files.flatMap(({ leftOut }) => leftOut);
+  const declared = files.reduce((sum, file) => sum + file.declared, 0);
+  console.log(
+    `${files.length} files: ${chosen.length} ran, ${runnable.length - chosen.length} were passed over as unchanged, ${files.length - runnable.length} have no public test`,
+  );
+  console.log(`${declared} declared tests, of which ${reasons.length} are always left out`);
+  for (const reason of new Set(reasons)) console.log(`  ${reasons.filter((one) => one === reason).length} ${reason}`);
+}
+
+const open = SUITES[suiteName];
+if (suiteName === 'changelog') checkChangelog();
+else if (open === undefined) throw new Error(`There is no suite ${suiteName}; see compat/released/suites`);
+else runSuite(open());
+checks.end();

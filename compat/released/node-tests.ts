@@ -1,0 +1,155 @@
+/**
+ * Runs the release's tests in test/ against today's build/bin. The release's own `Broker`, `Cluster` and command are replaced,
+ * and no released file imports today's src/, so today's files can move.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { buildSync } from 'esbuild';
+import { reasonToLeaveOut } from './public-tests.ts';
+import { changedPaths, extract, releasedPaths, type Suite, type TestFile } from './release.ts';
+import { testReader } from './test-code.ts';
+
+const CACHE = resolve('build/released');
+const ROOMS = ['src', 'test', 'compat', 'protocol', 'packaging'];
+const REPLACED = {
+  'src/broker/broker.js': "export { Broker } from '../../bin/broker.js';\n",
+  'src/broker/cluster.js': "export { Cluster } from '../../bin/broker.js';\n",
+  // The tests of this command call it in their own process.
+  'src/cli/explain.js': `import { runCommand } from '../../test/support/child-broker.js';
+    export const EXPLAIN = {
+      async main(name, args) {
+        const { code, stdout, stderr } = await runCommand([name, ...args], process.env).ended;
+        process.stdout.write(stdout);
+        process.stderr.write(stderr);
+        return code;
+      },
+    };`,
+  'src/cli/main.js': "import '../../bin/main.cjs';\n",
+};
+/** Today's errors are no instances of the release's class, which programs cannot import. */
+const REFUSAL_BY_NAME = "Object.defineProperty(Refusal, Symbol.hasInstance, { value: (error) => error?.name === 'Refusal' });\n";
+
+interface MochaTest {
+  readonly fullTitle: string;
+  readonly err: { readonly stack?: string; readonly message?: string };
+}
+
+const withJsImports = (code: string): string => code.replaceAll(/((?:from |import[ (])"\.[^"]*)\.ts"/g, '$1.js"');
+
+export function nodeSuite(commit: string, work: string, folders: readonly string[]): Suite {
+  const root = transpiled(commit);
+  const released = testReader((path) => readFileSync(join(root, path), 'utf8'));
+  const current = testReader((path) => (existsSync(path) ? readFileSync(path, 'utf8') : ''));
+  const hasOtherData = changedPaths(commit, 'test/fixtures', 'test/golden').length > 0;
+  const keptOf = (path: string) => released(path).tests.filter((test) => reasonToLeaveOut(test) === undefined);
+
+  const fileAt = (path: string): TestFile => {
+    const { tests } = released(path);
+    return {
+      path,
+      declared: tests.length,
+      leftOut: tests.flatMap((test) => reasonToLeaveOut(test) ?? []),
+      isUnchanged() {
+        const texts = new Set(current(path).tests.map(({ text }) => text));
+        return keptOf(path).every(({ text }) => texts.has(text) && !(hasOtherData && /\b(?:fixtures|golden)\b/.test(text)));
+      },
+    };
+  };
+
+  const run = (path: string) => {
+    const { code, tests } = released(path);
+    const kept = new Set(keptOf(path).flatMap(({ positions }) => positions));
+    const cuts = [...new Set(tests.flatMap(({ positions }) => positions))]
+      .filter((one) => !kept.has(one))
+      .toSorted((a, b) => a - b);
+    const parts = [0, ...cuts].map((start, index) => code.slice(start, cuts[index]));
+    const file = join(root, 'build', path.replace(/\.ts$/, '.js'));
+    write(file, `it.leftOut = describe.leftOut = () => ({ timeout() {} });${withJsImports(parts.join('.leftOut'))}`);
+    return runMocha(root, file, join(work, 'report.json'));
+  };
+
+  const paths = releasedPaths(commit, ...folders).filter((path) => path.endsWith('.test.ts'));
+  return { files: paths.map(fileAt), prepare: () => run };
+}
+
+function runMocha(root: string, file: string, report: string) {
+  rmSync(report, { force: true });
+  const mocha = ['node_modules/mocha/bin/mocha.js', '--no-config', '--exit', '--timeout=120000', '--reporter=json'];
+  const args = [...mocha, `--reporter-option=output=${report}`, '--require=build/test/support/end-of-run.js', file];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8', maxBuffer: Infinity });
+  const crash = { results: [{ name: 'runs to its end', fault: `exit code ${status}\n${stderr}` }], skipped: 0 };
+  if (!existsSync(report)) return crash;
+  const { passes, failures, pending } = JSON.parse(readFileSync(report, 'utf8')) as Record<
+    'passes' | 'failures' | 'pending',
+    MochaTest[]
+  >;
+  if (status !== 0 && failures.length === 0) return crash;
+  const results = [
+    ...passes.map(({ fullTitle }) => ({ name: fullTitle, fault: undefined })),
+    ...failures.map(({ fullTitle, err }) => ({ name: fullTitle, fault: err.stack ?? err.message ?? 'failed' })),
+  ];
+  return { results, skipped: pending.length };
+}
+
+/** Returns a folder with the release's files. It is kept until the release or this file changes. */
+function transpiled(commit: string): string {
+  const hash = createHash('sha256')
+    .update(readFileSync(import.meta.filename))
+    .digest('hex');
+  const root = join(CACHE, `${commit}-${hash.slice(0, 8)}`);
+  if (existsSync(root)) return root;
+  mkdirSync(CACHE, { recursive: true });
+  const folder = mkdtempSync(`${root}.`);
+  try {
+    extract(commit, folder);
+    transpile(commit, folder);
+    renameSync(folder, root);
+  } catch (error) {
+    rmSync(folder, { recursive: true });
+    // A suite beside this one may have been faster.
+    if (!existsSync(root)) throw error;
+  }
+  return root;
+}
+
+function transpile(commit: string, folder: string): void {
+  const build = join(folder, 'build');
+  mkdirSync(build);
+  symlinkSync('../../../node_modules', join(folder, 'node_modules'));
+  symlinkSync('../../../bin', join(build, 'bin'));
+  const runScript = (name: string) => execFileSync('npm', ['run', '--silent', name], { cwd: folder });
+  // Compiling the WebAssembly takes longer than all other steps.
+  if (changedPaths(commit, '*.as.ts').length > 0) runScript('wasm');
+  else
+    for (const name of readdirSync('build').filter((one) => one.endsWith('.wasm')))
+      copyFileSync(join('build', name), join(build, name));
+  runScript('codecs');
+  const entryPoints = ROOMS.flatMap((room) =>
+    readdirSync(join(folder, room), { recursive: true, encoding: 'utf8' })
+      .filter((path) => /(?<!\.as|\.d|\.test)\.ts$/.test(path))
+      .map((path) => join(folder, room, path)),
+  );
+  const { outputFiles } = buildSync({ entryPoints, outbase: folder, outdir: build, target: 'es2022', write: false });
+  for (const { path, text } of outputFiles) write(path, withJsImports(text));
+  for (const [path, text] of Object.entries(REPLACED)) write(join(build, path), text);
+  appendFileSync(join(build, 'src/wire/refusal.js'), REFUSAL_BY_NAME);
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}

@@ -1,0 +1,35 @@
+/** The files of the last release, and what a suite does with its test files. */
+import { execFileSync } from 'node:child_process';
+import type { Result } from './verdicts.ts';
+
+export interface TestFile {
+  readonly path: string;
+  /** The number of tests in the text of the file. A test in a loop counts once. */
+  readonly declared: number;
+  /** A reason for each test that never runs. */
+  readonly leftOut: readonly string[];
+  /** Whether today's file has all other tests unchanged. */
+  isUnchanged(): boolean;
+}
+
+export interface Suite {
+  readonly files: readonly TestFile[];
+  /** Prepares these files, and returns a function that runs one of them. */
+  prepare(paths: readonly string[]): (path: string) => { readonly results: Result[]; readonly skipped: number };
+}
+
+export const git = (...args: readonly string[]): string => execFileSync('git', args, { encoding: 'utf8' });
+
+const linesOf = (text: string): string[] => text.split('\n').filter((line) => line !== '');
+
+export const releasedPaths = (commit: string, ...folders: readonly string[]): string[] =>
+  linesOf(git('ls-tree', '-r', '--name-only', commit, ...folders));
+
+/** The released files that have changed or vanished, also without a commit. */
+export const changedPaths = (commit: string, ...folders: readonly string[]): string[] =>
+  linesOf(git('diff', '--name-only', '--no-renames', '--diff-filter=a', commit, '--', ...folders));
+
+export function extract(commit: string, target: string, ...paths: readonly string[]): void {
+  const input = execFileSync('git', ['archive', commit, ...paths], { maxBuffer: Infinity });
+  execFileSync('tar', ['-x', '-C', target], { input });
+}

@@ -1,0 +1,70 @@
+/** Tests how compat/released selects the tests of the last release, and judges their results. */
+import { expect } from 'chai';
+import { reasonToLeaveOut } from '../../compat/released/public-tests.ts';
+import { testReader } from '../../compat/released/test-code.ts';
+import { type Result, verdictOfNames, verdictsOfChangelog, verdictsOfFile } from '../../compat/released/verdicts.ts';
+
+const CORRECTIONS = [{ ifYou: 'count', wrongResult: 'one too many', tests: ['a.ts: counts'] }];
+const passes = (verdicts: readonly Result[]): boolean[] => verdicts.map(({ fault }) => fault === undefined);
+const importOf = (names: string, path: string): string => `import { ${names} } from ${JSON.stringify(path)};`;
+
+const FILES: Readonly<Record<string, string>> = {
+  'test/support.ts': `${importOf('Broker', '../src/broker/broker.ts')}
+    export const start = () => Broker.start({ port: 0 });
+    export const peek = (one) => one.laboratory;`,
+  'test/a.ts': `${importOf('start, peek', './support.ts')} ${importOf('parse', '../src/lab/parse.ts')}
+    describe('a broker', () => {
+      let broker;
+      before(() => { broker = start(); });
+      for (const size of [1, 2]) it('public', () => broker.reset({ size }));
+      it('member', () => peek(broker));
+      it('function', () => broker.reset({ parse }));
+    });
+    it('unit', () => parse());`,
+};
+const testsWith = (old = '', replacement = '') =>
+  testReader((path) => FILES[path]?.replace(old, replacement) ?? '')('test/a.ts').tests;
+
+describe('the tests of the last release', () => {
+  it('run only if they use public interfaces alone', () => {
+    expect(testsWith().map(reasonToLeaveOut)).to.deep.equal([
+      undefined,
+      'use internal members',
+      'call internal functions',
+      'use neither the library nor the command',
+    ]);
+  });
+
+  it('count as changed only if code that they use has changed', () => {
+    for (const [old, replacement, isChanged] of [
+      ['reset({ size })', 'reset()', true],
+      ['[1, 2]', '[1]', true],
+      ['start();', 'start(1);', true],
+      ['port: 0', 'port: 1', true],
+      ['describe', 'xdescribe', true],
+      ['one.laboratory', 'one.lab', false],
+      ['broker/broker', 'moved/broker', false],
+      ["it('member'", "it('new', () => 1); it('member'", false],
+    ] as const)
+      expect(testsWith(old, replacement)[0]?.text !== testsWith()[0]?.text, old).to.equal(isChanged);
+  });
+
+  it('may fail only if a correction names them', () => {
+    const results = [{ name: 'counts', fault: 'expected 2' }];
+    expect(passes(verdictsOfFile('a.ts', results, CORRECTIONS))).to.deep.equal([true]);
+    expect(passes(verdictsOfFile('b.ts', results, CORRECTIONS))).to.deep.equal([false]);
+  });
+
+  it('refuse a correction whose test passes or does not exist', () => {
+    expect(passes(verdictsOfFile('a.ts', [{ name: 'counts', fault: undefined }], CORRECTIONS))).to.deep.equal([false]);
+    expect(passes(verdictsOfFile('a.ts', [{ name: 'other', fault: undefined }], CORRECTIONS))).to.deep.equal([true, false]);
+    expect(passes(['a.ts', 'b.ts'].map((file) => verdictOfNames([file], CORRECTIONS)))).to.deep.equal([true, false]);
+  });
+
+  it('need a correction for each new row of "When you update", and the reverse', () => {
+    const section = '## 1\n\n- News.\n\n### When you update\n\n| if you | then |\n|---|---|\n| count | expect less |\n\n';
+    expect(passes(verdictsOfChangelog(section, section + section, CORRECTIONS))).to.deep.equal([true, true]);
+    expect(passes(verdictsOfChangelog(section, section + section, []))).to.deep.equal([false, true]);
+    expect(passes(verdictsOfChangelog(section, section, CORRECTIONS))).to.deep.equal([true, false]);
+  });
+});
