@@ -1,0 +1,42 @@
+/** Every Node.js process loads this file first. It makes Blumfeld and its tests take their branches for macOS. */
+import fs from 'node:fs';
+import { createRequire, syncBuiltinESMExports } from 'node:module';
+
+type Flock = (file: number, operation: number) => number;
+interface Koffi {
+  load(path: null): { func(declaration: string): Flock };
+}
+
+const O_NONBLOCK = 0x4;
+const O_EXLOCK = 0x20;
+const LOCK_EX = 2;
+const LOCK_NB = 4;
+
+/** Node.js and other people's packages have to find their binaries for Linux. */
+function platform(): NodeJS.Platform {
+  const { prepareStackTrace, stackTraceLimit }: { prepareStackTrace?: unknown; stackTraceLimit: number } = Error;
+  const trace = { stack: '' };
+  Object.assign(Error, {
+    prepareStackTrace: (_error: Error, [caller]: NodeJS.CallSite[]) => caller?.getFileName() ?? '',
+    stackTraceLimit: 1,
+  });
+  Error.captureStackTrace(trace, platform);
+  const isForeign = /^node:|\/node_modules\/(?!blumfeld\/)/.test(trace.stack);
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  return isForeign ? 'linux' : 'darwin';
+}
+Object.defineProperty(process, 'platform', { get: platform });
+
+const { openSync } = fs;
+let flock: Flock | undefined;
+
+/** On macOS, O_EXLOCK takes the lock of flock(2). Linux ignores this flag. */
+fs.openSync = (path, flags, mode) => {
+  if (typeof flags !== 'number' || (flags & O_EXLOCK) === 0) return openSync(path, flags, mode);
+  flock ??= (createRequire(import.meta.url)('koffi') as Koffi).load(null).func('int flock(int file, int operation)');
+  const file = openSync(path, flags & ~(O_EXLOCK | O_NONBLOCK), mode);
+  if (flock(file, (flags & O_NONBLOCK) === 0 ? LOCK_EX : LOCK_EX | LOCK_NB) === 0) return file;
+  fs.closeSync(file);
+  throw Object.assign(new Error(`EAGAIN: resource temporarily unavailable, open '${String(path)}'`), { code: 'EAGAIN' });
+};
+syncBuiltinESMExports();
