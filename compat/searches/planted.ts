@@ -2,22 +2,20 @@
  * Plants mistakes in a copy of the compiled code, and runs the simulation until it finds each. `SEED` is the first seed.
  * `node build/compat/searches/planted.js [NAME...]`; by default, all of them.
  */
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { messageOf } from '../../src/basics/thrown.ts';
 import { simulate, workloadOf } from '../../test/sim/simulation.ts';
+import { copyBuild } from '../build-copy.ts';
 import { Checks } from '../checks.ts';
 import { type Mistake, MISTAKES } from './mistakes.ts';
 
 const MOST_SEEDS = 1000;
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** A hook of the module loader would make `import()` wait for another thread, and the simulated time would go on. */
 async function planted({ changes }: Mistake, folder: string): Promise<typeof simulate> {
-  const filter = (path: string): boolean => !/\.(map|d\.ts|test\.js)$|\/build\/(bin|compat|release)$/.test(path);
-  for (const name of ['build', 'package.json']) cpSync(join(ROOT, name), join(folder, name), { recursive: true, filter });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  copyBuild(folder);
   for (const [file, text, replacement] of changes) {
     const path = join(folder, 'build/src', file);
     const parts = readFileSync(path, 'utf8').split(text);
