@@ -1,11 +1,30 @@
 /** Tests the search for batches by their headers, with damaged indexes and headers. */
 import { expect } from 'chai';
-import { findBatch, leadsToBatch } from '../../src/log/batch-search.ts';
+import {
+  endOfFile,
+  endOfRisingBatches,
+  endOfWhole,
+  findBatch,
+  isBatchFor,
+  leadsToBatch,
+  mustBeCutOff,
+} from '../../src/log/batch-search.ts';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import { writeInt64 } from '../../src/wire/int64.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
-import { batch, DIRECTORY, offsetsIn, openLog, put } from './log-fixture.ts';
+import {
+  batch,
+  BATCH_BYTES,
+  batchesAt,
+  DIRECTORY,
+  fileWith,
+  offsetsIn,
+  openLog,
+  put,
+  shortestAt,
+  storedAt,
+} from './log-fixture.ts';
 
 const CONFIG = { indexIntervalBytes: 1 };
 const SEGMENT = `${DIRECTORY}/00000000000000000000`;
@@ -89,5 +108,76 @@ describe('The search for batches', () => {
       leads(3, -8),
       leads(3, bytes.length),
     ]).to.deep.equal([true, true, false, false, false, false]);
+  });
+});
+
+describe('The ends of batches in a file', () => {
+  const TORN = batchesAt(9).subarray(0, -1);
+  const ZEROS = Buffer.alloc(26);
+
+  it('include a last batch of the shortest size', () => {
+    const bytes = Buffer.concat([shortestAt(0), shortestAt(1)]);
+    const file = fileWith(bytes);
+    expect([endOfWhole(file, 0, 52), endOfRisingBatches(bytes, 2), endOfFile(file, 0, 52, 0).position]).to.deep.equal([
+      52, 52, 52,
+    ]);
+    expect(leadsToBatch(file, { offset: 1, position: 26 }, 1, 52)).to.equal(true);
+  });
+
+  it('stop where a file is shorter than expected', () => {
+    const file = fileWith(batchesAt(0, 1).subarray(0, BATCH_BYTES + 25));
+    expect([endOfWhole(file, 0, 1000), endOfFile(file, 0, 1000, 0).position]).to.deep.equal([BATCH_BYTES, BATCH_BYTES]);
+    expect(leadsToBatch(file, { offset: 1, position: BATCH_BYTES }, 0, 1000)).to.equal(false);
+    expect(() => mustBeCutOff(file, BATCH_BYTES, 1000)).not.to.throw();
+  });
+
+  it('stop before torn, invalid and repeated batches', () => {
+    for (const rest of [TORN, storedAt(9).fill(0, 8, 12), batchesAt(0)]) {
+      const bytes = Buffer.concat([batchesAt(0), rest]);
+      expect(endOfRisingBatches(bytes, 100)).to.equal(BATCH_BYTES);
+      expect(endOfFile(fileWith(bytes), 0, bytes.length, 0)).to.deep.equal({ nextOffset: 1, position: BATCH_BYTES });
+    }
+  });
+
+  it('may be followed by a torn batch, but by nothing else', () => {
+    expect(() => mustBeCutOff(fileWith(TORN), 0, TORN.length)).not.to.throw();
+    expect(() => mustBeCutOff(fileWith(ZEROS), 0, 25)).not.to.throw();
+    for (const bytes of [ZEROS, shortestAt(0)]) expect(() => mustBeCutOff(fileWith(bytes), 0, 26)).to.throw(CorruptBatch);
+  });
+
+  for (const [offsets, firstIndex, nextOffset, count] of [
+    [[10, 11, 11], 0, 12, 2],
+    [[10, 50, 11], 0, 12, 3],
+    [[10, 50, 10], 0, 51, 2],
+    [[10, 50, 12, 11], 0, 12, 4],
+    [[50, 10], 0, 11, 2],
+    [[10, 50, 11], 1, 51, 2],
+    [[10, 11, 50, 12], 1, 13, 4],
+    [[10, 2 ** 31 + 9], 0, 2 ** 31 + 10, 2],
+    [[10, 2 ** 31 + 10], 0, 11, 1],
+  ] as const) {
+    it(`give the next offset ${nextOffset} for the offsets ${offsets}, read from batch ${firstIndex}`, () => {
+      const file = fileWith(batchesAt(...offsets));
+      expect(endOfFile(file, firstIndex * BATCH_BYTES, file.size(), 10)).to.deep.equal({
+        nextOffset,
+        position: count * BATCH_BYTES,
+      });
+    });
+  }
+
+  it('exclude the base offset of the next segment', () => {
+    const file = fileWith(batchesAt(5));
+    expect([4, 5, 6].filter((offset) => isBatchFor(file, 0, BATCH_BYTES, offset, 9))).to.deep.equal([4, 5]);
+    expect([4, 5, 6].filter((below) => isBatchFor(file, 0, BATCH_BYTES, 0, below))).to.deep.equal([6]);
+    expect(() => findBatch(file, 0, BATCH_BYTES, 4, 5)).to.throw(CorruptBatch);
+    expect(findBatch(file, 0, BATCH_BYTES, 5, 5)).to.equal(BATCH_BYTES);
+  });
+
+  it('are not taken from an index entry for a torn batch, an unknown magic or an earlier segment', () => {
+    const leadsTo = (bytes: Buffer): boolean =>
+      leadsToBatch(fileWith(ZEROS, bytes), { offset: 9, position: 26 }, 5, 26 + bytes.length);
+    const invalid = [TORN, storedAt(4), storedAt(9).fill(0, 8, 12), storedAt(9).fill(3, 16, 17), storedAt(9).fill(0xff, 16, 17)];
+    expect(invalid.filter(leadsTo)).to.deep.equal([]);
+    expect([storedAt(5), storedAt(9)].map(leadsTo)).to.deep.equal([true, true]);
   });
 });

@@ -82,3 +82,47 @@ describe('LeaderEpochs', () => {
     expect(new LeaderEpochs(files, '/d').entries()).to.deep.equal([]);
   });
 });
+
+describe('LeaderEpochs at the boundaries of an epoch', () => {
+  const cases: readonly (readonly [string, (epochs: LeaderEpochs) => void, string | undefined])[] = [
+    ['the same start', (epochs) => epochs.assign(3, 20), undefined],
+    ['a later start', (epochs) => epochs.assign(3, 21), undefined],
+    ['an earlier start', (epochs) => epochs.assign(3, 19), '1@10 3@19'],
+    ['an older epoch', (epochs) => epochs.assign(2, 21), '1@10 2@21'],
+    // Apache Kafka moves the start. Here recovery uses this call to remove an epoch whose records were lost.
+    ['another record of the previous epoch', (epochs) => epochs.assign(1, 20), '1@10'],
+    ['a negative epoch', (epochs) => epochs.assign(-1, 30), undefined],
+    ['a negative offset', (epochs) => epochs.assign(4, -1), undefined],
+    ['a log end above the last start', (epochs) => epochs.truncateFromEnd(21), undefined],
+    ['a log start below the first epoch', (epochs) => epochs.truncateFromStart(9), undefined],
+    ['a log start at the first epoch', (epochs) => epochs.truncateFromStart(10), undefined],
+    ['a log start below the second epoch', (epochs) => epochs.truncateFromStart(19), '1@19 3@20'],
+    ['a log start at the second epoch', (epochs) => epochs.truncateFromStart(20), '3@20'],
+    ['a restart of the log', (epochs) => epochs.clear(), ''],
+  ];
+  for (const [what, change, expected] of cases) {
+    it(`${expected === undefined ? 'ignores' : 'saves'} ${what}`, async () => {
+      const { epochs } = await epochsOf([1, 10], [3, 20]);
+      change(epochs);
+      epochs.save();
+      expect(epochs.isSaving).to.equal(expected !== undefined);
+      expect(
+        epochs
+          .entries()
+          .map(({ epoch, startOffset }) => `${epoch}@${startOffset}`)
+          .join(' '),
+      ).to.equal(expected ?? '1@10 3@20');
+    });
+  }
+
+  it('reports a failed save to an owner that arrives later', async () => {
+    const { epochs, files } = await epochsOf([1, 10]);
+    files.failAfter(1, 'EIO');
+    epochs.clear();
+    epochs.save();
+    await epochs.saved();
+    const codes: string[] = [];
+    epochs.reportTo({ fail: ({ code }) => void codes.push(code) });
+    expect(codes).to.deep.equal(['EIO']);
+  });
+});

@@ -1,9 +1,15 @@
 /** A log on an in-memory disk, and batches for it. */
+import { FileHandles } from '../../src/log/file-handles.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
+import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
+import { LogDirectory } from '../../src/log/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
 import type { LogOptions } from '../../src/log/log-contract.ts';
+import { paddedOffset } from '../../src/log/segment-names.ts';
+import { Segment } from '../../src/log/segment.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
+import type { OpenFile } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -103,3 +109,75 @@ export function offsetsIn(records: Buffer | readonly Buffer[]): number[] {
   }
   return offsets;
 }
+
+/** Gives a batch the offsets and the leader epoch that it has in a log. */
+export function storedAt(baseOffset: number, bytes = batch(), leaderEpoch = 0): Buffer {
+  new RecordBatch(bytes).setBaseOffset(baseOffset);
+  new RecordBatch(bytes).setPartitionLeaderEpoch(leaderEpoch);
+  return bytes;
+}
+
+/** Adjacent batches of one record and `BATCH_BYTES` each. */
+export const batchesAt = (...offsets: readonly number[]): Buffer => Buffer.concat(offsets.map((offset) => storedAt(offset)));
+
+export const BATCH_BYTES = batch().length;
+
+/** A message of magic 0 without key and value, and without a valid checksum. No batch is shorter. */
+export function shortestAt(offset: number): Buffer {
+  const bytes = Buffer.alloc(26).fill(0xff, 18);
+  bytes.writeBigInt64BE(BigInt(offset));
+  bytes.writeInt32BE(14, 8);
+  return bytes;
+}
+
+export function fileWith(...chunks: readonly Buffer[]): OpenFile {
+  const files = new FakeFiles();
+  files.writeFile('/file', Buffer.concat(chunks));
+  return files.open('/file', 'read');
+}
+
+export const segmentPath = (baseOffset: number, suffix = '.log'): string => `${DIRECTORY}/${paddedOffset(baseOffset)}${suffix}`;
+
+/** An inactive segment without index files. */
+export function segmentWith(bytes: Buffer, baseOffset = 0, clock = new VirtualClock(5000)): Segment {
+  const files = new FakeFiles(() => clock.now());
+  files.makeDirectory(DIRECTORY);
+  files.writeFile(segmentPath(baseOffset), bytes);
+  return new Segment({ files, handles: new FileHandles(files), clock, directory: DIRECTORY }, baseOffset, bytes.length);
+}
+
+/** Copies a disk, and records the operations on the copy in a short form, such as `sync 12.log`. */
+export function watchDisk(disk = new FakeFiles()) {
+  const operations: string[] = [];
+  let paused = Promise.resolve();
+  const files = disk.copy({
+    pause: () => paused,
+    beforeOperation: (operation, path) => void operations.push(`${operation} ${path.replace(/.*\/(0+(?=\d))?/, '')}`),
+  });
+  return {
+    files,
+    /** Returns the matching operations since the last call. */
+    take: (pattern = /./): string[] => operations.splice(0).filter((operation) => pattern.test(operation)),
+    /** Asynchronous reads and syncs wait until the returned function is called. */
+    pause(): () => void {
+      let resume = (): void => undefined;
+      paused = new Promise((resolve) => (resume = resolve));
+      return resume;
+    },
+  };
+}
+
+/** A log directory at `/data`, whose logs are not opened yet. */
+export async function openDirectory(files = new FakeFiles(), o: Partial<LogDirectoryOptions> = {}) {
+  const clock = new VirtualClock(1_700_000_000_000);
+  const identity = { clusterId: '4L6g3nShT-eMCtK--X86sw', nodeId: 1, directoryId: 'U0NSzs5MRFCWG_YBqsIJvA' };
+  const directory = await LogDirectory.open({ files, clock, random: new SeededRandom(1), path: '/data', identity, ...o });
+  return { files, clock, directory };
+}
+
+/** The folders of `/data`, without the random parts of their names. */
+export const foldersIn = (files: FakeFiles): string[] =>
+  files
+    .list('/data')
+    .flatMap(({ name, directory }) => (directory ? name.replace(/\.\w{32}/, '') : []))
+    .sort();

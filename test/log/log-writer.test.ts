@@ -6,6 +6,7 @@ import type { Segment } from '../../src/log/segment.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
+import { batch, BATCH_BYTES, DIRECTORY, openLog, put, turn, watchDisk } from './log-fixture.ts';
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -142,5 +143,163 @@ describe('LogWriter', () => {
     bench.enqueue('b');
     await bench.turn();
     expect(bench.events).to.deep.equal(['write a at 0', 'written 1', 'sync']);
+  });
+});
+
+describe('The syncs of a log', () => {
+  const SYNCS = /^sync/;
+
+  /** A log with one synced record. */
+  async function synced() {
+    const disk = watchDisk();
+    const { log } = await openLog({}, { files: disk.files });
+    put(log, batch());
+    await log.flush();
+    disk.take();
+    return { disk, log };
+  }
+
+  it('cover only the active segment, and only if it has new records', async () => {
+    const { disk, log } = await synced();
+    await log.flush();
+    expect(disk.take()).to.deep.equal([]);
+    put(log, batch());
+    await log.flush();
+    expect(disk.take(SYNCS)).to.deep.equal(['sync 0.log']);
+  });
+
+  it('cover a rolled segment once, with its indexes and the directory', async () => {
+    const { disk, log } = await synced();
+    log.roll();
+    await turn();
+    expect(disk.take(SYNCS)).to.have.members(['sync 0.log', 'sync 0.index', 'sync 0.timeindex', 'sync topic-0']);
+    log.roll();
+    put(log, batch());
+    await log.flush();
+    expect(disk.take(SYNCS)).to.deep.equal(['sync 1.log']);
+  });
+
+  it('continue with a segment that is rolled meanwhile, and leave later records above the recovery point', async () => {
+    const { disk, log } = await synced();
+    const resume = disk.pause();
+    for (let i = 0; i < 2; i++) {
+      log.roll();
+      put(log, batch());
+    }
+    await turn();
+    resume();
+    await turn();
+    expect(log.recoveryPoint).to.equal(2);
+    expect(disk.take(SYNCS)).to.include('sync 1.index').and.not.include('sync 2.log');
+  });
+
+  it('make a flush wait for a running sync, and for the directory of a restarted log', async () => {
+    const { disk, log } = await synced();
+    log.roll();
+    await log.flush();
+    expect(disk.take(SYNCS)).to.include('sync topic-0');
+    await log.truncateFullyAndStartAt(1);
+    await turn();
+    disk.take();
+    await log.flush();
+    expect(disk.take(SYNCS)).to.have.members(['sync 1.log', 'sync topic-0']);
+  });
+
+  it('do not advance the recovery point over records that are truncated meanwhile', async () => {
+    const { disk, log } = await synced();
+    put(log, batch());
+    const resume = disk.pause();
+    const flushed = log.flush();
+    await log.truncateTo(1);
+    resume();
+    await flushed;
+    expect(log.recoveryPoint).to.equal(1);
+  });
+
+  it('do not advance the recovery point after a failure', async () => {
+    const { log } = await synced();
+    put(log, batch());
+    log.roll();
+    log.fail(new StorageFailure('write', DIRECTORY, 'EIO'));
+    await turn();
+    expect(log.recoveryPoint).to.equal(1);
+  });
+
+  it('skip segments that are deleted meanwhile', async () => {
+    const first = await openLog({ segmentBytes: BATCH_BYTES });
+    for (let i = 0; i < 3; i++) put(first.log, batch());
+    await first.log.flush();
+    const disk = watchDisk(first.files);
+    const { log } = await openLog({}, { files: disk.files });
+    const resume = disk.pause();
+    const flushed = log.flush();
+    await log.truncateFullyAndStartAt(0);
+    resume();
+    await flushed;
+    expect(disk.take(/^sync.*\.log/)).to.deep.equal(['sync 0.log']);
+  });
+
+  it('cover the records of a killed process at the opening, if flush.messages requires it', async () => {
+    const { disk } = await synced();
+    const recoveryPointWith = async (flushMessages: number): Promise<number> =>
+      (await openLog({ flushMessages }, { files: disk.files.copy() })).log.recoveryPoint;
+    expect(await Promise.all([1, 2].map(recoveryPointWith))).to.deep.equal([1, 0]);
+  });
+
+  it('cover the snapshot and the indexes at a clean close, and nothing at an unclean one', async () => {
+    const { disk, log } = await synced();
+    await log.close({ clean: true });
+    expect(disk.take(SYNCS)).to.include.members(['sync 1.snapshot', 'sync 0.index', 'sync topic-0']);
+    await log.close({ clean: true });
+    expect([disk.take(), disk.files.openFiles.size]).to.deep.equal([[], 0]);
+
+    const again = await openLog({}, { files: disk.files, cleanShutdown: true });
+    put(again.log, batch());
+    await again.log.close({ clean: true });
+    expect(disk.take(SYNCS), 'with unchanged indexes').to.include('sync 2.snapshot');
+
+    const rolled = await synced();
+    rolled.log.roll();
+    await rolled.log.close({ clean: true });
+    expect(rolled.disk.take(SYNCS), 'without a new snapshot').to.include('sync 1.index');
+  });
+});
+
+describe('LogWriter: its queue', () => {
+  it('writes exactly the queued bytes, wherever they lie in memory', async () => {
+    const bench = new Bench();
+    const lower = Buffer.alloc(8, 'abcdefgh');
+    const upper = Buffer.alloc(8, 'ABCDEFGH');
+    for (const [memory, position] of [
+      [lower, 0],
+      [lower, 1],
+      [lower, 4],
+      [lower, 2],
+      [upper, 3],
+    ] as const) {
+      bench.writer.enqueue(memory.subarray(position, position + 1), ++bench.segment.size);
+    }
+    expect(bench.writer.isIdle).to.equal(false);
+    await bench.turn();
+    expect(bench.events).to.deep.equal(['write abecD at 0', 'written 5']);
+  });
+
+  it('is unused only until the first append, truncation or sync', () => {
+    for (const use of [
+      (bench: Bench) => bench.enqueue('a'),
+      ({ writer }: Bench) => writer.reset(0, 0),
+      ({ writer }: Bench) => void writer.flush(),
+    ]) {
+      const bench = new Bench();
+      bench.writer.reset(0, 0);
+      bench.writer.noteNewFile();
+      expect(bench.writer.isUnused).to.equal(true);
+      use(bench);
+      expect(bench.writer.isUnused).to.equal(false);
+    }
+  });
+
+  it('does not take a bug for a failure of the disk', () => {
+    expect(() => new Bench().writer.fail(new TypeError('bug'))).to.throw(TypeError);
   });
 });

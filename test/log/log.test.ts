@@ -8,7 +8,7 @@ import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { batchesOf, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { StorageFailure } from '../../src/world/files.ts';
-import { baseOffsets, batch, bytesOf, DIRECTORY, marker, offsetsIn, openLog, put, turn } from './log-fixture.ts';
+import { baseOffsets, batch, bytesOf, DIRECTORY, marker, offsetsIn, openLog, put, storedAt, turn } from './log-fixture.ts';
 
 const READ = { maxBytes: 1_000_000, minOneBatch: true, upTo: 'logEnd' } as const;
 const onDisk = { tailMemory: new TailMemory(0) };
@@ -544,5 +544,69 @@ describe('Log: stopping and starting', () => {
     const { records } = await log.read(0, { maxBytes: 1e6, minOneBatch: true, upTo: 'logEnd' });
     const [stored] = batchesOf(bytesOf(records));
     expect([stored?.codec, stored === undefined ? 0 : recordsOf(stored).length]).to.deep.equal([4, 10]);
+  });
+});
+
+describe('Log: the bounds of its offsets', () => {
+  it('has a last stable offset between the log start offset and the high watermark', async () => {
+    const { log } = await openLog();
+    put(log, batch({ count: 2 }));
+    put(log, batch({ count: 2, producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }));
+    await turn();
+    for (const highWatermark of [1, 2, 3, 4]) {
+      log.setHighWatermark(highWatermark);
+      expect(log.lastStableOffset).to.equal(Math.min(2, highWatermark));
+    }
+    expect((await log.read(0, { ...READ, upTo: 'lastStable' })).nextOffset).to.equal(2);
+    expect((await log.read(0, { ...READ, upTo: 'highWatermark' })).nextOffset).to.equal(4);
+
+    for (const offset of [3, 1]) log.advanceLogStartOffset(offset);
+    expect([log.logStartOffset, log.lastStableOffset]).to.deep.equal([3, 3]);
+  });
+
+  it('does not roll for an append without batches', async () => {
+    const { log } = await openLog({}, { logStartOffset: 5 });
+    put(log, batch());
+    log.updateConfig({ ...log.config, segmentBytes: 14 });
+    expect(log.append(storedAt(6, batch(), 1), { leaderEpoch: 0, origin: 'replication' }).ok).to.equal(true);
+    expect([log.logEndOffset, log.segmentCount]).to.deep.equal([6, 1]);
+  });
+});
+
+describe('Log: during other work', () => {
+  it('deletes no segment during a compaction, and aborts it only if the log is no longer compacted', async () => {
+    const { log } = await openLog({ cleanupPolicy: ['compact', 'delete'], retentionBytes: 0 });
+    put(log, batch());
+    log.setHighWatermark(1);
+    log.compaction.begin({ abort: async () => log.compaction.end() });
+    log.updateConfig({ ...log.config, retentionMs: 5 });
+    expect([log.isCleanable, log.deleteOldSegments()]).to.deep.equal([false, 0]);
+    log.updateConfig({ ...log.config, cleanupPolicy: ['delete'] });
+    expect([log.isCleanable, log.deleteOldSegments()]).to.deep.equal([true, 1]);
+  });
+
+  it('is not renamed while its leader epochs are being saved', async () => {
+    const { log } = await openLog();
+    put(log, batch());
+    expect(() => log.rename('/data/other-0')).to.throw('cannot be renamed');
+    await log.flush();
+    log.rename('/data/other-0');
+    expect(await baseOffsets(log)).to.deep.equal([0]);
+  });
+
+  it('leaves the disk alone after its first failure', async () => {
+    const { log, files, clock } = await openLog();
+    const failure = new StorageFailure('write', DIRECTORY, 'EIO');
+    log.removeFileLater('old.deleted');
+    log.fail(failure);
+    log.fail(new StorageFailure('write', DIRECTORY, 'ENOSPC'));
+    const { operations } = files;
+
+    expect(() => log.roll()).to.throw(failure);
+    expect(await log.truncateTo(0).catch((error: unknown) => error)).to.equal(failure);
+    expect(log.isCleanable).to.equal(false);
+    await clock.advance(60_000);
+    await log.close({ clean: true });
+    expect(files.operations).to.equal(operations);
   });
 });

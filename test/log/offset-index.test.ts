@@ -75,3 +75,23 @@ describe('OffsetIndex', () => {
     expect(readEntries(files, '/d/i', OFFSET_ENTRY_SIZE)).to.equal(undefined);
   });
 });
+
+describe('The positions of an offset index', () => {
+  it('lead to the entry before or after a position', () => {
+    const index = indexOf(100, [
+      [100, 50],
+      [110, 90],
+    ]);
+    const positions = [49, 50, 51, 90, 91];
+    expect(positions.map((position) => index.positionBefore(position))).to.deep.equal([0, 50, 50, 90, 90]);
+    expect(positions.map((position) => index.offsetFrom(position))).to.deep.equal([100, 100, 110, 110, undefined]);
+  });
+
+  it('have to rise strictly, like the offsets', () => {
+    const isSane = (offset: number, position: number): boolean => {
+      const bytes = Buffer.from(Int32Array.of(4, 50, offset, position).buffer).swap32();
+      return new OffsetIndex(100, new IndexEntries(OFFSET_ENTRY_SIZE, bytes, 2)).isSane(1000);
+    };
+    expect([isSane(5, 51), isSane(4, 51), isSane(5, 50)]).to.deep.equal([true, false, false]);
+  });
+});

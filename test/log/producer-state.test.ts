@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { ProducerState } from '../../src/log/producer-state.ts';
 import type { VerificationGuard } from '../../src/log/verification.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
+import { MAX_TIMESTAMP_AT, PRODUCER_ID_AT, RecordBatch } from '../../src/wire/record-batch.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
-import { batch, type BatchOptions, marker } from './log-fixture.ts';
+import { batch, type BatchOptions, marker, storedAt } from './log-fixture.ts';
 
 const MAX_SEQUENCE = 0x7fff_ffff;
 
@@ -236,5 +236,137 @@ describe('Producer state: snapshots', () => {
     again.truncateAndReload(0, 9, 0);
     expect(again.endOffset).to.equal(1);
     expect(f.files.stat(path)).to.equal(undefined);
+  });
+});
+
+describe('Producer state: repeated batches', () => {
+  it('recognizes a batch only by the same epoch, first sequence and last sequence', () => {
+    const f = new Fixture();
+    const sent = { producerId: 0, producerEpoch: 5, baseSequence: 4, count: 3 };
+    f.send(sent);
+    expect(f.send({ ...sent, timestamp: 1 })).to.equal('duplicate');
+    expect(f.send({ ...sent, producerEpoch: 4 })).to.equal('INVALID_PRODUCER_EPOCH');
+    for (const change of [
+      { producerEpoch: 6 },
+      { count: 2 },
+      { count: 4 },
+      { baseSequence: 3, count: 4 },
+      { baseSequence: 5, count: 2 },
+    ])
+      expect(f.send({ ...sent, ...change }), JSON.stringify(change)).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  });
+
+  it('replays every batch without checks, even a repeated one or one of an older epoch', () => {
+    const { state } = new Fixture(1000, true);
+    for (const [offset, producerEpoch] of [5, 5, 4].entries()) {
+      state.replay(
+        new RecordBatch(storedAt(offset, batch({ producerId: 0, producerEpoch, baseSequence: 0, transactional: true }))),
+      );
+      expect([state.get(0)?.producerEpoch, state.get(0)?.lastBatch?.lastOffset]).to.deep.equal([producerEpoch, offset]);
+    }
+  });
+
+  it('replays no batch with a base offset or producer id beyond 2^53', () => {
+    for (const position of [0, PRODUCER_ID_AT]) {
+      const { state } = new Fixture();
+      state.replay(new RecordBatch(batch({ producerId: 1, producerEpoch: 0, baseSequence: 0 }).fill(1, position, position + 1)));
+      expect(state.count).to.equal(0);
+    }
+  });
+
+  it('allows one gap in the sequence of a known producer after a restore', () => {
+    const f = new Fixture();
+    f.send({ baseSequence: 0 });
+    f.state.allowGap(new Map());
+    expect([5, 9, 6].map((baseSequence) => f.send({ baseSequence }))).to.deep.equal([1, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 2]);
+  });
+
+  it('allows a gap before the first batch of a producer only in the given epoch', () => {
+    const results = [4, 5, 6].map((epoch) => {
+      const f = new Fixture();
+      f.state.allowGap(new Map([[1, 5]]));
+      return f.send({ producerEpoch: epoch, baseSequence: 3, transactional: true }, f.guard(epoch, 3));
+    });
+    expect(results).to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER', 0, 'OUT_OF_ORDER_SEQUENCE_NUMBER']);
+  });
+
+  it('also compares the timestamp with batches from before a restore', () => {
+    for (const restore of [
+      (state: ProducerState) => state.allowGap(new Map()),
+      (state: ProducerState) => state.forgetSequences(),
+    ]) {
+      const results = [99, 100, 101].map((timestamp) => {
+        const f = new Fixture();
+        f.send({ baseSequence: 0, timestamp: 100 });
+        restore(f.state);
+        return f.send({ baseSequence: 0, timestamp });
+      });
+      expect(results).to.deep.equal([1, 'duplicate', 1]);
+    }
+  });
+});
+
+describe('Producer state: membership in a transaction', () => {
+  const FIRST = { producerEpoch: 5, baseSequence: 0, transactional: true };
+
+  it('has an open transaction only for the epoch that began it', () => {
+    const f = new Fixture(1000);
+    expect(f.state.isEmpty).to.equal(true);
+    f.send(FIRST);
+    expect([4, 5, 6].filter((epoch) => f.state.hasOpenTransaction(1, epoch))).to.deep.equal([5]);
+    f.end(5, 'commit');
+    expect(f.state.hasOpenTransaction(1, 5)).to.equal(false);
+    f.state.removeExpired(Number.POSITIVE_INFINITY);
+    expect(f.state.isEmpty, 'before the marker is replicated').to.equal(false);
+  });
+
+  it('keeps a transaction from offset 0 in a snapshot, while idle producers expire', () => {
+    const f = new Fixture(1000);
+    f.send(FIRST);
+    f.send({ producerId: 2, baseSequence: 0 });
+    f.state.takeSnapshot();
+    expect(f.state.takeSnapshot()).to.equal(undefined);
+    f.state.truncateAndReload(0, 3, Number.POSITIVE_INFINITY);
+    expect([f.state.count, f.state.firstUnstableOffset, f.state.get(1)?.lastSequence]).to.deep.equal([1, 0, 0]);
+  });
+
+  it('reports an older epoch before a missing verification, and keeps a guard across a plain batch', () => {
+    const f = new Fixture(1000, true);
+    const guard = f.guard(5, 1, false);
+    f.send({ ...FIRST, transactional: false });
+    expect(f.send({ ...FIRST, producerEpoch: 4 })).to.equal('INVALID_PRODUCER_EPOCH');
+    expect(f.send({ ...FIRST, baseSequence: 1 }, guard)).to.equal(1);
+  });
+
+  it("requires a verification for a coordinator's records, too", () => {
+    const batches = [new RecordBatch(batch({ producerId: 1, ...FIRST }))];
+    const result = new Fixture(1000, true).state.check(batches, {
+      origin: 'coordinator',
+      transactionVersion: 0,
+      verificationGuard: undefined,
+    });
+    expect(result).to.include({ error: ErrorCode.INVALID_TXN_STATE });
+  });
+
+  it('keeps the transactions of several producers apart in one replicated append', () => {
+    const { state } = new Fixture();
+    const fetched = [
+      ...[2, 1, 3].map((producerId) => batch({ producerId, ...FIRST })),
+      ...[2, 1].map((producerId) => marker(producerId, 5, 'abort')),
+    ];
+    const batches = fetched.map((bytes, offset) => new RecordBatch(storedAt(offset, bytes)));
+    const result = state.check(batches, { origin: 'replication', transactionVersion: 0, verificationGuard: undefined });
+    const completed: number[][] = [];
+    if (result.kind !== 'sound' || result.staged === undefined) throw new Error('nothing is staged');
+
+    state.apply(
+      result.staged,
+      ({ producerId, firstOffset }, stableOffset) => void completed.push([producerId, firstOffset, stableOffset]),
+    );
+    expect(completed).to.deep.equal([
+      [2, 0, 1],
+      [1, 1, 2],
+    ]);
+    expect([state.count, state.firstUnstableOffset]).to.deep.equal([3, 0]);
   });
 });

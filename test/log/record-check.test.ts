@@ -1,4 +1,7 @@
 import { expect } from 'chai';
+import type { MessageTimestampType } from '../../src/log/log-config.ts';
+import { validateRecords } from '../../src/log/record-validator.ts';
+import type { ValidationOptions } from '../../src/log/validator-contract.ts';
 import { CODEC_NAMES } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
@@ -96,5 +99,67 @@ describe('Validating records', () => {
       const large = produced({ codec, records: [record('k', 'x'.repeat(5000))] });
       withError(ErrorCode.INVALID_RECORD, /at most 5000 allowed/)(refused(large, options({ maxDecompressedMessageBytes: 5000 })));
     }
+  });
+});
+
+describe('Validating a single record', () => {
+  for (const headers of [[], [{ key: 'header', value: null }]]) {
+    const single = (timestamp: number, key: string | null = ''): Buffer =>
+      produced({ records: [{ ...record(key, 'value', timestamp), headers }] });
+
+    it(`allows timestamps exactly at the bounds, and any with LogAppendTime (${headers.length} headers)`, () => {
+      const bounds = { messageTimestampBeforeMaxMs: 10, messageTimestampAfterMaxMs: 20 };
+      const allowed = (messageTimestampType: MessageTimestampType): number[] =>
+        [-NOW - 2, -11, -10, 20, 21].filter(
+          (deltaMs) => validateRecords(single(NOW + deltaMs), options({ ...bounds, messageTimestampType })).ok,
+        );
+      expect(allowed('CreateTime')).to.deep.equal([-10, 20]);
+      expect(allowed('LogAppendTime')).to.have.length(5);
+      expect(accepted(single(-2)).maxTimestamp).to.equal(-1);
+    });
+
+    it(`counts an empty key as a key (${headers.length} headers)`, () => {
+      const o = options({ cleanupPolicy: ['compact'] });
+      expect(['', null].map((key) => validateRecords(single(NOW, key), o).ok)).to.deep.equal([true, false]);
+    });
+  }
+
+  it('limits the decompressed size only of compressed records', () => {
+    expect(accepted(produced(), options({ maxDecompressedMessageBytes: 1 })).lastOffset).to.equal(1002);
+  });
+
+  it('reports the timestamp of the header for a batch marked LogAppendTime, and the range as Java computes it', () => {
+    const { recordErrors } = refused(produced({ timestampType: 'LogAppendTime', maxTimestamp: 2 * NOW }));
+    expect(recordErrors[2]?.message)
+      .to.include(`Timestamp ${2 * NOW} of`)
+      .and.include(`[${BigInt(NOW) - (2n ** 63n - 1n)}, `);
+  });
+
+  for (const [codec, kind, size] of [
+    [0, 'DefaultRecord', 0],
+    [1, 'PartialDefaultRecord', -1],
+  ] as const) {
+    it(`reports a refusal of the record check as a ${kind}, unless the record has another error`, () => {
+      const recordCheck: ValidationOptions['recordCheck'] = {
+        keyIds: new Set(),
+        valueIds: undefined,
+        refusal: ({ valueLength }) => (valueLength < 0 ? 'Test' : undefined),
+      };
+      const records = [record('a', '1'), record(null, null), record(null, null, 2 * NOW)];
+      const { recordErrors } = refused(produced({ codec, records }), options({}, { recordCheck }));
+      expect(recordErrors[0]?.message).to.equal(
+        `Log record ${kind}(offset=1, timestamp=${NOW}, key=${size} bytes, value=${size} bytes) is rejected by the record interceptor Test`,
+      );
+      expect(recordErrors[1]?.message).to.include('is out of range');
+    });
+  }
+
+  it('lists at most 10,000 errors, but counts all', () => {
+    const invalid = refused(
+      produced({ records: Array(10_001).fill(record(null, null)) }),
+      options({ cleanupPolicy: ['compact'] }),
+    );
+    expect(invalid.recordErrors.length).to.equal(10_000);
+    expect(invalid.message).to.include('10001 record errors');
   });
 });

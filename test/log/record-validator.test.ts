@@ -1,11 +1,15 @@
 import { expect } from 'chai';
+import type { LogConfig } from '../../src/log/log-config.ts';
+import { validateRecords } from '../../src/log/record-validator.ts';
 import { CODEC_NAMES, type CompressionCodec, compress } from '../../src/wire/compression/codec.ts';
-import type { Invalid } from '../../src/log/validator-contract.ts';
+import type { AppendOrigin, Invalid } from '../../src/log/validator-contract.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../src/wire/record.ts';
-import { accepted, altered, CODECS, NOW, options, produced, refused, withError } from './validator-fixture.ts';
+import { legacyBatch } from '../support/legacy-batch.ts';
+import { batchesAt } from './log-fixture.ts';
+import { accepted, altered, CODECS, NOW, options, produced, record, refused, withError } from './validator-fixture.ts';
 
 const recordSection = (batch: Buffer): Buffer => Buffer.from(batch.subarray(61));
 /** Position of the offset delta in the first record. The size, attributes and timestamp delta before it have one byte each. */
@@ -133,5 +137,70 @@ describe('Validating replicated records', () => {
   it('refuses offsets below the log end offset', () => {
     const o = options({}, { origin: 'replication' });
     withError(ErrorCode.UNKNOWN_SERVER_ERROR, /First offset 999 is less than the next offset 1000/)(refused(at(999), o));
+  });
+});
+
+describe('Validating the bounds of a batch header', () => {
+  const errorOf = (bytes: Buffer, o = options()): number => {
+    const result = validateRecords(bytes, o);
+    return result.ok ? ErrorCode.NONE : result.error;
+  };
+  const isAccepted = (bytes: Buffer, o = options()): boolean => errorOf(bytes, o) === ErrorCode.NONE;
+
+  it('requires base offset 0 and a matching last offset only from clients', () => {
+    const withDelta = (delta: number): Buffer => altered(produced(), (bytes) => bytes.writeInt32BE(delta, 23));
+    for (const bytes of [produced({ baseOffset: -1 }), produced({ baseOffset: 1 }), ...[-1, 1, 3].map(withDelta)]) {
+      expect(errorOf(bytes)).to.equal(ErrorCode.INVALID_RECORD);
+      expect(accepted(bytes, options({}, { origin: 'coordinator' })).lastOffset).to.equal(1002);
+    }
+  });
+
+  it('requires the exact epoch from the quorum leader, no later one from a replica, and ignores that of a client', () => {
+    const storedEpochs = (origin: AppendOrigin, baseOffset: number): number[] =>
+      [6, 7, 8].filter((partitionLeaderEpoch) => {
+        const result = validateRecords(produced({ baseOffset, partitionLeaderEpoch }), options({}, { origin }));
+        return result.ok && result.lastOffset === Math.max(1000, baseOffset) + 2;
+      });
+    expect(storedEpochs('raft', 1005)).to.deep.equal([7]);
+    expect(storedEpochs('replication', 1005)).to.deep.equal([6, 7]);
+    expect(storedEpochs('client', 0)).to.deep.equal([6, 7, 8]);
+  });
+
+  it('requires rising offsets of replicated batches', () => {
+    const o = options({}, { origin: 'replication' });
+    expect([1000, 1001, 1002].filter((offset) => isAccepted(batchesAt(1001, offset), o))).to.deep.equal([1002]);
+  });
+
+  it('stores magic 1 only on a follower', () => {
+    expect(errorOf(legacyBatch([1000]))).to.equal(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT);
+    expect(accepted(legacyBatch([1000]), options({}, { origin: 'replication' })).firstOffset).to.equal(1000);
+  });
+
+  it('allows exactly segment.bytes and max.message.bytes, as stored', () => {
+    const records = [record('key', 'x'.repeat(500))];
+    const size = produced({ records }).length;
+    for (const codec of [0, 1] as const) {
+      for (const limit of ['segmentBytes', 'maxMessageBytes']) {
+        const fits = (bytes: number): boolean =>
+          isAccepted(produced({ records, codec }), options({ compressionType: 'uncompressed', [limit]: bytes }));
+        expect([size - 1, size].filter(fits), limit).to.deep.equal([size]);
+      }
+    }
+    expect(isAccepted(produced({ records }), options({ compressionType: 'gzip', segmentBytes: size - 1 }))).to.equal(true);
+  });
+
+  it('keeps the timestamps that consumers would see when it rebuilds single records', () => {
+    const stamped = produced({ timestampType: 'LogAppendTime', maxTimestamp: NOW + 3 });
+    const timesOf = (bytes: Buffer, config: Partial<LogConfig> = {}): number[] =>
+      recordsOf(accepted(bytes, options({ compressionType: 'gzip', ...config })).batch).map(({ timestamp }) => timestamp - NOW);
+    const withGap = (): Buffer => altered(produced(), (bytes) => bytes.writeInt8(20, 61 + OFFSET_DELTA_AT));
+    expect(timesOf(stamped)).to.deep.equal([3, 3, 3]);
+    expect(timesOf(withGap())).to.deep.equal([0, -5, 7]);
+    expect(timesOf(withGap(), { messageTimestampType: 'LogAppendTime' })).to.deep.equal([0, 0, 0]);
+  });
+
+  it('renumbers a record with too low an offset when it rebuilds the batch', () => {
+    const bytes = altered(produced(), (batch) => batch.writeInt8(1, 61 + OFFSET_DELTA_AT));
+    expect(recordsOf(accepted(bytes, options({ compressionType: 'gzip' })).batch)[0]?.offset).to.equal(1000);
   });
 });

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { FileHandles } from '../../src/log/file-handles.ts';
 import { SegmentIndexes } from '../../src/log/segment-indexes.ts';
+import { parseTransactionIndex } from '../../src/log/transaction-index.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
+import { watchDisk } from './log-fixture.ts';
 
 const BASE = 100;
 const ABORTED = { producerId: 7, firstOffset: 104, lastOffset: 106, lastStableOffset: 107 };
@@ -97,5 +99,70 @@ describe('Indexes of a segment', () => {
     await indexes.sync(new FileHandles(files));
     expect(indexes.areUnsynced).to.equal(false);
     expect(files.openFiles.size, 'no handle stays').to.equal(0);
+  });
+});
+
+describe('The time index of a segment', () => {
+  it('names the first of several batches with the same timestamp', () => {
+    const { indexes, again } = filled(0);
+    for (const [i, timestamp] of [999, 1000, 1000, 1000, 1001, 1001].entries())
+      indexes.noteBatch(BASE + i, timestamp, i * 50, 50, 100);
+    indexes.deactivate();
+    expect([1000, 1001].map((timestamp) => again().lookupTimestamp(timestamp).offset)).to.deep.equal([101, 104]);
+  });
+
+  it('gets the greatest timestamp at a roll, even if nothing else has changed since a restart', () => {
+    const { indexes, again } = filled(1);
+    indexes.deactivate();
+    const reopened = again();
+    reopened.noteBatch(101, 2000, 50, 50, 100);
+    reopened.deactivate();
+    expect(again().greatestTimestamp()).to.deep.equal({ timestamp: 2000, offset: 101 });
+  });
+});
+
+describe('The index files of a segment', () => {
+  it('are full if the offset index alone is full', () => {
+    const { indexes } = filled(0);
+    for (let i = 0; i < 6; i++) indexes.noteBatch(BASE + i, 1000, i * 50, 50, 1);
+    expect([47, 48].map((bytes) => indexes.areFull(bytes))).to.deep.equal([true, false]);
+  });
+
+  for (const path of ['/d/segment.index', '/d/segment.timeindex']) {
+    it(`are invalid if ${path} does not rise, and are written if it is missing`, () => {
+      const { files, indexes, again } = filled(8);
+      indexes.deactivate();
+      files.writeFile(path, Buffer.concat([files.readFile(path), files.readFile(path)]));
+      expect(again().areSane(400)).to.equal(false);
+
+      files.remove(path);
+      const reopened = again();
+      reopened.areFull(100);
+      reopened.deactivate();
+      expect(again().areSane(400)).to.equal(true);
+    });
+  }
+
+  it('sync new aborted transactions once, append them to the synced ones, and drop truncated ones', async () => {
+    const { files, indexes, again } = filled(8);
+    const later = { ...ABORTED, lastOffset: 107, lastStableOffset: 108 };
+    const disk = watchDisk(files);
+    const watched = new SegmentIndexes({ files: disk.files, baseOffset: BASE, pathOf: (suffix) => `/d/segment${suffix}` });
+    watched.noteAborted(ABORTED);
+    await watched.syncAborted();
+    expect(disk.take(/^sync/)).to.deep.equal(['sync segment.txnindex', 'sync d']);
+    await watched.syncAborted();
+    expect(disk.take()).to.deep.equal([]);
+
+    disk.files.writeFile = () => expect.fail('synced entries are rewritten');
+    watched.noteAborted(later);
+    await watched.syncAborted();
+    expect(parseTransactionIndex(disk.files.readFile('/d/segment.txnindex'), BASE)).to.deep.equal([ABORTED, later]);
+
+    for (const transaction of [ABORTED, later]) indexes.noteAborted(transaction);
+    await indexes.syncAborted();
+    indexes.truncateTo(107);
+    indexes.deactivate();
+    expect([again().areSane(400), again().abortedTransactions()]).to.deep.equal([true, [ABORTED]]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { entriesAround } from '../../src/log/index-entries.ts';
+import { entriesAround, IndexEntries } from '../../src/log/index-entries.ts';
 import { TIME_ENTRY_SIZE, TimeIndex } from '../../src/log/time-index.ts';
 import { readInt64 } from '../../src/wire/int64.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -50,5 +50,25 @@ describe('TimeIndex', () => {
       const found = entriesAround(file, TIME_ENTRY_SIZE, readInt64, timestamp);
       expect(new TimeIndex(0, found).lookup(timestamp)).to.deep.equal(large.lookup(timestamp));
     }
+  });
+});
+
+describe('The order of a time index', () => {
+  it('refuses a lower offset, but not the same one', () => {
+    const index = new TimeIndex(10);
+    index.maybeAppend(1000, 12);
+    expect(() => index.maybeAppend(1001, 11)).to.throw('offset 11 after 12');
+    index.maybeAppend(2 ** 60, 12);
+    expect(index.last).to.deep.equal({ timestamp: 2 ** 60, offset: 12 });
+  });
+
+  it('is valid only if both columns rise, from the base offset on', () => {
+    const isSane = (...entries: readonly (readonly [timestamp: number, relativeOffset: number])[]): boolean => {
+      const bytes = Buffer.from(Int32Array.from(entries.flatMap((entry) => [0, ...entry])).buffer).swap32();
+      return new TimeIndex(10, new IndexEntries(TIME_ENTRY_SIZE, bytes, entries.length)).isSane();
+    };
+    expect([-1, 0, 1].filter((offset) => isSane([5, offset]))).to.deep.equal([0, 1]);
+    expect([4, 5, 6].filter((timestamp) => isSane([5, 2], [timestamp, 3]))).to.deep.equal([6]);
+    expect([1, 2, 3].filter((offset) => isSane([5, 2], [6, offset]))).to.deep.equal([3]);
   });
 });

@@ -62,3 +62,17 @@ describe('Transaction index', () => {
     }
   });
 });
+
+describe('The bounds of a transaction index', () => {
+  const entry = { producerId: 0, firstOffset: 0, lastOffset: 7, lastStableOffset: 8 };
+
+  it('include a marker at the base offset, but no negative number or version', () => {
+    expect(parseTransactionIndex(formatTransactionIndex([entry]), 7)).to.deep.equal([entry]);
+    expect(parseTransactionIndex(formatTransactionIndex([{ ...entry, firstOffset: -1 }]), 7)).to.equal(undefined);
+    expect(parseTransactionIndex(formatTransactionIndex([entry]).fill(0xff, 0, 2), 7)).to.equal(undefined);
+  });
+
+  it('end a search as soon as the last stable offset has reached its end', () => {
+    expect([7, 8, 9].filter((to) => collectAborted([entry], 0, to, []))).to.deep.equal([7, 8]);
+  });
+});

@@ -1,0 +1,210 @@
+import { expect } from 'chai';
+import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
+import type { ReadOptions } from '../../src/log/log-contract.ts';
+import { TailMemory } from '../../src/log/tail-memory.ts';
+import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
+import { StorageFailure } from '../../src/world/files.ts';
+import { contentOf } from '../support/chunks.ts';
+import {
+  baseOffsets,
+  batch,
+  BATCH_BYTES,
+  batchesAt,
+  bytesOf,
+  type Fixture,
+  marker,
+  openLog,
+  put,
+  segmentPath,
+  storedAt,
+  watchDisk,
+} from './log-fixture.ts';
+import { produced, record } from './validator-fixture.ts';
+
+const ALL = { maxBytes: 10_000, minOneBatch: true, upTo: 'logEnd' } as const;
+
+async function logWith(segments: readonly (readonly Buffer[])[], o: Parameters<typeof openLog>[1] = {}): Promise<Fixture> {
+  const fixture = await openLog({ indexIntervalBytes: 1, retentionMs: -1 }, o);
+  for (const [index, batches] of segments.entries()) {
+    if (index > 0) fixture.log.roll();
+    for (const bytes of batches) put(fixture.log, bytes);
+  }
+  await fixture.log.flush();
+  fixture.log.setHighWatermark(fixture.log.logEndOffset);
+  return fixture;
+}
+
+const stamped = (...timestamps: readonly number[]): Buffer[] => timestamps.map((timestamp) => batch({ timestamp }));
+
+describe('Every way to read a log', () => {
+  const SEGMENT_ENDS = [3, 6];
+
+  function expectedBytes(offset: number, highWatermark: number, { maxBytes, minOneBatch, cutsLast }: ReadOptions): number {
+    const endOffset = Math.min(highWatermark, SEGMENT_ENDS.find((end) => end > offset) ?? 0);
+    if (endOffset <= offset || (maxBytes < BATCH_BYTES && !minOneBatch)) return 0;
+    const size = Math.min((endOffset - offset) * BATCH_BYTES, Math.max(maxBytes, BATCH_BYTES));
+    return cutsLast === true ? size : size - (size % BATCH_BYTES);
+  }
+
+  const LIMITS = [1, BATCH_BYTES - 1, BATCH_BYTES, BATCH_BYTES + 1, BATCH_BYTES + 30, 2 * BATCH_BYTES, 10_000].flatMap(
+    (maxBytes) => [
+      { maxBytes, minOneBatch: true, cutsLast: false },
+      { maxBytes, minOneBatch: false, cutsLast: true },
+    ],
+  );
+
+  for (const [source, budgetBytes, unreadFromBytes] of [
+    ['the cache', 10_000, 1],
+    ['recent or older files', 500, 10_001],
+    ['file ranges', 0, 1],
+  ] as const) {
+    it(`obeys the limits, the high watermark and the end of the segment: ${source}`, async () => {
+      const batches = stamped(1, 2, 3, 4, 5, 6);
+      const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], { tailMemory: new TailMemory(budgetBytes) });
+      for (const [offset, highWatermark] of [
+        [0, 1],
+        [0, 2],
+        [0, 3],
+        [1, 6],
+        [2, 6],
+        [3, 3],
+        [3, 4],
+        [4, 6],
+      ] as const) {
+        log.setHighWatermark(highWatermark);
+        for (const limits of LIMITS) {
+          const o = { ...limits, unreadFromBytes, upTo: 'highWatermark' } as const;
+          const { records, unread, ...rest } = await log.read(offset, o);
+          const sizeInBytes = expectedBytes(offset, highWatermark, o);
+          const bytes = unread === undefined ? bytesOf(records) : contentOf(unread);
+          const isSame = bytes.equals(Buffer.concat(batches.slice(offset), sizeInBytes));
+          expect(
+            { ...rest, isSame, isRange: unread !== undefined },
+            JSON.stringify([offset, highWatermark, limits]),
+          ).to.deep.equal({
+            sizeInBytes,
+            nextOffset: offset + Math.floor(sizeInBytes / BATCH_BYTES),
+            isSame: true,
+            isRange: budgetBytes === 0 && sizeInBytes > 0,
+          });
+        }
+      }
+    });
+
+    it(`skips a gap at the end of a segment: ${source}`, async () => {
+      const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailMemory: new TailMemory(budgetBytes) });
+      for (const offset of [0, 5]) log.append(storedAt(offset), { leaderEpoch: 0, origin: 'replication' });
+      await log.flush();
+      expect(await log.read(2, { ...ALL, unreadFromBytes })).to.include({ nextOffset: 6, sizeInBytes: BATCH_BYTES });
+    });
+
+    it(`returns the aborted transactions up to the next index entry: ${source}`, async () => {
+      const { log } = await logWith([], { tailMemory: new TailMemory(budgetBytes) });
+      for (const producerId of [1, 2, 3])
+        put(log, batch({ count: 2, producerId, producerEpoch: 0, baseSequence: 0, transactional: true }));
+      for (const producerId of [1, 2, 3]) log.append(marker(producerId, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
+      await log.flush();
+      log.setHighWatermark(9);
+      const abortedAt = async (offset: number) => {
+        const read = await log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'lastStable', unreadFromBytes });
+        return read.abortedTransactions?.map(({ producerId }) => producerId);
+      };
+      expect(await Promise.all([0, 2, 7, 9].map(abortedAt))).to.deep.equal([[1, 2], [1, 2, 3], [2, 3], []]);
+    });
+  }
+
+  it('returns a file range from exactly `unreadFromBytes` on, also for a first batch above the limit', async () => {
+    const { log } = await logWith([stamped(1, 2)], { tailMemory: new TailMemory(0) });
+    for (const maxBytes of [1, BATCH_BYTES]) {
+      expect(await log.read(0, { ...ALL, maxBytes, unreadFromBytes: BATCH_BYTES })).to.have.property('unread');
+      expect(await log.read(0, { ...ALL, maxBytes, unreadFromBytes: BATCH_BYTES + 1 })).not.to.have.property('unread');
+    }
+    expect(log.read(0, { ...ALL, maxBytes: BATCH_BYTES, unreadFromBytes: BATCH_BYTES })).not.to.be.instanceOf(Promise);
+  });
+
+  it('reads queued batches from the cache, or from the end of the active segment within 30 seconds of a write', async () => {
+    const { log, clock } = await logWith([stamped(1, 2), stamped(3, 4)], { tailMemory: new TailMemory(2 * BATCH_BYTES) });
+    put(log, batch({ timestamp: 5 }));
+    expect([1, 2, 3, 5].map((offset) => log.readQueued(offset, 1000)?.nextOffset)).to.deep.equal([
+      undefined,
+      undefined,
+      5,
+      undefined,
+    ]);
+    await clock.advance(30_000);
+    expect(log.readQueued(3, 1000)).to.equal(undefined);
+
+    const cached = await logWith([stamped(1), stamped(2)]);
+    expect(cached.log.readQueued(0, 1000)?.nextOffset).to.equal(2);
+  });
+
+  it('needs no index to continue one of the last 16 reads', async () => {
+    const disk = watchDisk();
+    const { log } = await logWith([stamped(...Array(18).keys()), []], { files: disk.files, tailMemory: new TailMemory(0) });
+    const usesIndex = async (offset: number): Promise<boolean> => {
+      await log.read(offset, { ...ALL, maxBytes: 1 });
+      return disk.take(/\.index$/).length > 0;
+    };
+    for (let offset = 16; offset >= 0; offset--) await usesIndex(offset);
+    expect([await usesIndex(17), await usesIndex(16)]).to.deep.equal([true, false]);
+    await log.close({ clean: true });
+    expect(() => log.read(0, ALL)).to.throw(StorageFailure, 'closed');
+    expect(disk.files.openFiles.size).to.equal(0);
+  });
+});
+
+describe('A search among timestamps', () => {
+  for (const timestamp of [0, 50]) {
+    it(`finds the first of several records with the timestamp ${timestamp}, also after a truncation`, async () => {
+      const { log } = await logWith([stamped(-1, timestamp, timestamp, timestamp), stamped(timestamp)]);
+      for (const endOffset of [5, 3]) {
+        await log.truncateTo(endOffset);
+        expect(await log.offsetForTimestamp(timestamp)).to.include({ offset: 1 });
+        expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 1 });
+      }
+    });
+  }
+
+  it('begins at a log start offset inside a batch', async () => {
+    const { log } = await logWith([
+      [produced({ records: [9, 5, 5].map((timestamp) => record('key', 'value', timestamp)) }), ...stamped(7)],
+    ]);
+    log.advanceLogStartOffset(2);
+    expect(await log.offsetForTimestamp(5)).to.include({ offset: 2 });
+    expect(await log.offsetForTimestamp(6)).to.include({ offset: 3 });
+  });
+
+  it('skips a batch that compaction has emptied, and finds the first record with the next greatest timestamp', async () => {
+    const { log } = await logWith([stamped(3, 5, 5, 4)]);
+    const header = { baseOffset: 4, partitionLeaderEpoch: 0, count: 0, lastOffsetDelta: 0, baseTimestamp: -1, maxTimestamp: 9 };
+    log.append(assembleBatch(Buffer.alloc(0), header), { leaderEpoch: 0, origin: 'replication' });
+    await log.flush();
+    expect(await log.offsetForTimestamp(6)).to.equal(undefined);
+    expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 1, timestamp: 5 });
+  });
+
+  it('skips a batch whose offset belongs to the next segment', async () => {
+    const { log, files } = await logWith([stamped(5), stamped(6)]);
+    files.writeFile(segmentPath(0), storedAt(1, batch({ timestamp: 5 })));
+    expect(await log.offsetForTimestamp(5)).to.include({ offset: 1, timestamp: 6 });
+  });
+});
+
+describe('An iteration over the batches of a log', () => {
+  it('reports a torn batch', async () => {
+    const { log, files } = await logWith([stamped(1, 2), stamped(3)]);
+    files.writeFile(segmentPath(0), batchesAt(0, 1).subarray(0, -1));
+    expect(await baseOffsets(log).catch((error: unknown) => error)).to.be.instanceOf(CorruptBatch);
+  });
+
+  it('continues at the new log start if segments are deleted meanwhile', async () => {
+    const { log } = await logWith([stamped(1), stamped(2), stamped(3)]);
+    const offsets: number[] = [];
+    for await (const { baseOffset } of log.batches()) {
+      offsets.push(baseOffset);
+      log.advanceLogStartOffset(2);
+      log.deleteOldSegments();
+    }
+    expect(offsets).to.deep.equal([0, 2]);
+  });
+});

@@ -1,0 +1,48 @@
+import { expect } from 'chai';
+import { scanRange } from '../../src/log/range-scan.ts';
+import { readNow, sizeToRead, type Wanted } from '../../src/log/segment-read.ts';
+import { batch, BATCH_BYTES, batchesAt, fileWith, segmentWith, shortestAt, storedAt } from './log-fixture.ts';
+
+describe('A read and a scan of a segment', () => {
+  const INVALID = storedAt(5).fill(0, 8, 12);
+  const LARGE = storedAt(0, batch({ size: 9000 }));
+  const cases: readonly (readonly [string, readonly Buffer[], Partial<Wanted>, number])[] = [
+    ['return a batch of the shortest size', [shortestAt(0)], {}, 26],
+    ['return the shortest batch after a large one', [LARGE, shortestAt(1)], {}, LARGE.length + 26],
+    ['return a last batch above the limit', [batchesAt(0)], { maxBytes: 1 }, BATCH_BYTES],
+    ['end before a header that the limit cuts', [batchesAt(0, 1, 2)], { maxBytes: 2 * BATCH_BYTES + 5 }, 2 * BATCH_BYTES],
+    ['end before a repeated offset', [batchesAt(0, 0, 1)], {}, BATCH_BYTES],
+    ['end before an invalid length', [batchesAt(0), INVALID], {}, BATCH_BYTES],
+    ['end where the file is shorter than expected', [batchesAt(0), Buffer.alloc(5)], { available: 1000 }, BATCH_BYTES],
+    ['return nothing from an emptied file', [], { available: 1000 }, 0],
+    ['return nothing for an invalid length', [INVALID], {}, 0],
+    ['return nothing of a batch that is not completely written', [batchesAt(0)], { available: BATCH_BYTES - 1 }, 0],
+    ['return nothing of a file that ends inside the header', [batchesAt(0).subarray(0, 30)], { available: BATCH_BYTES }, 0],
+    ['return nothing at the bound', [batchesAt(9)], {}, 0],
+  ];
+  for (const [what, chunks, limits, sizeInBytes] of cases) {
+    it(what, async () => {
+      const segment = segmentWith(Buffer.concat(chunks));
+      const wanted: Wanted = {
+        segment,
+        position: 0,
+        offset: 0,
+        maxBytes: 20_000,
+        minOneBatch: true,
+        cutsLast: false,
+        unreadFromBytes: 20_000,
+        bound: 9,
+        available: segment.size,
+        ...limits,
+      };
+      const read = readNow(wanted, () => undefined);
+      expect([read.sizeInBytes, read.chunks.length]).to.deep.equal([sizeInBytes, Math.sign(sizeInBytes)]);
+
+      for (const isCached of [false, true]) {
+        const scanned = await scanRange(fileWith(...chunks), wanted, sizeToRead(wanted), isCached);
+        if (sizeInBytes === 0) expect(scanned).to.equal(undefined);
+        else expect(scanned).to.include({ sizeInBytes, baseOffset: 0, nextOffset: read.nextOffset });
+      }
+    });
+  }
+});
