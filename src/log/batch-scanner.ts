@@ -61,7 +61,7 @@ function cut(bytes: Buffer, beyond: number) {
 
 /** Like `batchRuns`, but synchronous, for worker threads. Each run reuses the memory of the previous run. */
 export function* batchRunsAtOnce(file: OpenFile, from: number, to: number, readBytes: number): Generator<BatchRun> {
-  let memory = Buffer.allocUnsafeSlow(Math.min(readBytes, Math.max(0, to - from)));
+  let memory = Buffer.allocUnsafeSlow(Math.max(SHORTEST_BATCH, Math.min(readBytes, to - from)));
   for (let position = from; to - position >= SHORTEST_BATCH; ) {
     const size = Math.min(memory.length, to - position);
     const bytes = memory.subarray(0, file.read(memory.subarray(0, size), position));
