@@ -154,7 +154,9 @@ export class Segment {
   firstBatchTimestamp(): number {
     if (this.firstTimestamp === undefined && this.size >= SHORTEST_BATCH) {
       const header = Buffer.alloc(BATCH_OVERHEAD);
-      this.firstTimestamp = this.handles.file(this.path).read(header, 0) >= 43 ? maxTimestampAt(header, 0) : -1;
+      const readBytes = this.handles.file(this.path).read(header, 0);
+      const hasHeader = readBytes >= Math.min(BATCH_OVERHEAD, batchSizeAt(header, 0));
+      this.firstTimestamp = hasHeader ? maxTimestampAt(header, 0) : -1;
     }
     return this.firstTimestamp ?? -1;
   }

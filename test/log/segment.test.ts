@@ -1,0 +1,88 @@
+import { expect } from 'chai';
+import { fileNamesIn } from '../../src/log/recovery.ts';
+import { INDEX_SUFFIXES } from '../../src/log/segment-indexes.ts';
+import { paddedOffset } from '../../src/log/segment-names.ts';
+import type { Segment } from '../../src/log/segment.ts';
+import { StorageFailure } from '../../src/world/files.ts';
+import { VirtualClock } from '../../src/world/virtual-clock.ts';
+import { legacyBatch } from '../support/legacy-batch.ts';
+import { batch, batchesAt, DIRECTORY, segmentPath, segmentWith, shortestAt, storedAt } from './log-fixture.ts';
+
+const stamped = (...timestamps: readonly number[]): Buffer =>
+  Buffer.concat(timestamps.map((timestamp, offset) => storedAt(offset, batch({ timestamp }))));
+
+describe('A segment', () => {
+  it('counts bytes as checked only without a gap from its start', () => {
+    const segment = segmentWith(batchesAt(0));
+    for (const [from, to] of [
+      [0, 10],
+      [10, 20],
+      [0, 5],
+      [21, 30],
+    ] as const)
+      segment.noteChecked(from, to);
+    expect([20, 21].map((to) => segment.isChecked(to))).to.deep.equal([true, false]);
+  });
+
+  it('measures its age from the first timestamp in its file, or from its creation if there is none', () => {
+    const clock = new VirtualClock(5000);
+    const segments = [stamped(0, 7), stamped(30), stamped(-1, 7), shortestAt(0), legacyBatch([0], 'none', 40n)].map((bytes) =>
+      segmentWith(bytes, 0, clock),
+    );
+    clock.advanceNow(3);
+    expect(segments.map((segment) => segment.timeWaitedForRoll(100))).to.deep.equal([100, 70, 3, 3, 60]);
+  });
+
+  it('counts as new only after a truncation that empties it', () => {
+    const clock = new VirtualClock(5000);
+    const segment = segmentWith(stamped(-1, -1), 0, clock);
+    clock.advanceNow(3);
+    segment.truncateTo(1);
+    expect(segment.timeWaitedForRoll(-1)).to.equal(3);
+    segment.truncateTo(0);
+    expect(segment.timeWaitedForRoll(-1)).to.equal(0);
+  });
+
+  it('finds the first batch with the greatest remaining timestamp after a truncation', () => {
+    const segment = segmentWith(stamped(0, 7, 7, 3, 9));
+    segment.truncateTo(4);
+    expect(segment.indexes.greatestTimestamp()).to.deep.equal({ timestamp: 7, offset: 1 });
+    segment.truncateTo(1);
+    expect(segment.largestTimestamp()).to.equal(0);
+    segment.truncateTo(0);
+    expect(segment.largestTimestamp(), 'the modification time').to.equal(5000);
+  });
+
+  it('is empty throughout only with an empty log file, two empty indexes and no transaction index', () => {
+    const isEmptyWith = (suffix?: string): boolean => {
+      const segment = segmentWith(Buffer.alloc(suffix === '.log' ? 1 : 0));
+      for (const index of ['.index', '.timeindex']) segment.files.writeFile(segment.pathOf(index), '');
+      if (suffix !== undefined) segment.files.writeFile(segment.pathOf(suffix), 'x');
+      return segment.isEmptyThroughout();
+    };
+    expect([undefined, '.log', ...INDEX_SUFFIXES].filter(isEmptyWith)).to.deep.equal([undefined]);
+  });
+
+  it('refuses a range of its deleted file once the file is being removed, is gone or is another one', () => {
+    const replace = (segment: Segment): void => {
+      segment.files.remove(segment.path);
+      segment.files.writeFile(segment.path, 'other');
+    };
+    for (const lose of [(segment: Segment) => segment.noteRemoved(), replace]) {
+      const segment = segmentWith(batchesAt(0));
+      expect(segment.discard()).to.deep.equal([`${paddedOffset(0)}.log.deleted`]);
+      segment.rename('');
+      expect(segment.path).to.equal(segmentPath(0, '.log.deleted'));
+      lose(segment);
+      expect(() => segment.range(0, 1, () => false).hold()).to.throw(StorageFailure, 'file.delete.delay.ms');
+    }
+  });
+
+  it('stays deleted if that happens while its shared file is copied', async () => {
+    const segment = segmentWith(batchesAt(0));
+    const copying = segment.unshare();
+    const names = segment.discard();
+    await copying;
+    expect(fileNamesIn(segment.files, DIRECTORY)).to.deep.equal(names);
+  });
+});
