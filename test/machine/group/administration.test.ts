@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
-import { Groups, TOPIC_ID } from './groups.ts';
+import { Groups, TOPIC_ID, classicGroupIn } from './groups.ts';
+import { subscriptionBytes } from '../../../src/wire/consumer-protocol.ts';
 
 const CHECK_MS = 600_000;
 const RETENTION_MS = 7 * 24 * 3600_000;
@@ -224,5 +225,71 @@ describe('Expiration of offsets (KIP-211)', () => {
       },
     });
     expect([groups.fetched({ topic: 't' }), groups.fetched({ topic: 'u' })]).to.deep.equal([-1n, 1n]);
+  });
+});
+
+describe('A check for expired offsets', () => {
+  function expireAfter(groups: Groups, ms: number): string[] {
+    groups.pass(ms);
+    return groups.writtenBy(() => groups.ask({ kind: 'expire' }));
+  }
+
+  for (const retentionMs of [-1, 500]) {
+    it(`removes an offset exactly when the retention of its ${retentionMs < 0 ? 'broker' : 'request'} ends`, () => {
+      const groups = new Groups({ offsetsRetentionMs: 1000 });
+      groups.topics.put('t', 1, TOPIC_ID);
+      // The group gets a record with an earlier time, but no protocol type.
+      groups.join();
+      groups.restart();
+      groups.pass(100);
+      groups.offset({ retentionMs });
+
+      expect(expireAfter(groups, retentionMs < 0 ? 999 : 499)).to.deep.equal([]);
+      expect(expireAfter(groups, 1)).to.deep.equal(['-OffsetCommit', '-GroupMetadata']);
+    });
+  }
+
+  it('keeps the partitions and the group of an open transaction', () => {
+    const groups = new Groups({ offsetsRetentionMs: 1000 });
+    groups.appendInTransaction('t');
+    expect(expireAfter(groups, 1000)).to.deep.equal([]);
+
+    groups.offset({ partition: 1 });
+    expect(expireAfter(groups, 1000)).to.deep.equal(['-OffsetCommit']);
+
+    groups.offset();
+    expect(expireAfter(groups, 1000)).to.deep.equal([]);
+  });
+
+  it('can be limited to one group', () => {
+    const groups = new Groups({ offsetsRetentionMs: 0 });
+    for (const groupId of ['g', 'h']) groups.offset({ groupId });
+
+    for (const groupId of ['h', 'missing']) groups.ask({ kind: 'expire', groupId });
+
+    expect([groups.state('g'), groups.state('h')]).to.deep.equal(['Empty', 'Dead']);
+  });
+
+  it('may split its tombstones into batches, like the deletion of a topic and unlike other steps', () => {
+    const { groups } = classicGroupIn('Stable', { offsetsRetentionMs: 0 });
+    groups.pass(10_000);
+    expect(groups.atomicAppends.splice(0)).to.deep.equal([true, true, true]);
+
+    for (const removeOffsets of [() => groups.pass(CHECK_MS), () => expireAfter(groups, 0), () => groups.remove('t')]) {
+      groups.offset({ topicId: ZERO_UUID });
+      removeOffsets();
+      expect(groups.atomicAppends.splice(0)).to.deep.equal([true, false]);
+    }
+  });
+});
+
+describe('The metadata of a classic member', () => {
+  it('is described for the protocol that the group has chosen', () => {
+    const { groups } = classicGroupIn('Stable');
+    for (const member of groups.group().members.values()) {
+      member.protocols = [{ name: 'other', metadata: Buffer.alloc(1) }, ...member.protocols];
+    }
+
+    expect(described(groups).members[0]?.memberMetadata).to.deep.equal(subscriptionBytes({ topics: ['t'] }));
   });
 });

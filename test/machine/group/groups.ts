@@ -19,13 +19,12 @@ import { consumerViolations } from './consumer/invariants.ts';
 import { violations } from './invariants.ts';
 import { shareViolations } from './share/invariants.ts';
 import type { GroupProtocols } from '../../../src/machine/group/protocol.ts';
-import type { GroupRecord } from '../../../src/machine/group/record.ts';
+import { type GroupRecord, offsetRecord } from '../../../src/machine/group/record.ts';
 import { readRecord, writeRecord } from '../../../src/host/groups/group-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { JoinGroupResponseDraft } from '../../../src/wire/generated/join-group.ts';
-import { writeConsumerProtocolSubscription } from '../../../src/wire/generated/records/consumer-protocol-subscription.ts';
+import { subscriptionBytes } from '../../../src/wire/consumer-protocol.ts';
 import type { SyncGroupResponseDraft } from '../../../src/wire/generated/sync-group.ts';
-import { Writer } from '../../../src/wire/writer.ts';
 
 export const CONSUMER_SETTINGS: ConsumerGroupSettings = {
   sessionTimeoutMs: 45_000,
@@ -101,6 +100,9 @@ export class Groups {
   readonly topics = new TestTopics();
   /** Effects whose results the machine waits for. */
   readonly effects: Exclude<GroupEffect, Evicted>[] = [];
+  readonly evictions: Evicted[] = [];
+  /** For each append, whether its records had to be in one batch. */
+  readonly atomicAppends: boolean[] = [];
   readonly log: GroupRecord[] = [];
   readonly answers = new Map<number, GroupReply>();
   /** When false, records stay uncommitted until `commit`. */
@@ -145,10 +147,9 @@ export class Groups {
         this.#take(this.machine.notStored(after, this.refusing ?? ErrorCode.NONE, this.now), undefined);
       return;
     }
-    for (const record of step.records) {
-      this.machine.apply(record, { offset: this.log.length, producerId: -1 });
-      this.log.push(record);
-    }
+    this.append(...step.records);
+    if (step.records.length > 0) this.atomicAppends.push(step.atomic);
+    this.evictions.push(...step.effects.filter((effect) => effect.kind === 'evicted'));
     this.effects.push(...step.effects.filter((effect) => effect.kind !== 'evicted'));
     this.#uncommitted.push(...step.after);
     if (this.commitsAtOnce) this.commit();
@@ -156,6 +157,44 @@ export class Groups {
     const isChanged = step.records.some(({ kind }) => kind !== 'OffsetCommit');
     const ofOthers = isChanged ? [...consumerViolations(this.machine), ...shareViolations(this.machine)] : [];
     expect([...violations(this.machine), ...ofOthers].join('\n')).to.equal('');
+  }
+
+  append(...records: readonly GroupRecord[]): void {
+    for (const record of records) {
+      this.machine.apply(record, { offset: this.log.length, producerId: -1 });
+      this.log.push(record);
+    }
+  }
+
+  /** Commits offset 7 in the transaction of producer 0, which stays open. */
+  appendInTransaction(topic: string, partition = 0): void {
+    const offset = { committedOffset: 7n, leaderEpoch: -1, metadata: '', topicId: TOPIC_ID };
+    const record = offsetRecord('g', topic, partition, {
+      ...offset,
+      commitTimestampMs: this.now.timeMs,
+      expireTimestampMs: null,
+    });
+    this.machine.apply(record, { offset: this.log.length, producerId: 0 });
+  }
+
+  /** The records that `act` writes, without the group's type: `MemberMetadata a`, or `-MemberMetadata a` for a tombstone. */
+  writtenBy(act: () => unknown): string[] {
+    const start = this.log.length;
+    act();
+
+    return this.log.slice(start).map(({ kind, key, value }) => {
+      const name = kind.replace(/^(?:Consumer|Share|Streams)Group/, '');
+      const sign = value === null ? '-' : '';
+      return 'memberId' in key ? `${sign}${name} ${key.memberId}` : `${sign}${name}`;
+    });
+  }
+
+  /** Runs `act` while every append fails. */
+  failAppends<Result>(act: () => Result): Result {
+    this.refusing = ErrorCode.NOT_ENOUGH_REPLICAS;
+    const result = act();
+    this.refusing = undefined;
+    return result;
   }
 
   commit(): void {
@@ -215,6 +254,43 @@ export class Groups {
 
   // Short forms of requests.
 
+  /** Sends a request that is answered at once, with a reply of this kind. */
+  call<Kind extends GroupReply['kind']>(kind: Kind, input: GroupInput): Extract<GroupReply, { kind: Kind }> {
+    const answer = this.answerOf(this.ask(input));
+    expect(answer.kind).to.equal(kind);
+    return answer as Extract<GroupReply, { kind: Kind }>;
+  }
+
+  errorOf(request: number): number | undefined {
+    const answer = this.answerOf(request);
+    if (answer.kind === 'refused') return answer.error;
+    return 'response' in answer && 'errorCode' in answer.response ? answer.response.errorCode : undefined;
+  }
+
+  /** The type and state of each group, such as `classic Stable`. */
+  list(): string[] {
+    const { groups } = this.call('list', { kind: 'list', request: { statesFilter: [], typesFilter: [] } });
+    return groups.map(({ groupType, groupState }) => `${groupType} ${groupState}`);
+  }
+
+  deleteOffset(topic = 't', groupId = 'g'): number | undefined {
+    const request = { groupId, topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }] };
+    const requestId = this.ask({ kind: 'deleteOffsets', request });
+    const answer = this.answerOf(requestId);
+    return answer.kind === 'deleteOffsets' ? answer.response.topics[0]?.partitions[0]?.errorCode : this.errorOf(requestId);
+  }
+
+  grow(name: string, partitions: number): void {
+    const { id } = this.topics.put(name, partitions);
+    this.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name, id, partitions }] } });
+  }
+
+  remove(name: string): void {
+    const id = this.topics.named(name)?.id ?? '';
+    this.topics.remove(name);
+    this.ask({ kind: 'topicsChanged', change: { deleted: [{ name, id }], grown: [] } });
+  }
+
   join(o: JoinOptions = {}): number {
     const request = {
       groupId: o.groupId ?? 'g',
@@ -223,7 +299,10 @@ export class Groups {
       memberId: o.memberId ?? '',
       groupInstanceId: o.instanceId ?? null,
       protocolType: o.protocolType ?? 'consumer',
-      protocols: (o.protocols ?? ['range']).map((name) => ({ name, metadata: subscription(o.topics ?? ['t']) })),
+      protocols: (o.protocols ?? ['range']).map((name) => ({
+        name,
+        metadata: o.metadata ?? subscriptionBytes({ topics: o.topics ?? ['t'] }),
+      })),
       reason: null,
     };
     const client = { apiVersion: o.version ?? 9, clientId: o.clientId ?? 'c', host: '127.0.0.1' };
@@ -240,10 +319,10 @@ export class Groups {
   sync(o: {
     memberId: string;
     generation: number;
-    assignments?: Record<string, string>;
+    assignments?: Record<string, string | Buffer>;
     instanceId?: string;
-    type?: string;
-    name?: string;
+    type?: string | null;
+    name?: string | null;
     groupId?: string;
   }): number {
     const assignments = Object.entries(o.assignments ?? {}).map(([memberId, text]) => ({
@@ -255,8 +334,8 @@ export class Groups {
       generationId: o.generation,
       memberId: o.memberId,
       groupInstanceId: o.instanceId ?? null,
-      protocolType: o.type ?? 'consumer',
-      protocolName: o.name ?? 'range',
+      protocolType: o.type === undefined ? 'consumer' : o.type,
+      protocolName: o.name === undefined ? 'range' : o.name,
       assignments,
     };
     return this.ask({ kind: 'sync', request });
@@ -268,11 +347,11 @@ export class Groups {
     return answer.kind === 'refused' ? answer.error : answer.kind === 'heartbeat' ? answer.response.errorCode : Number.NaN;
   }
 
-  leave(...members: { memberId?: string; instanceId?: string }[]): number[] {
+  leave(...members: { memberId?: string; instanceId?: string; reason?: string }[]): number[] {
     const identities = members.map((one) => ({
       memberId: one.memberId ?? '',
       groupInstanceId: one.instanceId ?? null,
-      reason: null,
+      reason: one.reason ?? null,
     }));
     const answer = this.answerOf(this.ask({ kind: 'leave', request: { groupId: 'g', memberId: '', members: identities } }));
     if (answer.kind === 'refused') return [answer.error];
@@ -302,9 +381,14 @@ export class Groups {
       ],
     };
     const client = { apiVersion: o.version ?? 9, clientId: 'c', host: '127.0.0.1' };
-    const answer = this.answerOf(this.ask({ kind: 'commit', request, client }));
+    const producer = { transactionalId: 'id', producerId: 0n, producerEpoch: 0 };
+    const input: GroupInput = o.inTransaction
+      ? { kind: 'commitInTransaction', request: { ...request, ...producer }, apiVersion: o.version ?? 6 }
+      : { kind: 'commit', request, client };
+    const answer = this.answerOf(this.ask(input));
     if (answer.kind === 'refused') return answer.error;
-    return answer.kind === 'commit' ? (answer.response.topics[0]?.partitions[0]?.errorCode ?? Number.NaN) : Number.NaN;
+    if (answer.kind !== 'commit' && answer.kind !== 'commitInTransaction') return Number.NaN;
+    return answer.response.topics[0]?.partitions[0]?.errorCode ?? Number.NaN;
   }
 
   /** The committed offset; -1 when there is none. */
@@ -334,6 +418,13 @@ export class Groups {
     const answer = this.answerOf(request);
     if (answer.kind !== 'sync') throw new Error(`request ${request} is answered with ${JSON.stringify(answer)}`);
     return answer.response;
+  }
+
+  /** Brings a group with static members to CompletingRebalance in generation 1. Returns their member ids, the leader's first. */
+  joinStatic(instanceIds: readonly string[], options: JoinOptions = {}): string[] {
+    const requests = instanceIds.map((instanceId) => this.join({ ...options, instanceId }));
+    this.pass(instanceIds.length > 1 ? 6000 : 3000);
+    return requests.map((request) => this.joined(request).memberId);
   }
 
   /** Brings a group with `count` members to Stable. The first member is the leader. */
@@ -368,6 +459,7 @@ export interface JoinOptions {
   readonly sessionTimeoutMs?: number;
   readonly rebalanceTimeoutMs?: number;
   readonly topics?: readonly string[];
+  readonly metadata?: Buffer;
   readonly clientId?: string;
 }
 
@@ -381,13 +473,28 @@ export interface CommitOptions {
   readonly partition?: number;
   readonly offset?: number;
   readonly metadata?: string;
+  /** Sends TxnOffsetCommit. Its transaction commits at once. */
+  readonly inTransaction?: boolean;
   readonly retentionMs?: number | bigint;
   readonly version?: number;
 }
 
-function subscription(topics: readonly string[]): Buffer {
-  const w = new Writer();
-  w.int16(3);
-  writeConsumerProtocolSubscription(w, { topics }, 3);
-  return w.concat();
+export const STATES_WITH_MEMBERS = ['PreparingRebalance', 'CompletingRebalance', 'Stable'] as const;
+
+/** A classic group in generation 1, whose leader has the instance id `a`, and whose follower has `b`. */
+export function classicGroupIn(
+  state: (typeof STATES_WITH_MEMBERS)[number],
+  config: Partial<GroupConfig> = {},
+  options: JoinOptions = {},
+) {
+  const groups = new Groups(config);
+  const [leader = '', follower = ''] = groups.joinStatic(['a', 'b'], options);
+
+  if (state !== 'CompletingRebalance') {
+    for (const memberId of [leader, follower]) groups.sync({ memberId, generation: 1, type: null });
+  }
+  if (state === 'PreparingRebalance') groups.ask({ kind: 'rebalance', groupId: 'g' });
+
+  expect(groups.state()).to.equal(state);
+  return { groups, leader, follower };
 }

@@ -71,7 +71,8 @@ function checkAlarms(machine: GroupMachine, group: ClassicGroup, say: Say): void
   const isSet = (...key: Parameters<typeof deadlineKey>): boolean => alarms.at(deadlineKey(...key)) !== undefined;
   if (isSet('join', groupId) !== (phase.state === 'PreparingRebalance')) say(7, 'join deadline');
   const awaitsSync = (phase.state === 'CompletingRebalance' || phase.state === 'Stable') && phase.pendingSync.size > 0;
-  if (awaitsSync && !isSet('sync', groupId) && !isReloaded(group)) say(7, 'no sync deadline');
+  const needsDeadline = awaitsSync && machine.config.older?.hasSyncDeadline !== false;
+  if (needsDeadline && !isSet('sync', groupId) && !isReloaded(group)) say(7, 'no sync deadline');
   if (!awaitsSync && isSet('sync', groupId) && phase.state !== 'Stable' && phase.state !== 'CompletingRebalance')
     say(7, 'sync deadline');
   for (const member of group.members.values()) {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { Groups } from './groups.ts';
+import { Groups, classicGroupIn, type JoinOptions } from './groups.ts';
 
 describe('JoinGroup', () => {
   it('hands out a member id first, and accepts the member when it joins with this id (KIP-394)', () => {
@@ -206,5 +206,111 @@ describe('Static members (KIP-345)', () => {
       ErrorCode.UNKNOWN_MEMBER_ID,
     ]);
     expect(groups.state()).to.equal('Empty');
+  });
+});
+
+describe('A member that joins again', () => {
+  for (const state of ['CompletingRebalance', 'Stable'] as const) {
+    it(`starts a rebalance in ${state} only if its protocols have changed`, () => {
+      const protocols = ['range', 'other'];
+      const stateAfter = (change: JoinOptions): string => {
+        const { groups, follower } = classicGroupIn(state, {}, { protocols });
+        groups.join({ memberId: follower, protocols, ...change });
+        return groups.state();
+      };
+
+      expect(stateAfter({})).to.equal(state);
+      expect(stateAfter({ topics: ['u'] })).to.equal('PreparingRebalance');
+      for (const changed of [['range'], ['other', 'range'], [...protocols, 'third']]) {
+        expect(stateAfter({ protocols: changed }), changed.join()).to.equal('PreparingRebalance');
+      }
+    });
+  }
+
+  it('gets the members again in CompletingRebalance if it is the leader', () => {
+    const { groups, leader, follower } = classicGroupIn('CompletingRebalance');
+
+    expect(groups.joined(groups.join({ memberId: leader })).members).to.have.length(2);
+    expect(groups.joined(groups.join({ memberId: follower })).members).to.deep.equal([]);
+  });
+
+  it("is fenced if it sends another member's instance id", () => {
+    const { groups, leader } = classicGroupIn('Stable');
+
+    expect(groups.errorOf(groups.join({ memberId: leader, instanceId: 'b' }))).to.equal(ErrorCode.FENCED_INSTANCE_ID);
+  });
+
+  it('cannot combine a pending member id with an instance id', () => {
+    const groups = new Groups();
+    const { memberId, errorCode } = groups.joined(groups.join({ version: 4 }));
+
+    expect(errorCode).to.equal(ErrorCode.MEMBER_ID_REQUIRED);
+    expect(groups.errorOf(groups.join({ memberId, instanceId: 'a' }))).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);
+  });
+
+  it('keeps its place in a full group while its join is pending', () => {
+    const groups = new Groups({ groupMaxSize: 1 });
+    const { memberId } = groups.enter();
+
+    const repeated = groups.join({ memberId });
+    expect(groups.errorOf(groups.join())).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED);
+
+    groups.pass(3000);
+    expect(groups.errorOf(repeated)).to.equal(ErrorCode.NONE);
+  });
+});
+
+describe('A static member that restarts', () => {
+  it('does not become the leader if it was a follower', () => {
+    const { groups, leader } = classicGroupIn('Stable');
+
+    expect(groups.joined(groups.join({ instanceId: 'b' }))).to.deep.include({ leader, members: [], skipAssignment: false });
+  });
+
+  it('fences its pending requests, and starts a rebalance in CompletingRebalance', () => {
+    const { groups, follower } = classicGroupIn('CompletingRebalance');
+    const sync = groups.sync({ memberId: follower, generation: 1 });
+
+    const join = groups.join({ instanceId: 'b' });
+    groups.join({ instanceId: 'b' });
+
+    expect([groups.errorOf(sync), groups.errorOf(join)]).to.deep.equal([
+      ErrorCode.FENCED_INSTANCE_ID,
+      ErrorCode.FENCED_INSTANCE_ID,
+    ]);
+    expect(groups.state()).to.equal('PreparingRebalance');
+  });
+
+  it('has to sync only if it had not synced before', () => {
+    const patient = { sessionTimeoutMs: 60_000 };
+    const { groups, leader } = classicGroupIn('CompletingRebalance', {}, patient);
+    groups.sync({ memberId: leader, generation: 1 });
+
+    for (const instanceId of ['a', 'b']) groups.join({ ...patient, instanceId });
+    groups.pass(30_000);
+
+    expect([...groups.group().staticMembers.keys()]).to.deep.equal(['a']);
+  });
+
+  it('takes part in a rebalance that begins while its member id is being stored', () => {
+    const { groups, leader } = classicGroupIn('Stable');
+    groups.commitsAtOnce = false;
+    const join = groups.join({ instanceId: 'b' });
+
+    groups.ask({ kind: 'rebalance', groupId: 'g' });
+    groups.commit();
+    groups.join({ memberId: leader });
+
+    expect(groups.joined(join).generationId).to.equal(2);
+  });
+
+  it('is fenced by another restart while its member id is being stored', () => {
+    const { groups } = classicGroupIn('Stable');
+    groups.commitsAtOnce = false;
+
+    const joins = [groups.join({ instanceId: 'b' }), groups.join({ instanceId: 'b' })];
+    groups.commit();
+
+    expect(joins.map((join) => groups.errorOf(join))).to.deep.equal([ErrorCode.FENCED_INSTANCE_ID, ErrorCode.NONE]);
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
 import { TRANSITIONS } from '../../../src/machine/group/transitions.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { Groups } from './groups.ts';
+import { Groups, classicGroupIn, STATES_WITH_MEMBERS } from './groups.ts';
 
 describe('SyncGroup', () => {
   function completing(): { groups: Groups; leader: string; follower: string } {
@@ -180,4 +180,83 @@ describe('The states of a group', () => {
     const known = Object.entries(TRANSITIONS).flatMap(([from, tos]) => tos.map((to) => `${from} ${to}`));
     expect([...shown].toSorted()).to.deep.equal(known.toSorted());
   });
+});
+
+describe('Requests of classic members', () => {
+  for (const state of STATES_WITH_MEMBERS) {
+    it(`need the current generation and their own instance id in ${state}`, () => {
+      const { groups, leader: memberId } = classicGroupIn(state);
+      const send = (generation: number, instanceId = 'a') => [
+        groups.heartbeat(memberId, generation, instanceId),
+        groups.errorOf(groups.sync({ memberId, generation, instanceId })),
+      ];
+      const accepted = state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+
+      for (const generation of [0, 2])
+        expect(send(generation)).to.deep.equal([ErrorCode.ILLEGAL_GENERATION, ErrorCode.ILLEGAL_GENERATION]);
+      expect(send(1, 'b')).to.deep.equal([ErrorCode.FENCED_INSTANCE_ID, ErrorCode.FENCED_INSTANCE_ID]);
+      expect(send(1)).to.deep.equal([accepted, accepted]);
+    });
+  }
+
+  it('may name any protocol before the group has chosen one', () => {
+    const groups = new Groups();
+    const { memberId } = groups.enter();
+
+    expect(groups.errorOf(groups.sync({ memberId, generation: 0, name: 'other' }))).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);
+  });
+
+  it('cannot leave a missing group', () => {
+    expect(new Groups().leave({ memberId: 'm' })).to.deep.equal([ErrorCode.UNKNOWN_MEMBER_ID]);
+  });
+
+  it('start no rebalance if no member leaves', () => {
+    const { groups, leader } = classicGroupIn('Stable');
+
+    expect(groups.leave({}, { memberId: leader, instanceId: 'b' })).to.deep.equal([
+      ErrorCode.UNKNOWN_MEMBER_ID,
+      ErrorCode.FENCED_INSTANCE_ID,
+    ]);
+    expect(groups.state()).to.equal('Stable');
+  });
+});
+
+describe("The leader's assignment", () => {
+  it('is stored once if the leader repeats it', () => {
+    const { groups, leader } = classicGroupIn('CompletingRebalance');
+    groups.commitsAtOnce = false;
+    const sync = () => groups.sync({ memberId: leader, generation: 1 });
+
+    expect(groups.writtenBy(sync)).to.deep.equal(['GroupMetadata']);
+    expect(groups.writtenBy(sync)).to.deep.equal([]);
+  });
+
+  it('has no effect once the next rebalance has begun, whether it is stored or not', () => {
+    const { groups, leader, follower } = classicGroupIn('CompletingRebalance');
+    const after = { kind: 'assignment', groupId: 'g', generation: 1, assignments: new Map() } as const;
+    const stateAfterOutcomes = (): string => {
+      groups.machine.stored(after, groups.now);
+      groups.machine.notStored(after, ErrorCode.NOT_COORDINATOR, groups.now);
+      return groups.state();
+    };
+
+    groups.ask({ kind: 'rebalance', groupId: 'g' });
+    expect(stateAfterOutcomes()).to.equal('PreparingRebalance');
+
+    for (const memberId of [leader, follower]) groups.join({ memberId });
+    expect(stateAfterOutcomes()).to.equal('CompletingRebalance');
+  });
+
+  for (const error of [undefined, ErrorCode.NOT_COORDINATOR]) {
+    it(`renews only the sessions of waiting members when it is ${error === undefined ? 'stored' : 'not stored'}`, () => {
+      const { groups, leader } = classicGroupIn('CompletingRebalance');
+      groups.pass(9000);
+
+      groups.refusing = error;
+      groups.sync({ memberId: leader, generation: 1 });
+      groups.pass(1000);
+
+      expect([...groups.group().members.keys()]).to.deep.equal([leader]);
+    });
+  }
 });

@@ -111,29 +111,90 @@ describe('OffsetFetch', () => {
 });
 
 describe('OffsetDelete (KIP-496)', () => {
-  const remove = (groups: Groups, topic = 't', groupId = 'g'): number => {
-    const request = { groupId, topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }] };
-    const answer = groups.answerOf(groups.ask({ kind: 'deleteOffsets', request }));
-    if (answer.kind === 'refused') return answer.error;
-    return answer.kind === 'deleteOffsets' ? (answer.response.topics[0]?.partitions[0]?.errorCode ?? Number.NaN) : Number.NaN;
-  };
-
   it('deletes offsets of topics without subscribers', () => {
     const groups = new Groups();
     const { members, generation } = groups.stable(1, { topics: ['t'] });
     const as = { memberId: members[0] ?? '', generation };
     groups.offset({ ...as, topic: 't' });
     groups.offset({ ...as, topic: 'u' });
-    expect(remove(groups, 't')).to.equal(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC);
-    expect(remove(groups, 'u')).to.equal(ErrorCode.NONE);
+    expect(groups.deleteOffset('t')).to.equal(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC);
+    expect(groups.deleteOffset('u')).to.equal(ErrorCode.NONE);
     expect([groups.fetched({ topic: 't' }), groups.fetched({ topic: 'u' })]).to.deep.equal([1n, -1n]);
-    expect(remove(groups, 't', 'none')).to.equal(ErrorCode.GROUP_ID_NOT_FOUND);
+    expect(groups.deleteOffset('t', 'none')).to.equal(ErrorCode.GROUP_ID_NOT_FOUND);
   });
 
   it('rejects groups of another protocol type, whose subscriptions are unknown', () => {
     const groups = new Groups();
     const request = groups.enter({ protocolType: 'connect' }).request;
     expect(request).to.be.a('number');
-    expect(remove(groups)).to.equal(ErrorCode.NON_EMPTY_GROUP);
+    expect(groups.deleteOffset()).to.equal(ErrorCode.NON_EMPTY_GROUP);
+  });
+});
+
+describe('Committed offsets', () => {
+  it('are replaced by a later transaction, and hidden by an open one only from stable reads', () => {
+    const groups = new Groups();
+    groups.offset();
+    groups.appendInTransaction('t');
+    groups.machine.applyTransactionEnd(1, true);
+    expect([groups.fetched(), groups.fetched({ requireStable: true })]).to.deep.equal([1n, -1n]);
+
+    groups.machine.applyTransactionEnd(0, true);
+
+    expect(groups.fetched({ requireStable: true })).to.equal(7n);
+  });
+
+  it('belong to any topic of their name if they have no topic id', () => {
+    const groups = new Groups();
+    groups.offset({ topicId: ZERO_UUID });
+    expect(groups.fetched()).to.equal(1n);
+
+    groups.remove('t');
+
+    expect(groups.fetched()).to.equal(-1n);
+  });
+
+  it('are deleted one by one, also from open transactions, and get no tombstone if they are missing', () => {
+    const groups = new Groups();
+    for (const partition of [0, 1]) groups.offset({ partition });
+    groups.appendInTransaction('u');
+
+    const written = ['t', 'u', 'missing'].map((topic) => groups.writtenBy(() => groups.deleteOffset(topic)));
+    groups.machine.applyTransactionEnd(0, true);
+
+    expect(written).to.deep.equal([['-OffsetCommit'], ['-OffsetCommit'], []]);
+    expect([groups.fetched(), groups.fetched({ partition: 1 }), groups.fetched({ topic: 'u' })]).to.deep.equal([-1n, 1n, -1n]);
+  });
+
+  it('cannot be deleted during the first rebalance, in which the subscriptions are unknown', () => {
+    const groups = new Groups();
+    groups.enter();
+
+    expect(groups.deleteOffset('u')).to.equal(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC);
+  });
+
+  it('are advanced only forwards, and only in a group that exists', () => {
+    const groups = new Groups();
+    const advance = (offset: number) => {
+      const offsets = [{ topic: 't', topicId: TOPIC_ID, partition: 0, offset }];
+      return groups.writtenBy(() => groups.ask({ kind: 'advanceOffsets', groupId: 'g', offsets }));
+    };
+    expect(advance(5)).to.deep.equal([]);
+
+    groups.offset({ offset: 5 });
+
+    expect([4, 5, 6].map(advance)).to.deep.equal([[], [], ['OffsetCommit']]);
+    expect(groups.fetched()).to.equal(6n);
+  });
+
+  it('are read from records of the oldest type, and from their tombstones', () => {
+    const groups = new Groups();
+    const key = { group: 'g', topic: 't', partition: 0 };
+
+    groups.append({ kind: 'LegacyOffsetCommit', key, value: { offset: 4n, metadata: '', commitTimestamp: 1n } });
+    expect(groups.fetched()).to.equal(4n);
+
+    groups.append({ kind: 'LegacyOffsetCommit', key, value: null });
+    expect(groups.fetched()).to.equal(-1n);
   });
 });

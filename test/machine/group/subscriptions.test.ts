@@ -49,4 +49,28 @@ describe('The subscriptions of a group', () => {
     countSubscriber(subscriptions, member(names(0, MANY)), 1);
     expect(areHomogeneous(subscriptions, 2)).to.equal(false);
   });
+
+  it('are homogeneous only if all members have the same names, or one expression and no names', () => {
+    const byName = member(names(0, 1), '');
+    const byExpression = member(names(0, 0), 't.*');
+    const cases = [
+      [[byName, byName], [], true],
+      [[byName, member(names(0, 2))], [], false],
+      [[byName], ['t0'], true],
+      [[byName], ['t1'], false],
+      [[byExpression, byExpression], ['t0'], true],
+      [[byExpression], ['t0', 't0'], false],
+      [[byExpression, member(names(0, 0))], [], false],
+      [[member(names(0, 1), 't.*')], [], false],
+      [[member(names(0, MANY), 't.*')], [], false],
+    ] as const;
+
+    for (const [index, [members, matches, expected]] of cases.entries()) {
+      const subscriptions = noSubscriptions();
+      for (const subscriber of members) countSubscriber(subscriptions, subscriber, 1);
+      countMatches(subscriptions, matches, 1);
+
+      expect(areHomogeneous(subscriptions, members.length), `case ${index}`).to.equal(expected);
+    }
+  });
 });

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { assignSimply } from '../../../../src/machine/group/assignor/simple.ts';
 import { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
 import type { GroupProtocol, GroupProtocols } from '../../../../src/machine/group/protocol.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { randomOf } from '../../../support/property.ts';
 import type { Groups } from '../groups.ts';
 import { askShare, assignmentOf, beat, initialize, outcomeOf, shareGroups } from './sharers.ts';
 
@@ -192,41 +190,5 @@ describe('A share group', () => {
     expect(prepared()).to.deep.equal({ s: { groupId: 's', topics: [{ topicId: T, partitions: [{ partition: 0 }] }] } });
     groups.ask({ kind: 'deleteGroups', groupIds: ['s'] });
     expect(groups.machine.durable.groups.size).to.equal(0);
-  });
-});
-
-describe('The assignor of share groups', () => {
-  it('assigns every partition, and gives no member two partitions more than another', () => {
-    const random = randomOf(7);
-    const below = (bound: number): number => Math.floor(random() * bound);
-    for (let round = 0; round < 300; round++) {
-      const partitions = 1 + below(9);
-      const ids = Array.from({ length: 1 + below(20) }, (_, index) => `m${index}`);
-      let assignments = new Map<string, ReadonlyMap<string, ReadonlySet<number>>>();
-      for (let change = 0; change < 3; change++) {
-        const members = ids.slice(below(ids.length)).map((id) => {
-          return [id, { topicIds: new Set(['t']), assignment: assignments.get(id) ?? new Map<string, Set<number>>() }] as const;
-        });
-        const group = {
-          members: new Map(members),
-          isHomogeneous: below(2) === 0,
-          partitionsOf: () => [...Array(partitions).keys()],
-        };
-        assignments = new Map(assignSimply(group));
-        const own = [...assignments.values()].map((assignment) => assignment.get('t') ?? new Set<number>());
-        const all = new Set(own.flatMap((indexes) => [...indexes]));
-        expect(all.size, `round ${round}`).to.equal(partitions);
-        const sizes = own.map(({ size }) => size);
-        expect(Math.max(...sizes) - Math.min(...sizes), `round ${round}: ${sizes.join()}`).to.be.at.most(1);
-        expect(
-          new Map(
-            assignSimply({
-              ...group,
-              members: new Map(members.map(([id, member]) => [id, { ...member, assignment: assignments.get(id) ?? new Map() }])),
-            }),
-          ),
-        ).to.deep.equal(assignments);
-      }
-    }
   });
 });

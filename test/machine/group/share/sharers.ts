@@ -110,3 +110,26 @@ export class Sharer {
     this.assigned = {};
   }
 }
+
+/** Group `s`, whose member `a` has epoch 3 and both partitions of `t`. The topic `u` has one partition. */
+export function assignedShareGroup(config: Partial<ShareGroupConfig> = {}): Groups {
+  const groups = shareGroups(config);
+  groups.topics.put('t', 2);
+  groups.topics.put('u', 1);
+
+  beat(groups, 'a');
+  initialize(groups);
+  groups.pass(1000);
+  expect(beat(groups, 'a', { epoch: 2 }).memberEpoch).to.equal(3);
+  return groups;
+}
+
+/** The last record of the partitions with state, such as `initialized t 0,1`. */
+export function recordedStates({ log }: Groups): string[] {
+  const value = log.findLast((record) => record.kind === 'ShareGroupStatePartitionMetadata')?.value ?? expect.fail('no states');
+  return [
+    ...value.initializingTopics.map(({ topicName, partitions }) => `initializing ${topicName} ${partitions.join()}`),
+    ...value.initializedTopics.map(({ topicName, partitions }) => `initialized ${topicName} ${partitions.join()}`),
+    ...value.deletingTopics.map(({ topicName }) => `deleting ${topicName}`),
+  ];
+}

@@ -38,17 +38,6 @@ export class Streams extends Groups {
     this.streams.settings = { ...this.streams.settings, ...settings };
   }
 
-  grow(name: string, partitions: number): void {
-    const { id } = this.topics.put(name, partitions);
-    this.ask({ kind: 'topicsChanged', change: { deleted: [], grown: [{ name, id, partitions }] } });
-  }
-
-  remove(name: string): void {
-    const id = this.topics.named(name)?.id ?? '';
-    this.topics.remove(name);
-    this.ask({ kind: 'topicsChanged', change: { deleted: [{ name, id }], grown: [] } });
-  }
-
   beat(request: Partial<StreamsGroupHeartbeatRequest>, apiVersion = 1): StreamsGroupHeartbeatResponseDraft {
     const { response, toCreate } = this.#beat(request, apiVersion);
     // Creates internal topics, as the broker does.
@@ -259,4 +248,38 @@ function idsOf(tasks: ReadonlySet<string>): TaskIds[] {
     ids.set(id, [...(ids.get(id) ?? []), Number(number)]);
   }
   return [...ids].map(([subtopologyId, partitions]) => ({ subtopologyId, partitions }));
+}
+
+/** A report of these active tasks of subtopology 0, and of no other tasks. */
+export const running = (...partitions: number[]) => ({
+  activeTasks: partitions.length === 0 ? [] : [{ subtopologyId: '0', partitions }],
+  standbyTasks: [],
+  warmupTasks: [],
+});
+
+/** An application with two tasks, which read `t` and have the changelog `c`. A test drives it request by request. */
+export class TwoTasks extends Streams {
+  readonly topology = { epoch: 1, subtopologies: [subtopology('0', { sourceTopics: ['t'], keeps: ['c'] })] };
+
+  constructor(...config: ConstructorParameters<typeof Streams>) {
+    super(...config);
+    for (const name of ['t', 'c']) this.topics.put(name, 2);
+  }
+
+  add(memberId: string, fields: Partial<StreamsGroupHeartbeatRequest> = {}) {
+    return this.beat({ ...JOINS, memberId, processId: memberId, topology: this.topology, ...fields });
+  }
+
+  /** By default, the heartbeat has the member's current epoch, and reports nothing. */
+  send(memberId: string, fields: Partial<StreamsGroupHeartbeatRequest> = {}) {
+    return this.beat({ memberId, memberEpoch: this.member(memberId)?.memberEpoch ?? 1, ...fields });
+  }
+
+  describe() {
+    return this.call('describeStreams', { kind: 'streams', input: { kind: 'describe', groupIds: ['g'] } }).groups[0];
+  }
+
+  member(memberId: string) {
+    return this.describe()?.members.find((member) => member.memberId === memberId);
+  }
 }

@@ -5,6 +5,7 @@ import { type Subtopology, topologyOf } from '../../../../src/machine/group/stre
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { TestTopics } from '../groups.ts';
 import { subtopology } from './applications.ts';
+import { expectKafkaAnswers } from '../kafka-answers.ts';
 
 function configured(topics: Readonly<Record<string, number>>, ...subtopologies: Subtopology[]): ConfiguredTopology | Refusal {
   const known = new TestTopics();
@@ -68,5 +69,37 @@ describe('Streams topologies', () => {
       'never used as a sink',
     );
     expect(detailOf(configured({}, subtopology('7', {})))).to.equal('No source topics found for subtopology 7');
+  });
+
+  it('have the same tasks, internal topics and errors as in Apache Kafka', () => {
+    expectKafkaAnswers('TopologyAnswers', (input: { topics: Record<string, number>; subtopologies: Subtopology[] }) => {
+      const found = configured(input.topics, ...input.subtopologies);
+      if ('error' in found) return found;
+
+      const toCreate = found.toCreate.map(({ name, partitions }) => `${name} ${partitions}`);
+      const status = found.problem && { status: found.problem.statusCode, detail: found.problem.statusDetail };
+      return { tasks: tasksIn(found), toCreate, ...status };
+    });
+  });
+
+  it('fail if they join a topic that they do not read, or have a negative number of partitions', () => {
+    const nothing = { sourceTopics: [], sourceTopicRegex: [], repartitionSourceTopics: [] };
+    const mistakes = [
+      { copartitionGroups: [{ ...nothing, sourceTopics: [1] }] },
+      { copartitionGroups: [{ ...nothing, repartitionSourceTopics: [0] }] },
+      { reads: { r: -1 } },
+    ];
+
+    for (const mistake of mistakes) {
+      expect(configured({ a: 1 }, subtopology('0', { sourceTopics: ['a'], ...mistake }))).to.include({
+        error: ErrorCode.UNKNOWN_SERVER_ERROR,
+      });
+    }
+  });
+
+  it('sort their subtopologies by id', () => {
+    const found = configured({ t: 1 }, ...['b', 'p', 'a', 'z'].map((id) => subtopology(id, { sourceTopics: ['t'] })));
+
+    expect(Object.keys(tasksIn(found))).to.deep.equal(['a', 'b', 'p', 'z']);
   });
 });

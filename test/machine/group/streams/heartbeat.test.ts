@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Status } from '../../../../src/machine/group/streams/status.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { JOINS, Streams, StreamsThread, WORD_COUNT, subtopology } from './applications.ts';
+import { JOINS, running, TwoTasks, Streams, StreamsThread, WORD_COUNT, subtopology } from './applications.ts';
 
 const joining = { ...JOINS, topology: WORD_COUNT };
 
@@ -121,5 +121,161 @@ describe('Heartbeats of streams groups', () => {
     expect(streams.beat(stubborn).errorCode).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
     for (let at = 0; at < 3; at++) b.turn();
     expect(b.running.active.size).to.equal(4);
+  });
+});
+
+describe('A member of a streams application', () => {
+  const task = (partition: number, subtopologyId = '0') => [{ subtopologyId, partitions: [partition] }];
+
+  it('must be known, in a group that exists and has room', () => {
+    const streams = new TwoTasks({}, {}, 1);
+    const errors = () => [2, -1].map((memberEpoch) => streams.send('b', { memberEpoch }).errorCode);
+    expect(errors()).to.deep.equal([ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.GROUP_ID_NOT_FOUND]);
+
+    streams.add('a');
+
+    expect(errors()).to.deep.equal([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.UNKNOWN_MEMBER_ID]);
+    expect(streams.add('b').errorCode).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED);
+  });
+
+  it('may use its previous epoch only with a complete report of assigned tasks', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    streams.add('b');
+    streams.send('a', running(0));
+    const errorOf = (memberEpoch: number, fields = {}) => streams.send('a', { ...running(0), ...fields, memberEpoch }).errorCode;
+
+    expect([1, 2, 3, 4].map((epoch) => errorOf(epoch))).to.deep.equal([
+      ErrorCode.FENCED_MEMBER_EPOCH,
+      ErrorCode.NONE,
+      ErrorCode.NONE,
+      ErrorCode.FENCED_MEMBER_EPOCH,
+    ]);
+    for (const role of ['activeTasks', 'standbyTasks', 'warmupTasks']) {
+      for (const tasks of [null, task(1)]) expect(errorOf(2, { [role]: tasks }), role).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
+    }
+  });
+
+  it('revokes a task only with a complete report', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    streams.add('b');
+    expect(streams.send('a')).to.deep.include({ memberEpoch: 2, activeTasks: task(0) });
+
+    for (const role of ['activeTasks', 'standbyTasks', 'warmupTasks']) {
+      expect(streams.writtenBy(() => streams.send('a', { ...running(0), [role]: null }))).to.deep.equal([]);
+    }
+
+    expect(streams.send('a', running(0)))
+      .to.include({ memberEpoch: 3 })
+      .and.not.have.property('activeTasks');
+    expect(streams.add('b').activeTasks).to.deep.equal(task(1));
+    expect(streams.add('c').activeTasks).to.deep.equal([]);
+  });
+
+  it('may report only tasks of the topology, once its topics exist', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    const errorOf = (activeTasks: ReturnType<typeof task>) => streams.send('a', { activeTasks }).errorCode;
+
+    expect([-1, 0, 1, 2].map((number) => errorOf(task(number)))).to.deep.equal([
+      ErrorCode.INVALID_REQUEST,
+      ErrorCode.NONE,
+      ErrorCode.NONE,
+      ErrorCode.INVALID_REQUEST,
+    ]);
+    expect(errorOf(task(0, 'other'))).to.equal(ErrorCode.INVALID_REQUEST);
+
+    streams.remove('c');
+    expect(errorOf(task(2))).to.equal(ErrorCode.NONE);
+  });
+
+  it('cannot join with a broken topology', () => {
+    const streams = new TwoTasks();
+    const { subtopologies } = streams.topology;
+
+    for (const topology of [
+      { epoch: -1, subtopologies },
+      { epoch: 0, subtopologies: [...subtopologies, ...subtopologies] },
+    ]) {
+      expect(streams.add('a', { topology }).errorCode).to.equal(ErrorCode.UNKNOWN_SERVER_ERROR);
+    }
+    expect(streams.add('a', { topology: { epoch: 0, subtopologies: [subtopology('0', {})] } }).errorCode).to.equal(
+      ErrorCode.STREAMS_INVALID_TOPOLOGY,
+    );
+    expect(streams.log).to.deep.equal([]);
+  });
+
+  for (const instanceId of [null, 'i']) {
+    it(`raises the group epoch with ${instanceId === null ? 'any change if it is dynamic' : 'changes that affect tasks if it is static'}`, () => {
+      const streams = new TwoTasks();
+      streams.add('a', { instanceId });
+      const raisesEpoch = (change: object) =>
+        streams.writtenBy(() => streams.send('a', { ...change, instanceId })).includes('Metadata');
+      const { topology } = streams;
+      const changes = [
+        { rackId: 'r' },
+        { processId: 'q' },
+        { clientTags: [{ key: 'k', value: 'v' }] },
+        { topology: { ...topology, epoch: 0 } },
+        { topology },
+      ];
+
+      expect(raisesEpoch({})).to.equal(false);
+      expect(raisesEpoch({ rebalanceTimeoutMs: 5 })).to.equal(instanceId === null);
+      expect(changes.filter(raisesEpoch)).to.deep.equal(changes);
+    });
+  }
+
+  it('stays after it has left only if it is static and leaves temporarily', () => {
+    for (const [instanceId, memberEpoch, state] of [
+      ['i', -2, 'Reconciling'],
+      ['i', -1, 'Empty'],
+      [null, -2, 'Empty'],
+    ] as const) {
+      const streams = new TwoTasks();
+      streams.add('a', { instanceId });
+
+      streams.send('a', { instanceId, memberEpoch });
+
+      expect(streams.list()).to.deep.equal([`streams ${state}`]);
+    }
+  });
+
+  it('shuts the application down only on request', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    streams.add('b');
+    streams.send('b', { memberEpoch: -1 });
+    expect(streams.send('a').status).to.deep.equal([]);
+
+    expect(streams.send('a', { shutdownApplication: true }).status?.[0]?.statusCode).to.equal(Status.SHUTDOWN_APPLICATION);
+  });
+
+  it('learns from version 1 on that it lacks the tags for racks', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    expect(streams.log.find(({ kind }) => kind === 'StreamsGroupMetadata')?.value).to.deep.include({
+      lastAssignmentConfigs: [{ key: 'num.standby.replicas', value: '0' }],
+    });
+
+    streams.change({ rackAwareTags: ['zone'] });
+
+    expect(streams.beat({ memberId: 'a', memberEpoch: 2 }, 0)).to.deep.include({ memberEpoch: 3, status: [] });
+    expect(streams.send('a').status?.[0]?.statusCode).to.equal(Status.MISSING_CLIENT_TAGS);
+  });
+
+  it('reports task offsets and end offsets independently, each task once', () => {
+    const streams = new TwoTasks();
+    streams.add('a', { instanceId: 'i' });
+    const reached = { subtopologyId: '0', partition: 0, offset: 5n };
+    const end = { ...reached, offset: 9n };
+
+    streams.send('a', { taskOffsets: [reached] });
+    streams.send('a', { taskEndOffsets: [end], instanceId: 'i' });
+    for (const field of ['taskOffsets', 'taskEndOffsets'])
+      expect(streams.send('a', { [field]: [end, end] }).errorCode).to.equal(ErrorCode.INVALID_REQUEST);
+
+    expect(streams.member('a')).to.deep.include({ taskOffsets: [reached], taskEndOffsets: [end] });
   });
 });

@@ -1,0 +1,69 @@
+import { expect } from 'chai';
+import { currentAssignmentRecord, subscriptionRecord } from '../../../../src/machine/group/consumer/records.ts';
+import { ownedOf } from '../../../../src/machine/group/epochs/owned.ts';
+import { ConsumerGroups, idOf } from '../consumer/consumer-groups.ts';
+import { memberTombstones } from '../../../../src/machine/group/epochs/records.ts';
+
+describe('The replay of a group with epochs', () => {
+  it('ignores tombstones whose records have been compacted', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a');
+
+    for (const tombstone of memberTombstones('consumer', 'g', 'gone').reverse()) groups.append(tombstone);
+    groups.append(...memberTombstones('consumer', 'gone', 'a'), {
+      kind: 'ShareGroupMetadata',
+      key: { groupId: 'g' },
+      value: null,
+    });
+
+    expect(groups.list()).to.deep.equal(['consumer Stable']);
+    expect([...groups.stored.members.keys()]).to.deep.equal(['a']);
+  });
+
+  it("frees a member's partitions with the tombstone of its assignment", () => {
+    const groups = new ConsumerGroups();
+    groups.add('a');
+
+    groups.append(...memberTombstones('consumer', 'g', 'a').slice(0, 1));
+
+    expect([groups.show('a'), groups.stored.owners.size]).to.deep.equal(['-1 STABLE', 0]);
+  });
+
+  it("keeps the next owner of partitions and of an instance id whose records precede the last owner's tombstones", () => {
+    const groups = new ConsumerGroups();
+    groups.add('a', { instanceId: 'i' });
+    const next = { ...groups.member('a'), memberId: 'b', epoch: 3 };
+
+    groups.append(subscriptionRecord('g', next), currentAssignmentRecord('g', next));
+    groups.append(...memberTombstones('consumer', 'g', 'a').slice(2));
+
+    expect([...(groups.stored.owners.get(idOf('t'))?.values() ?? [])]).to.deep.equal([3, 3]);
+    expect([...groups.stored.staticMembers]).to.deep.equal([['i', 'b']]);
+  });
+
+  it('uses the member epoch for partitions unless each of them has its own', () => {
+    const epochsOf = (assignmentEpochs: number[] | null) => [
+      ...(ownedOf([{ partitions: [0, 1], assignmentEpochs }], () => 't', 9)
+        .get('t')
+        ?.values() ?? []),
+    ];
+
+    expect([null, [2], [2, 3], [2, 3, 4]].map(epochsOf)).to.deep.equal([
+      [9, 9],
+      [9, 9],
+      [2, 3],
+      [9, 9],
+    ]);
+  });
+
+  it('lets the next heartbeat remove the partition metadata of Apache Kafka 4.0, once', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a');
+    groups.append({ kind: 'ConsumerGroupPartitionMetadata', key: { groupId: 'g' }, value: { topics: [] } });
+
+    for (const written of [['-PartitionMetadata'], []]) {
+      groups.restart();
+      expect(groups.writtenBy(() => groups.beat('a'))).to.deep.equal(written);
+    }
+  });
+});

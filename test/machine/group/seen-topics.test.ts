@@ -1,0 +1,26 @@
+import { expect } from 'chai';
+import { groupHash, topicHash } from '../../../src/machine/group/metadata-hash.ts';
+import { setOfNames } from '../../../src/machine/group/topic-names.ts';
+import { ConsumerGroups } from './consumer/consumer-groups.ts';
+
+describe('The hash of a large subscription that was prepared ahead', () => {
+  const names = ['t', ...Array.from({ length: 10_000 }, (_, index) => `missing-${index}`)];
+  const cases: [string, (groups: ConsumerGroups) => unknown, string[], string[]][] = [
+    ['a topic has grown', (groups) => groups.grow('t', 3), names, ['t']],
+    ['the group has other topics', (groups) => groups.add('b', { subscribedTopicNames: ['u'] }), names, ['t', 'u']],
+    ['the member names other topics', () => {}, ['u'], ['u']],
+  ];
+
+  for (const [title, change, subscribedTopicNames, existing] of cases) {
+    it(`is not used if ${title}`, () => {
+      const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
+      groups.ask({ kind: 'lookAhead', topicNames: ['t'], all: setOfNames(names) });
+      change(groups);
+
+      groups.add('a', { subscribedTopicNames });
+
+      const hashes = new Map(existing.map((name) => [name, topicHash(groups.topics.named(name) ?? expect.fail(name))]));
+      expect(groups.stored.metadataHash).to.equal(groupHash(hashes));
+    });
+  }
+});

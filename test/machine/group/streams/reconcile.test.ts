@@ -1,0 +1,66 @@
+import { expect } from 'chai';
+import { MEMBER_STATES } from '../../../../src/machine/group/epoch-group.ts';
+import { isRefusal } from '../../../../src/machine/group/refusal.ts';
+import { newMember, type StreamsMember } from '../../../../src/machine/group/streams/member.ts';
+import { reconciled } from '../../../../src/machine/group/streams/reconcile.ts';
+import { recordedState } from '../../../../src/machine/group/streams/records.ts';
+import type { OwnedTasks } from '../../../../src/machine/group/streams/tasks.ts';
+import { expectKafkaAnswers, setsOf, listsOf, mapOf, type Lists } from '../kafka-answers.ts';
+
+type PlainTasks = Record<keyof OwnedTasks, Lists>;
+type PlainOwned = ReturnType<typeof plainOwned>;
+
+interface Input {
+  readonly members: { memberId: string; state: number; assigned: PlainOwned; revoking: PlainOwned }[];
+  readonly target: PlainTasks;
+  readonly targetEpoch: number;
+  readonly saidToOwn: PlainTasks | null;
+}
+
+const tasksOf = ({ active, standby, warmup }: PlainTasks) => ({
+  active: setsOf(active),
+  standby: setsOf(standby),
+  warmup: setsOf(warmup),
+});
+
+const ownedOf = ({ active, standby, warmup }: PlainOwned): OwnedTasks => ({
+  active: mapOf(active, (epochs) => new Map(Object.entries(epochs).map(([task, epoch]) => [Number(task), epoch]))),
+  standby: setsOf(standby),
+  warmup: setsOf(warmup),
+});
+
+const plainOwned = ({ active, standby, warmup }: OwnedTasks) => ({
+  active: Object.fromEntries([...active].map(([id, epochs]) => [id, Object.fromEntries(epochs)])),
+  standby: listsOf(standby),
+  warmup: listsOf(warmup),
+});
+
+const memberOf = (plain: Input['members'][number]): StreamsMember => ({
+  ...newMember(plain.memberId),
+  ...plain,
+  state: MEMBER_STATES.find((state) => recordedState(state) === plain.state) ?? expect.fail(`unknown state ${plain.state}`),
+  assigned: ownedOf(plain.assigned),
+  revoking: ownedOf(plain.revoking),
+});
+
+describe('A member of a streams group', () => {
+  it('takes the same step towards its target as in Apache Kafka', () => {
+    expectKafkaAnswers('StepAnswers', (input: Input) => {
+      const members = input.members.map(memberOf);
+      const target = { epoch: input.targetEpoch, tasks: tasksOf(input.target) };
+      const saidToOwn = input.saidToOwn && tasksOf(input.saidToOwn);
+
+      const next = reconciled(members[0] ?? expect.fail('no member'), { target, saidToOwn, members });
+
+      if (isRefusal(next)) return next;
+      const { state, epoch, previousEpoch, assigned, revoking } = next;
+      return {
+        state: recordedState(state),
+        epoch,
+        previousEpoch,
+        assigned: plainOwned(assigned),
+        revoking: plainOwned(revoking),
+      };
+    });
+  });
+});
