@@ -7,6 +7,8 @@ const HOST = '127.0.0.1';
 /** The product chooses its own ports from 20,000 upwards. */
 const LOWEST_PORT = 10_000;
 const PORTS = 10_000;
+/** A starting node needs the UDP port of the same number itself. */
+const RESERVATION_OFFSET = 40_000;
 
 /**
  * Returns a port outside of the range that the system uses for outgoing connections. Otherwise, a client that tries to reconnect
@@ -21,12 +23,12 @@ export async function freePort(): Promise<number> {
 }
 
 /**
- * A port is free until a broker uses it, and while the broker restarts. So this process keeps the UDP port of the same number
+ * A port is free until a broker uses it, and while the broker restarts. So this process keeps a UDP port that stands for it
  * until it ends, and no test in any process gets the port again.
  */
 async function reserve(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();
-  const isBound = await hasSucceeded(once(socket.bind(port, HOST), 'listening'));
+  const isBound = await hasSucceeded(once(socket.bind(port + RESERVATION_OFFSET, HOST), 'listening'));
   if (!isBound) socket.close();
   return isBound;
 }

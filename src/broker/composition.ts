@@ -25,7 +25,6 @@ import { ClientTelemetry } from './laboratory/client-telemetry.ts';
 import { checkCompaction, startCompaction } from './storage/compaction.ts';
 import { limitsConnections } from '../server/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
-import { whileWaiting } from './clusters/forwarding.ts';
 import { endpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
@@ -104,21 +103,21 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     undo.push(() => listeners.stop());
     await listeners.configure(settings);
     const securities = await openSecurity(configured, settings);
+    if (isMember(settings) || namesSeveralControllers(settings)) await listeners.refuseConnections();
     const bound: Listener[] = [];
     for (const listener of configured.client) bound.push(await listeners.bind(listener, securities.get(listener.name)));
     const quorum = await openControllerListener(options, configured, securities, undo);
     const addresses = quorum === undefined ? configured : { ...configured, controller: [quorum.bound] };
-    const listening = { addresses, bound, controller: quorum, authorizers, turnAwayClients: () => listeners.turnAway() };
+    const listening = { addresses, bound, controller: quorum, authorizers, refuseClients: () => listeners.refuseConnections() };
     // Until the node has its metadata, it knows no users and no ACLs.
-    let tellsClients = authorizers === undefined && bound.every(({ name }) => !securities.has(name));
+    const tellsClients = authorizers === undefined && bound.every(({ name }) => !securities.has(name));
     const onWaiting = (reason: string | undefined): void => {
       options.onWaiting?.(reason);
-      if (tellsClients) listeners.serve(whileWaiting(reason));
+      if (tellsClients) listeners.waitReason = reason;
     };
     let slowStop: SlowStop | undefined;
     const reporting = { ...options, onWaiting, onStopStep: (step: string) => slowStop?.begin(step) };
     const { services, metadata, telemetry, leave, elsewhere } = await openServices(reporting, listening, undo);
-    tellsClients = false;
     const { controller } = services;
     const otherLevels = olderRelease?.levelsWarning(services.image.features);
     if (otherLevels !== undefined) loggers.of('kafka.server.BrokerServer').warn(otherLevels);
@@ -137,6 +136,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const parts = { services, listeners, securities, interception, turnMeter, hasPeers, undo };
     const { clientDispatch, ownDispatch } = await layeredDispatches(options, parts);
     followSchemaValidation({ services, ownDispatch, elsewhere });
+    await listeners.reopen();
     const serve = (): void => listeners.serve(clientDispatch(), services.quotas);
     // Followers have to fetch the schemas of a profile. Without them, no client sees the broker before it has the whole profile.
     const hasFollowers = !metadata.isOnlyVoter || services.image.brokers.size > 1;

@@ -2,20 +2,21 @@
  * Finds out why a request waits. A broker without an active controller holds requests until they time out, as in Apache Kafka,
  * and many responses have no error message. So the client asks with DescribeQuorum, which Blumfeld answers with the reason.
  */
-import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER, WITH_ERROR_MESSAGE } from '../wire/controller-outage.ts';
+import { shownText } from '../basics/control-characters.ts';
+import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER } from '../wire/controller-outage.ts';
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { FORWARDABLE } from '../wire/generated/release.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Clock } from '../world/clock.ts';
+import type { PortNotices } from '../world/network.ts';
 import type { Channel } from './connections/channel.ts';
-import { ConnectionFailure } from './connections/connection-failure.ts';
+import { ConnectionFailure, NOTHING_LISTENS } from './connections/connection-failure.ts';
 
 const DESCRIBE_QUORUM = { topics: [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
 
 const ASK_AFTER_MS = 1000;
-const REASON_TIMEOUT_MS = 3000;
 
 /** A broker gets producer ids from the controller, and lets it create the topics of the coordinators. */
 const INDIRECT: readonly ApiName[] = ['initProducerId', 'findCoordinator'];
@@ -44,11 +45,13 @@ export function unlessOutage<T>(name: ApiName, work: Promise<T>, channel: () => 
   });
 }
 
-/** A node that waits for its controllers closes connections, unless they begin with this question. Hangs up. */
-export async function whyTurnedAway(channel: Channel<ApiName>): Promise<ConnectionFailure | undefined> {
-  const sending = { version: WITH_ERROR_MESSAGE, timeoutMs: REASON_TIMEOUT_MS };
-  const answer = await channel.request('describeQuorum', DESCRIBE_QUORUM, sending).catch(() => undefined);
-  channel.hangUp();
-  if (answer?.errorCode !== ErrorCode.BROKER_NOT_AVAILABLE) return undefined;
-  return new ConnectionFailure(channel.name, `it is still starting: ${answer.errorMessage}`);
+/** A starting node refuses connections like a machine without a broker. Only the notice of its port tells them apart. */
+export async function explainRefusal(
+  failure: ConnectionFailure,
+  { name, address }: Channel<ApiName>,
+  notices: PortNotices | undefined,
+): Promise<ConnectionFailure> {
+  const notice = failure.reason.includes(NOTHING_LISTENS) ? await notices?.read(address.host, address.port) : undefined;
+  if (notice === undefined) return failure;
+  return new ConnectionFailure(name, notice === '' ? 'it is still starting' : `it is still starting: ${shownText(notice)}`);
 }

@@ -9,10 +9,10 @@ import { pause } from '../world/pause.ts';
 import { abortable } from './connections/abortable.ts';
 import type { Address } from './connections/broker-connection.ts';
 import { Channel, type ChannelOptions } from './connections/channel.ts';
-import { CLOSED_BY_PEER, ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
+import { ConnectionFailure, REJECTED } from './connections/connection-failure.ts';
 import { Outages } from './connections/outages.ts';
 import type { Versions } from './connections/versions.ts';
-import { unlessOutage, whyTurnedAway } from './controller-outage.ts';
+import { explainRefusal, unlessOutage } from './controller-outage.ts';
 import { type Answer, type Draft, type Kafka, NotSent, type RequestOptions, versionOf } from './kafka.ts';
 import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { type LeaderAnswer, untilLeading } from './new-leader.ts';
@@ -48,8 +48,6 @@ export type AfterAnswer = <N extends ApiName>(kafka: Kafka, name: N, request: Dr
 /** Brokers reject ApiVersions requests without a name. The name `blumfeld` is reserved for the nodes of a cluster. */
 export const CLIENT_SOFTWARE = { clientSoftwareName: 'blumfeld-client', clientSoftwareVersion: '1' };
 const CLIENT = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
-/** Does not begin its connections with ApiVersions. */
-const ASKER = { ...CLIENT, isClient: false };
 
 /** The coordinator has moved, or is being elected. */
 const MOVED: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR];
@@ -239,13 +237,13 @@ export class KafkaClient implements Kafka {
     for (const channel of this.#channels.values()) channel.close();
   }
 
-  #channel({ host, port }: Address, lane = '', role = CLIENT): ClientChannel {
+  #channel({ host, port }: Address, lane = ''): ClientChannel {
     const key = `${host}:${port} ${lane}`;
     const known = this.#channels.get(key);
     if (known !== undefined) return known;
-    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = role.apis } = this.config;
+    const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT.apis } = this.config;
     const options = { ...this.config, network: this.#network, clock: this.clock, backoffMs, outages: this.#outages };
-    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, { ...role, apis });
+    const channel = new Channel<ApiName>({ ...options, address: { host, port } }, { ...CLIENT, apis });
     if (this.#closing.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
@@ -276,9 +274,9 @@ export class KafkaClient implements Kafka {
       }
       if (!patience.isOver && [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))) continue;
       const causes = brokers.map(async (address) => {
-        const failure = failures.get(this.#channel(address));
-        const mayAsk = failure?.reason === CLOSED_BY_PEER && this.config.login === undefined;
-        return (mayAsk ? await whyTurnedAway(this.#channel(address, 'starting', ASKER)) : undefined) ?? failure ?? [];
+        const channel = this.#channel(address);
+        const failure = failures.get(channel);
+        return failure === undefined ? [] : explainRefusal(failure, channel, this.#network.notices);
       });
       throw unavailable((await Promise.all(causes)).flat());
     }

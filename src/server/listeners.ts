@@ -2,7 +2,10 @@
  * The broker's listening sockets and their connections.
  *
  * Ports are bound before any file is touched, so a second broker with the same data directory fails before it can damage the
- * data. Connections that arrive before `serve` wait unread.
+ * data.
+ *
+ * Invariant: no connection is closed because the node is not ready. Clients take that for a mismatch of TLS or SASL, and fail
+ * their sends. Before `serve`, a connection either waits unread, or the operating system refuses it.
  */
 import type { BrokerConfigs, ConfigReader } from '../config/reader.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
@@ -51,6 +54,18 @@ interface Waiting {
   isCounted: boolean;
 }
 
+interface Port {
+  /** Has the actual port once it is bound. */
+  listener: Listener;
+  readonly security: ListenerSecurity | undefined;
+  readonly tls: TlsListener | undefined;
+  /** False for port 0. No client knows such a port yet, and the system could give it away, so it stays open, as in Kafka. */
+  readonly isFixed: boolean;
+  /** Undefined while the port refuses connections. */
+  socket?: ListeningSocket | undefined;
+  notice?: ListeningSocket | undefined;
+}
+
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'is in use by another process; stop that one or choose another port',
   EACCES: 'may not be opened by this user; choose a port above 1023',
@@ -59,13 +74,23 @@ const REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'cannot be resolved, since no name server answers; start again later, or see listeners',
 };
 
+function bindError({ name, host, port }: Listener, error: unknown): SettingsError {
+  const code = (error as { code?: string }).code ?? String(error);
+  if (/^ERR_(?:OS)?SSL_/.test(code))
+    return new SettingsError(`Listener ${name} cannot use its certificate and key: ${messageOf(error)}`);
+  const what = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
+  return new SettingsError(`${what} (listener ${name}) ${REASONS[code] ?? `cannot be opened: ${code}`}`);
+}
+
 export class Listeners {
+  /** What anybody may read about why the ports refuse connections. */
+  waitReason: string | undefined;
   readonly #o: ListenersOptions;
   readonly #limits = new ConnectionLimits();
   readonly #rates: ConnectionRates;
   readonly #memory: RequestMemory;
   readonly #closed: ClosedClients;
-  readonly #sockets: ListeningSocket[] = [];
+  readonly #ports: Port[] = [];
   readonly #connections = new Set<ClientConnection>();
   /** Accepted but not read yet, because the broker is not ready, or has reached a limit of connections. */
   readonly #waiting: Waiting[] = [];
@@ -73,7 +98,7 @@ export class Listeners {
   readonly #maxIdleMs: number;
   #keptUntilMs = 0;
   readonly #backlog: number;
-  #turnsAway: boolean;
+  #refuses = false;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly areSet: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
@@ -98,7 +123,6 @@ export class Listeners {
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
     this.#backlog = settings.int('socket.listen.backlog.size');
-    this.#turnsAway = !settings.list('process.roles').includes('controller');
   }
 
   get connections(): ReadonlySet<ClientConnection> {
@@ -117,22 +141,38 @@ export class Listeners {
 
   /** Binds a listener and returns it with its actual port. Throws SettingsError with the remedy. */
   async bind(listener: Listener, security?: ListenerSecurity): Promise<Listener> {
-    const { name, host, port } = listener;
+    const tls = security?.tls && this.#tlsFor(listener, security.tls);
+    const port: Port = { listener, security, tls, isFixed: listener.port !== 0 };
+    this.#ports.push(port);
+
+    await this.#listen(port);
+    if (this.#refuses) await this.#release(port);
+    return port.listener;
+  }
+
+  async #listen(port: Port): Promise<void> {
+    const { listener, security, tls } = port;
+    const accept = (connection: Connection): void => this.#accept({ listener, security, connection, isCounted: false });
     try {
-      const socket = await this.#o.network.listen(
-        host,
-        port,
-        (connection) => this.#accept({ listener, security, connection, isCounted: false }),
-        security?.tls && this.#tlsFor(listener, security.tls),
-      );
-      this.#sockets.push(socket);
-      return { ...listener, port: socket.port };
+      port.socket = await this.#o.network.listen(listener.host, listener.port, accept, tls);
+      port.listener = { ...listener, port: port.socket.port };
     } catch (error) {
-      const code = (error as { code?: string }).code ?? String(error);
-      if (/^ERR_(?:OS)?SSL_/.test(code))
-        throw new SettingsError(`Listener ${name} cannot use its certificate and key: ${messageOf(error)}`);
-      const what = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
-      throw new SettingsError(`${what} (listener ${name}) ${REASONS[code] ?? `cannot be opened: ${code}`}`);
+      throw bindError(listener, error);
+    }
+  }
+
+  async #release(port: Port): Promise<void> {
+    const { socket, listener, isFixed } = port;
+    if (socket === undefined || !isFixed) return;
+    port.socket = undefined;
+    await socket.close();
+
+    const { notices } = this.#o.network;
+    try {
+      port.notice = await notices?.post(listener.host, listener.port, () => this.waitReason ?? '');
+    } catch (error) {
+      // A node can start without its notice, but not on a port that another starting node is going to open.
+      if ((await notices?.read(listener.host, listener.port)) !== undefined) throw bindError(listener, error);
     }
   }
 
@@ -168,10 +208,24 @@ export class Listeners {
     }
   }
 
-  /** Closes connections until `serve`. Startup may wait long for other nodes, so clients should use another broker meanwhile. */
-  turnAway(): void {
-    this.#turnsAway = true;
-    for (const { connection } of this.#waiting.splice(0)) connection.destroy();
+  /**
+   * Refuses new connections until `reopen`, so that clients use another broker while this node waits for other nodes. Afterwards,
+   * `bind` only checks its port.
+   */
+  async refuseConnections(): Promise<void> {
+    this.#refuses = true;
+    for (const port of this.#ports) await this.#release(port);
+  }
+
+  /** Throws SettingsError if another process has taken a port meanwhile. */
+  async reopen(): Promise<void> {
+    this.#refuses = false;
+    for (const port of this.#ports) {
+      if (port.socket !== undefined) continue;
+      await this.#listen(port);
+      await port.notice?.close();
+      port.notice = undefined;
+    }
   }
 
   serve(dispatch: Dispatch, quotas = NO_QUOTAS): void {
@@ -187,9 +241,10 @@ export class Listeners {
   async stop(): Promise<void> {
     this.#stopping = true;
     this.#delay?.cancel();
+    // The ports close first, so that a client whose connection ends is refused when it reconnects.
+    await Promise.all(this.#ports.splice(0).flatMap(({ socket, notice }) => [socket?.close(), notice?.close()]));
     for (const { connection } of this.#waiting.splice(0)) connection.destroy();
     for (const close of this.#refused) close();
-    await Promise.all(this.#sockets.splice(0).map((socket) => socket.close()));
     // Read what clients have sent so far, before any client counts as silent.
     for (let turns = 0; turns < 2; turns++) await new Promise<void>((resolve) => this.#o.clock.endOfTurn(resolve));
     await this.#answerAll();
@@ -216,8 +271,8 @@ export class Listeners {
 
   #accept(arrived: Waiting): void {
     const { connection, listener } = arrived;
-    const isEarly = this.#dispatch === undefined && this.#turnsAway;
-    if (this.#stopping || isEarly || this.#waiting.length > this.#backlog) {
+    const isOverBacklog = this.#dispatch !== undefined && this.#waiting.length > this.#backlog;
+    if (this.#stopping || isOverBacklog) {
       connection.destroy();
       return;
     }

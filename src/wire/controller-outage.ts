@@ -5,6 +5,3 @@ export const NO_ACTIVE_CONTROLLER = 'no active controller';
 
 /** A leader may have stored the change before it noticed the loss of its majority. */
 export const MAY_TAKE_EFFECT = 'the change may still take effect afterwards';
-
-/** The first version of DescribeQuorum whose response has an error message. */
-export const WITH_ERROR_MESSAGE = 2;

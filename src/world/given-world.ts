@@ -26,6 +26,8 @@ const NO_CONNECTIONS = 'this network cannot open connections: give world.network
 
 export const givenNetwork = (given: GivenNetwork): Network => ({
   listen: (...at) => given.listen(...at),
+  // The nodes of a cluster in this process get their network in the same way as a program's broker.
+  notices: (given as Network).notices,
   addressOf: (host) => given.addressOf(host),
   lookUp: async (host) => given.lookUp?.(host) ?? [],
   connectTo: (...to) => given.connectTo?.(...to) ?? Promise.reject(Object.assign(new Error(NO_CONNECTIONS), { code: 'ENOSYS' })),

@@ -7,7 +7,7 @@
  */
 import type { GivenClock, Timer } from './clock.ts';
 import { type Files, type OpenFile, StorageFailure } from './files.ts';
-import type { Connection, ConnectionEvents, Network } from './network.ts';
+import type { Connection, ConnectionEvents, ListeningSocket, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Thread, Threads } from './threads.ts';
 import type { Wires, WireEnd } from './wires.ts';
@@ -171,20 +171,22 @@ export class KillableWorld implements GivenWorld {
       if (this.#isKilled) connection.destroy();
       return this.#connectionOver(connection, this.#wires.join(connection, isCaller));
     };
+    const keep = (socket: ListeningSocket): ListeningSocket => {
+      this.#sockets.add(socket);
+      if (this.#isKilled) void socket.close();
+      return socket;
+    };
+    const { notices } = network;
     return {
+      notices: notices && {
+        post: (...notice) => this.#tracked(notices.post(...notice).then(keep)),
+        read: (...address) => this.#tracked(notices.read(...address)),
+      },
       addressOf: (host) => this.#tracked(network.addressOf(host)),
       lookUp: (host) => this.#tracked(network.lookUp(host)),
       connectTo: (...to) => this.#tracked(network.connectTo(...to).then((connection) => joined(connection, true))),
       listen: (host, port, accept, tls) =>
-        this.#tracked(
-          network
-            .listen(host, port, (connection) => accept(joined(connection, false)), tls)
-            .then((socket) => {
-              this.#sockets.add(socket);
-              if (this.#isKilled) void socket.close();
-              return socket;
-            }),
-        ),
+        this.#tracked(network.listen(host, port, (connection) => accept(joined(connection, false)), tls).then(keep)),
     };
   }
 

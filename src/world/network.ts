@@ -27,7 +27,15 @@ export interface GivenNetwork {
 }
 
 /** The result of `lookUp` is empty if `connectTo` looks the name up itself. */
-export type Network = Required<GivenNetwork>;
+export type Network = Required<GivenNetwork> & { readonly notices?: PortNotices | undefined };
+
+/** Short texts that say why a port refuses connections. Kafka's clients do not see them. */
+export interface PortNotices {
+  /** Shows the current `text` to readers until the socket is closed. Rejects like `listen`. */
+  post(host: string, port: number, text: () => string): Promise<ListeningSocket>;
+  /** Resolves to undefined if the port has no notice, or if it cannot be read. */
+  read(host: string, port: number): Promise<string | undefined>;
+}
 
 /** A certificate with the certificates of its issuers, and its private key, both in PEM. */
 export interface TlsIdentity {

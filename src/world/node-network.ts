@@ -1,7 +1,7 @@
 /** TCP through node:net. IPv4 addresses never appear in their IPv6-mapped form, since clients receive these addresses. */
 import { createServer, isIP, type LookupFunction, Socket } from 'node:net';
 import { listenTogether, requireFree } from './joint-listening.ts';
-import type { Connection, ListeningSocket, Network, TlsCaller, TlsListener } from './network.ts';
+import type { Connection, ListeningSocket, Network, PortNotices, TlsCaller, TlsListener } from './network.ts';
 import {
   addressesOf,
   addressesToCall,
@@ -35,6 +35,10 @@ export interface NodeNetworkOptions {
 }
 
 export class NodeNetwork implements Network {
+  readonly notices: PortNotices = {
+    post: async (...notice) => (await import('./node-notices.ts')).postNotice(...notice),
+    read: async (...address) => (await import('./node-notices.ts')).readNotice(...address),
+  };
   private readonly backlog: number;
   private readonly published: PublishedAddress | undefined;
 

@@ -106,16 +106,32 @@ describe('Connections', () => {
     expect(correlationIdsIn(client.take())).to.deep.equal([1, 2, 3]);
   });
 
-  it('wait until the broker is ready, but are closed if the cluster may have other brokers', async () => {
-    const member = { 'process.roles': 'broker', 'controller.quorum.bootstrap.servers': 'elsewhere:9093' };
-    const [alone, joining] = [await started(), await started(member)];
-    const [patient, turnedAway] = [alone.network.connect(alone.port), joining.network.connect(joining.port)];
+  it('wait until the broker is ready, even if they are more than the backlog', async () => {
+    const { network, port, requests, serve } = await started({ 'socket.listen.backlog.size': '2' });
+    const ids = [1, 2, 3, 4, 5];
+    for (const id of ids) network.connect(port).connection.write([heartbeat(id)]);
     await turns();
-    expect([patient.closed, turnedAway.closed]).to.deep.equal([false, true]);
-    joining.serve();
-    const late = joining.network.connect(joining.port);
+    expect(requests).to.deep.equal([]);
+
+    serve();
     await turns();
-    expect(late.closed).to.equal(false);
+    expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal(ids);
+  });
+
+  it('are refused while the node waits for other nodes, but stay open if they came earlier', async () => {
+    const { network, listeners, port: chosenPort, requests, serve } = await started();
+    const { port } = await listeners.bind({ name: 'FIXED', host: '', port: 9092, securityProtocol: 0 });
+    network.connect(port).connection.write([heartbeat(1)]);
+    await turns();
+
+    await listeners.refuseConnections();
+    expect(network.inUse.ports).to.deep.equal([chosenPort]);
+
+    await listeners.reopen();
+    serve();
+    network.connect(port).connection.write([heartbeat(2)]);
+    await turns();
+    expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2]);
   });
 
   it('process consecutive Produce requests concurrently, but respond in order', async () => {

@@ -37,6 +37,8 @@ export class FakeSide implements Connection {
   peer!: FakeSide;
   isClosed = false;
   isPaused = false;
+  /** Called when the process on this side closes the connection, although the peer still uses it. */
+  onHangUp: (() => void) | undefined;
   private events: ConnectionEvents | undefined;
   private readonly arrived: Buffer[] = [];
   private isDelivering = false;
@@ -59,6 +61,10 @@ export class FakeSide implements Connection {
 
   get bufferedBytes(): number {
     return this.arrivedBytes;
+  }
+
+  get isStarted(): boolean {
+    return this.events !== undefined;
   }
 
   get takenBytes(): number {
@@ -103,12 +109,18 @@ export class FakeSide implements Connection {
     this.peer.deliverLater();
   }
 
+  private noteHangUp(): void {
+    if (!this.isClosed && !this.peer.isClosed) this.onHangUp?.();
+  }
+
   end(): void {
+    this.noteHangUp();
     this.halfClose();
     this.later(() => this.close());
   }
 
   destroy(): void {
+    this.noteHangUp();
     this.close();
     this.later(() => this.peer.peerGone());
   }

@@ -14,6 +14,8 @@ const LOOK_UPS_AT_ONCE = 2;
 const failure = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 
 export class ProcessNetwork implements Network {
+  /** Called with each connection before the process gets it. */
+  onAccept: ((side: FakeSide) => void) | undefined;
   private readonly world: Environment;
   private readonly id: number;
   private readonly clock: SimulatedClock;
@@ -39,6 +41,7 @@ export class ProcessNetwork implements Network {
     const socket = await this.world.network.listen(host, port, (connection) => {
       const side = connection as FakeSide;
       this.keep(side);
+      this.onAccept?.(side);
       if (this.backlog === undefined) accept(side);
       else this.backlog.push(() => accept(side));
     });

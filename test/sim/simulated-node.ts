@@ -9,6 +9,7 @@ import { StorageFailure } from '../../src/world/files.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
 import { FakeFiles } from './fake-files.ts';
+import type { FakeSide } from './fake-network.ts';
 import { portOf, settingsOf } from './layouts.ts';
 import { ProcessNetwork } from './process-network.ts';
 import { type ClockError, clockError, EXACT, SimulatedClock } from './scheduler.ts';
@@ -124,6 +125,7 @@ export class SimulatedNode {
     });
     Object.assign(this, { clock, files, state: 'starting', isFailing: false, lastPromises: undefined, refusedRemovals: [] });
     this.process = new ProcessNetwork(world, id, clock);
+    this.process.onAccept = (side) => this.watchEarlyConnection(side);
     this.starts++;
     this.note('starts');
     const say = (sentence: string): void => trace.log(scheduler.nowMs, `${id} logs: ${sentence}`);
@@ -165,6 +167,21 @@ export class SimulatedNode {
       (broker) => clock.isRunning && this.ready(broker),
       (error: unknown) => clock.isRunning && exit(error),
     );
+  }
+
+  /** Clients fail their sends if a broker that is not ready accepts a connection and closes it without a response. */
+  private watchEarlyConnection(side: FakeSide): void {
+    const { world, id, clock, port, state } = this;
+    if (state === 'up' || side.localPort !== port || settingsOf(world.plan.layout, id)['process.roles'] === 'controller') return;
+
+    // A stop has to close the connections that it accepted while it still served, but only after it has closed its port.
+    side.onHangUp = () => {
+      const isNotReady = clock.isRunning && this.state === state && !this.isFailing;
+      const isUnanswered = side.takenBytes + side.peer.bufferedBytes === 0;
+      const isTurnedAway = state === 'starting' ? isUnanswered : !side.isStarted;
+      if (isNotReady && isTurnedAway && world.network.inUse.ports.includes(port))
+        world.fail(new Violation(`node ${id} accepts a connection and closes it while it is ${state}`));
+    };
   }
 
   private ready(broker: Broker): void {

@@ -12,7 +12,7 @@ import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
-import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER, WITH_ERROR_MESSAGE } from '../../wire/controller-outage.ts';
+import { MAY_TAKE_EFFECT, NO_ACTIVE_CONTROLLER } from '../../wire/controller-outage.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { readDefaultPrincipalData, writeDefaultPrincipalData } from '../../wire/generated/records/default-principal-data.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -156,19 +156,6 @@ function refused(head: RequestHead, error: ErrorCode, errorMessage: string | nul
   // The refusal of DescribeQuorum otherwise has the default text of its error.
   return responseFrame(served.api, apiVersion, correlationId, errorMessage === null ? refusal : { ...refusal, errorMessage });
 }
-
-/**
- * The dispatch of a node that waits for its controllers. Clients begin with ApiVersions, and are turned away to other brokers.
- * Blumfeld's commands then ask for the reason.
- */
-export const whileWaiting =
-  (reason: string | undefined): Dispatch =>
-  (head, connection) => {
-    const isQuestion = head.served.name === 'describeQuorum' && head.apiVersion === WITH_ERROR_MESSAGE;
-    if (isQuestion && reason !== undefined) return refused(head, ErrorCode.BROKER_NOT_AVAILABLE, reason);
-    connection.destroy();
-    return undefined;
-  };
 
 /** Returns the response, or the error of the Envelope. */
 export async function answerForwarded(

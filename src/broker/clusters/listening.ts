@@ -9,6 +9,6 @@ export interface Listening {
   readonly bound: readonly Listener[];
   readonly controller: ControllerListener | undefined;
   readonly authorizers: Authorizers | undefined;
-  /** Closes the connections of clients until the node is ready. */
-  turnAwayClients(): void;
+  /** Refuses the connections of clients until the node is ready. */
+  refuseClients(): Promise<void>;
 }

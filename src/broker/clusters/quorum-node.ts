@@ -48,7 +48,7 @@ export async function openQuorumNode(
   const undo: Undo[] = [() => metadata.resign(), () => metadata.stop()];
   const { logEndOffset } = metadata.log;
   try {
-    listening.turnAwayClients();
+    await listening.refuseClients();
     const memberHost = isMember(settings) ? await localHostOfMember(options) : undefined;
     const channel = joinQuorum(metadata, await controllerConnectionOptions(options));
     if (!isMember(settings)) undo.push(await joinAsController(options, listening, directories, metadata, channel));

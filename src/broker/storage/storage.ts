@@ -112,7 +112,7 @@ function newIdentity(options: StorageOptions, listening: Listening): NewIdentity
   const hasOthers = isMember(settings) || formatting?.voters !== undefined || namesSeveralControllers(settings);
   const clusterId = async (): Promise<string | undefined> => {
     if (options.clusterId !== undefined || (isVoter ? voters.length === 1 : !hasOthers)) return options.clusterId;
-    listening.turnAwayClients();
+    await listening.refuseClients();
     if (!isVoter) return (await import('../clusters/member.ts')).clusterIdFor(options);
     return (await import('../clusters/quorum-node.ts')).clusterIdOfVoter(options, listening, voters);
   };

@@ -45,9 +45,12 @@ export async function freeAddresses({
       return { listener: hostAndPort({ host, port }), address: hostAndPort({ host: reachable, port }) };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
-    const ofRegistry = await bound(network, host, 0, 'of the schema registry');
-    sockets.push(ofRegistry);
-    return { addresses, registryPort: ofRegistry.port };
+    for (;;) {
+      const ofRegistry = await bound(network, host, 0, 'of the schema registry');
+      const isOfNode = sockets.some(({ port }) => port === ofRegistry.port);
+      sockets.push(ofRegistry);
+      if (!isOfNode) return { addresses, registryPort: ofRegistry.port };
+    }
   } finally {
     for (const socket of sockets) await socket.close();
   }
@@ -56,7 +59,10 @@ export async function freeAddresses({
 async function bound(network: NodeNetwork, host: string, port: number, whose: string): Promise<ListeningSocket> {
   try {
     if (port === 0) return await freePort(network, host);
-    return await network.listen(host, port, (connection) => connection.destroy());
+    // Clients of an earlier run may know this port, so it must not stay open while the other ports are checked.
+    const socket = await network.listen(host, port, (connection) => connection.destroy());
+    await socket.close();
+    return socket;
   } catch (error) {
     const { code } = error as { code?: string };
     const why = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be opened: ${code ?? messageOf(error)}`;

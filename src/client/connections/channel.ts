@@ -12,14 +12,14 @@ import { pause } from '../../world/pause.ts';
 import type { Answer, Draft } from '../kafka.ts';
 import { abortable } from './abortable.ts';
 import { type Address, BrokerConnection } from './broker-connection.ts';
-import { ConnectionFailure, REJECTED } from './connection-failure.ts';
+import { ConnectionFailure, NOTHING_LISTENS, REJECTED } from './connection-failure.ts';
 import { addressesOfHost } from './host-names.ts';
 import { type Login, logIn } from './login.ts';
 import type { Outages } from './outages.ts';
 import { askVersions, commonVersion, type Versions } from './versions.ts';
 
 export interface ChannelOptions {
-  readonly network: Pick<Network, 'connectTo' | 'lookUp'>;
+  readonly network: Pick<Network, 'connectTo' | 'lookUp' | 'notices'>;
   readonly clock: Clock;
   readonly address: Address;
   /** The client id that appears in the other side's logs. */
@@ -301,5 +301,5 @@ export class Channel<Names extends ApiName> {
 function reasonOf(error: unknown): string {
   // Node.js tries each address of a host name, and reports all errors.
   if (error instanceof AggregateError) return [...new Set(error.errors.map(reasonOf))].join('; ');
-  return (error as { readonly code?: string }).code === 'ECONNREFUSED' ? 'nothing listens there' : messageOf(error);
+  return (error as { readonly code?: string }).code === 'ECONNREFUSED' ? NOTHING_LISTENS : messageOf(error);
 }

@@ -5,6 +5,7 @@ import { Refusal } from '../../wire/refusal.ts';
 export const REJECTED = ErrorCode.SASL_AUTHENTICATION_FAILED;
 
 export const CLOSED_BY_PEER = 'it closed the connection';
+export const NOTHING_LISTENS = 'nothing listens there';
 
 /**
  * A node is unreachable, has closed the connection, has not responded in time, or has rejected the authentication. It may have
