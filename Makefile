@@ -37,7 +37,7 @@ ifeq ($(MAKECMDGOALS),test)
 MAKEFLAGS += --jobs=2
 endif
 
-.PHONY: help run test test-rooms test-system quick build check check-code check-house compat consistency fuzz bench image binary clients release clean
+.PHONY: help run test test-rooms test-system quick build check check-code check-house compat consistency fuzz mutate bench image binary clients release clean
 
 help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
@@ -79,6 +79,9 @@ consistency: $(built) ## checks transactions during faults, for an hour each wit
 fuzz: $(built) ## tests random and damaged requests, handshakes and files for ten minutes, and disk errors at every operation
 	@THOROUGH=1 $(path) mocha --no-config build/test/hostile/disk-errors.test.js
 	@SEED=$${SEED:-$$RANDOM} FUZZ_SECONDS=$${FUZZ_SECONDS:-600} compat/run fuzz
+
+mutate: $(built) ## plants mistakes in the changed lines, and lists those that no test notices (WITH=)
+	@node build/compat/mutation/main.js $(WITH)
 
 bench: $(built) ## compares the performance with Apache Kafka
 	@compat/bench/run
