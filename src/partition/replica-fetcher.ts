@@ -73,7 +73,7 @@ const SOON_MS = 5;
 export class ReplicaFetcher {
   readonly #o: ReplicaFetcherOptions;
   readonly #followed = new Map<string, Followed>();
-  /** Partitions to remove from the fetch session. */
+  /** Partitions to remove from the fetch session. If one stayed there, its error would end each fetch at once. */
   readonly #forgotten = new Map<string, Partition>();
   #sessionId = NO_SESSION;
   #sessionEpoch = INITIAL_EPOCH;
@@ -145,6 +145,7 @@ export class ReplicaFetcher {
         await this.#backOff(soonestMs);
         continue;
       }
+      this.#forgotten.clear();
       const answer = await this.#fetch(request);
       if (this.#isStopped) return;
       if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
@@ -162,22 +163,17 @@ export class ReplicaFetcher {
   #request(): { readonly request: Request; readonly asked: number; readonly soonestMs: number } {
     const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, mayFetch } = this.#o;
     const nowMs = clock.monotonic();
-    const isNew = this.#sessionEpoch === INITIAL_EPOCH;
     const topics = new Map<string, PartitionRequest[]>();
-    const forgotten = new Map<string, number[]>();
     let asked = 0;
     let soonestMs = Number.POSITIVE_INFINITY;
-    const forget = (partition: Partition): void => appendTo(forgotten, partition.topicId, partition.index);
-    for (const [key, partition] of this.#forgotten) if (!isNew && !this.#followed.has(key)) forget(partition);
-    this.#forgotten.clear();
-    for (const followed of this.#followed.values()) {
+    for (const [key, followed] of this.#followed) {
       const { partition, leaderEpoch } = followed;
       if (followed.backoffUntilMs > nowMs) soonestMs = Math.min(soonestMs, followed.backoffUntilMs - nowMs);
       // The leader adds a follower to the ISR only when a fetch arrives.
       else if (!partition.isr.includes(nodeId)) soonestMs = Math.min(soonestMs, patienceMs(followed, nowMs));
       const isReady = followed.backoffUntilMs <= nowMs && partition.failure === ErrorCode.NONE && (mayFetch?.(partition) ?? true);
       if (!isReady) {
-        if (!isNew && followed.sent !== undefined) forget(partition);
+        if (followed.sent !== undefined) this.#forgotten.set(key, partition);
         followed.fetchOffset = undefined;
         followed.sent = undefined;
         continue;
@@ -190,7 +186,8 @@ export class ReplicaFetcher {
       const { sent } = followed;
       const isSent =
         sent?.fetchOffset === fetchOffset && sent.logStartOffset === logStartOffset && sent.lastFetchedEpoch === lastFetchedEpoch;
-      if (!isNew && isSent) continue;
+      if (isSent) continue;
+      this.#forgotten.delete(key);
       followed.sent = {
         partition: partition.index,
         currentLeaderEpoch: leaderEpoch,
@@ -209,9 +206,15 @@ export class ReplicaFetcher {
       sessionId: this.#sessionId,
       sessionEpoch: this.#sessionEpoch,
       topics: [...topics].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
-      forgottenTopicsData: [...forgotten].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
+      forgottenTopicsData: this.#sessionEpoch === INITIAL_EPOCH ? [] : this.#listForgottenTopics(),
     };
     return { request, asked, soonestMs };
+  }
+
+  #listForgottenTopics(): NonNullable<Request['forgottenTopicsData']> {
+    const topics = new Map<string, number[]>();
+    for (const { topicId, index } of this.#forgotten.values()) appendTo(topics, topicId, index);
+    return [...topics].map(([topicId, partitions]) => ({ topic: '', topicId, partitions }));
   }
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
@@ -233,11 +236,7 @@ export class ReplicaFetcher {
       for (const data of partitions) {
         if (data.records !== null && data.records.length > 0) memory = data.records;
         const followed = this.#followed.get(keyOf(topicId, data.partitionIndex));
-        if (followed === undefined) continue;
-        if (!isAnswered(followed)) {
-          followed.sent = undefined;
-          continue;
-        }
+        if (followed === undefined || !isAnswered(followed)) continue;
         const failed = (error: unknown): void => {
           if (!(error instanceof StorageFailure)) this.#markFailed(followed.partition, error);
         };
@@ -266,7 +265,7 @@ export class ReplicaFetcher {
     const { epoch, endOffset } = data.divergingEpoch;
     const isOutOfRange = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE;
     if (log.gapOffset !== undefined && (isOutOfRange || data.errorCode === ErrorCode.NONE)) {
-      await this.#endAtGap(followed, log.gapOffset);
+      await this.#endAtGap(partition, log.gapOffset);
       return false;
     }
     if (isOutOfRange) await this.#handleOutOfRange(followed);
@@ -284,11 +283,9 @@ export class ReplicaFetcher {
   }
 
   /** Apache Kafka keeps the gap, and loses its records if this replica is elected later. */
-  async #endAtGap(followed: Followed, offset: number): Promise<void> {
-    const { partition } = followed;
+  async #endAtGap(partition: Partition, offset: number): Promise<void> {
     const what = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
     this.#o.log(`${what}, where a power failure may have left a gap: the records are fetched again`, 'warn');
-    followed.sent = undefined;
     await partition.truncate(offset);
     partition.log.forgetGap();
   }
