@@ -49,6 +49,16 @@ interface Proposed {
 /** After any other error, the controller may have recorded the proposal. The metadata log then contains the change. */
 const NOT_RECORDED: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED]);
 
+/** After these errors, the metadata log brings a newer state of the partition, so the proposal is not repeated. */
+const OUTDATED: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.INVALID_UPDATE_VERSION,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.NEW_LEADER_ELECTED,
+]);
+
 /** A controller election takes less time than this. */
 const STUCK_AFTER_MS = 2000;
 
@@ -62,6 +72,8 @@ export class Replication implements ReplicaControl {
   readonly #led = new Set<Partition>();
   /** Proposals that have not been sent yet. */
   #proposed = new Map<Partition, IsrProposal>();
+  /** Proposals that the next sweep repeats. Their partitions can propose nothing else until they have a result. */
+  readonly #undecided: Proposed[] = [];
   #sending = false;
   /** Time of the first proposal that received no response. Infinity once the outage has been reported. */
   #unansweredSinceMs: number | undefined;
@@ -175,6 +187,9 @@ export class Replication implements ReplicaControl {
     this.#sweep = this.clock.after(Math.max(1, this.maxLagMs / 2), () => {
       this.#sweep = undefined;
       for (const partition of this.#led) partition.checkFollowers();
+      for (const { partition, proposal } of this.#undecided.splice(0)) {
+        if (partition.isLeader && proposal.partitionEpoch === partition.partitionEpoch) this.alterIsr(partition, proposal);
+      }
       this.#planSweep();
     });
   }
@@ -241,8 +256,8 @@ export class Replication implements ReplicaControl {
   #settle({ partition, proposal }: Proposed, answer: AlterPartitionResponse): void {
     const topic = answer.topics.find(({ topicId }) => topicId === partition.topicId);
     const data = topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition.index);
-    if (data === undefined) return;
-    if (data.errorCode === ErrorCode.NONE) {
+    if (data === undefined) this.#undecided.push({ partition, proposal });
+    else if (data.errorCode === ErrorCode.NONE) {
       partition.lead({
         leader: data.leaderId,
         leaderEpoch: data.leaderEpoch,
@@ -251,5 +266,6 @@ export class Replication implements ReplicaControl {
         isr: data.isr,
       });
     } else if (NOT_RECORDED.has(data.errorCode)) partition.isrRefused(proposal);
+    else if (!OUTDATED.has(data.errorCode)) this.#undecided.push({ partition, proposal });
   }
 }
