@@ -130,18 +130,14 @@ export class InFlight {
     this.#batches.splice(this.#batches.indexOf(batch), 1);
   }
 
-  /** Archives those records of the range that are in `state`. Returns whether there were any. */
-  archive(firstOffset: number, lastOffset: number, state: RecordState): boolean {
-    let isAny = false;
+  /** Archives those records of the range that are in `state`. */
+  archive(firstOffset: number, lastOffset: number, state: RecordState): void {
     for (const batch of this.within(firstOffset, lastOffset)) {
       if (!batch.runs.some((run) => run.state === state)) continue;
       for (const run of runsWithin(batch, firstOffset, lastOffset)) {
-        if (run.state !== state) continue;
-        settle(run, RecordState.ARCHIVED);
-        isAny = true;
+        if (run.state === state) settle(run, RecordState.ARCHIVED);
       }
     }
-    return isAny;
   }
 
   /** Called when the log starts at `logStartOffset`. Members may still acknowledge earlier records that they have acquired. */
@@ -153,17 +149,14 @@ export class InFlight {
     this.advance();
   }
 
-  /** Moves the start offset past acknowledged and archived records. Returns whether anything has changed. */
-  advance(): boolean {
+  /** Moves the start offset past acknowledged and archived records. */
+  advance(): void {
     let done = 0;
     while (this.#batches[done]?.runs.every(isDone) === true) done++;
     if (done > 0) this.#batches.splice(0, done);
     const [first] = this.#batches;
     const rest = first === undefined ? this.#endOffset : first.runs.find((run) => !isDone(run))?.firstOffset;
-    if (rest === undefined || (done === 0 && rest === first?.firstOffset)) return done > 0;
-    const isAhead = rest > this.#startOffset;
-    if (isAhead) this.#startOffset = rest;
-    return isAhead || done > 0;
+    this.#startOffset = Math.max(this.#startOffset, rest ?? this.#startOffset);
   }
 
   #indexAfter(offset: number): number {

@@ -124,15 +124,24 @@ class ShareFetch implements Parked {
       if (minBytes <= 0) return true;
       if (offset >= this.#readableEnd(one)) continue;
       if (minBytes === 1) return true;
-      const read = one.partition.log.read(offset, { maxBytes: minBytes, minOneBatch: true, cutsLast: true, upTo: this.#upTo });
-      // The records are no longer in memory, which happens only to old records. So there are enough bytes.
-      if (read instanceof Promise) {
-        read.catch(() => {});
-        return true;
-      }
-      bytes += read.sizeInBytes;
+      bytes += this.#countBytes(one, offset);
+      if (bytes >= minBytes) return true;
     }
-    return minBytes > 0 && bytes >= minBytes;
+    return false;
+  }
+
+  /** Returns `minBytes` if the fetch should not wait, whatever the size of the records is. */
+  #countBytes({ partition }: SharePartition, offset: number): number {
+    const { minBytes } = this.#o;
+    try {
+      const read = partition.log.read(offset, { maxBytes: minBytes, minOneBatch: true, cutsLast: true, upTo: this.#upTo });
+      if (!(read instanceof Promise)) return read.sizeInBytes;
+      // The records are no longer in memory, which happens only to old records. So there are enough bytes.
+      read.catch(() => {});
+    } catch {
+      // The read for the response meets the same failure, and reports it.
+    }
+    return minBytes;
   }
 
   #readableEnd({ partition: { log } }: SharePartition): number {

@@ -162,7 +162,8 @@ export class SharePartitions {
     if (ofGroup?.get(key) !== partition) return;
     ofGroup.delete(key);
     if (ofGroup.size === 0) this.#groups.delete(groupId);
-    const left = partition.fence().then(() => {
+    // A share partition that is removed before it has loaded passes on the pending writes of its predecessor.
+    const left = Promise.all([this.#leaving.get(leavingKey(partition)), partition.fence()]).then(() => {
       if (this.#leaving.get(leavingKey(partition)) === left) this.#leaving.delete(leavingKey(partition));
     });
     this.#leaving.set(leavingKey(partition), left);

@@ -109,8 +109,11 @@ export class ShareSessions {
     const session: ShareSession = { groupId, memberId, connection, partitions: new Map(), epoch: 1 };
     addTo(session, request.partitions, false);
     this.#sessions.set(key, session);
-    if (!this.#ofConnection.has(connection)) connection.onClosed(() => this.#connectionClosed(connection));
-    if (!connection.closed) this.#ofConnection.set(connection, session);
+
+    // A closed connection calls the listener at once, which must then find the session.
+    const isWatched = this.#ofConnection.has(connection);
+    this.#ofConnection.set(connection, session);
+    if (!isWatched) connection.onClosed(() => this.#connectionClosed(connection));
     return { session, isNew: true };
   }
 

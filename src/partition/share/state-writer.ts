@@ -20,7 +20,7 @@ export class StateWriter {
 
   add(write: PendingWrite): void {
     this.#waiting.push(write);
-    this.#sending ??= this.#sendAll().finally(() => (this.#sending = undefined));
+    this.#sending ??= this.#sendAll();
   }
 
   /** Resolves when all writes so far have completed. */
@@ -29,12 +29,17 @@ export class StateWriter {
   }
 
   async #sendAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const together = this.#take();
-      const [first] = together;
-      const changes = together.length === 1 && first !== undefined ? first.changes : together.flatMap((write) => write.changes);
-      const refusal = await this.#send(changes);
-      for (const write of together) write.done(refusal);
+    try {
+      while (this.#waiting.length > 0) {
+        const together = this.#take();
+        const [first] = together;
+        const changes = together.length === 1 && first !== undefined ? first.changes : together.flatMap((write) => write.changes);
+        const refusal = await this.#send(changes);
+        for (const write of together) write.done(refusal);
+      }
+    } finally {
+      // In the same step as the last check, so that the next write starts a new loop.
+      this.#sending = undefined;
     }
   }
 
