@@ -10,7 +10,8 @@
  *   (KIP-951).
  * - A client that exceeds its quota gets an empty response and is muted (KIP-219). Its session does not change.
  * - A follower reads up to the log end offset, and its fetch offset confirms which records it has replicated (KIP-903). A broker
- *   that is not a replica gets UNKNOWN_LEADER_EPOCH, or NOT_LEADER_OR_FOLLOWER if the request has no leader epoch.
+ *   that is not a replica gets UNKNOWN_LEADER_EPOCH, or NOT_LEADER_OR_FOLLOWER if the request has no leader epoch. A fetch
+ *   from before the follower's restart gets NOT_LEADER_OR_FOLLOWER.
  * - From version 11 on, consumers can read from any replica (KIP-392), even if the partition has no leader. If
  *   `replica.selector.class` is set, the leader returns no records but the id of the replica in the consumer's rack.
  * - A request for thousands of partitions gives way to other clients between its passes over them, and reads in slices.
@@ -97,12 +98,14 @@ function read(fetching: Fetching, partitions: readonly FetchedPartition[]): Answ
     // A throttled follower waits for at least one byte. After an empty response, it would immediately fetch again.
     minBytes = isFollower ? 1 : 0;
   }
+  const replicaEpoch = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? Number(request.replicaState.replicaEpoch) : NO_EPOCH;
   const results = context.partitions.fetch({
     partitions,
     find: (partition) => replicaOf(partition, context),
     replicaId,
     readCommitted,
-    replicaEpoch: context.apiVersion >= REPLICA_STATE_FROM_VERSION ? Number(request.replicaState.replicaEpoch) : -1,
+    replicaEpoch,
+    isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
     fromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
     rackClient: isFollower || request.rackId === '' ? undefined : rackClient(request.rackId, context),
     maxBytes,
@@ -145,6 +148,11 @@ function partitionCount(topics: Request<'fetch'>['topics']): number {
   let count = 0;
   for (const { partitions } of topics) count += partitions.length;
   return count;
+}
+
+function isStaleBrokerEpoch(brokerId: number, brokerEpoch: number, { image }: Context): boolean {
+  const broker = image.brokers.get(brokerId);
+  return brokerEpoch !== NO_EPOCH && broker?.fenced === false && brokerEpoch < broker.epoch;
 }
 
 function rackClient(rackId: string, context: Context): RackClient {

@@ -294,7 +294,6 @@ function refused(error: ErrorCode): FetchContext {
 
 /** The largest int32 is followed by 1, because epoch 0 opens a new session. */
 function epochAfter(epoch: number): number {
-  if (epoch < 0) return FINAL_EPOCH;
   return epoch === MAX_INT32 ? 1 : epoch + 1;
 }
 

@@ -6,7 +6,7 @@ import type { Replication } from './replication.ts';
 
 export interface FetchOptions
   extends FetchedPartitions,
-    Pick<Reader, 'replicaId' | 'replicaEpoch' | 'fromAnyReplica' | 'rackClient'> {
+    Pick<Reader, 'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'fromAnyReplica' | 'rackClient'> {
   readonly readCommitted: boolean;
   readonly minBytes: number;
   readonly maxWaitMs: number;
@@ -46,8 +46,9 @@ function counted(results: Results, { replicaId, replication }: Reader): Results 
 }
 
 function readerOf(options: FetchOptions, replication: Replication | undefined): Reader {
-  const { fromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch } = options;
-  if (replicaId >= 0) return { replicaId, replicaEpoch, upTo: 'logEnd', fromAnyReplica: false, replication, isNoted: false };
+  const { fromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch, isReplicaEpochStale } = options;
+  if (replicaId >= 0)
+    return { replicaId, replicaEpoch, isReplicaEpochStale, upTo: 'logEnd', fromAnyReplica: false, replication, isNoted: false };
   const upTo = readCommitted ? 'lastStable' : 'highWatermark';
   return { replicaId, replicaEpoch, upTo, fromAnyReplica, replication, rackClient };
 }

@@ -35,6 +35,8 @@ export interface Reader {
   readonly replicaId: number;
   /** The follower's broker epoch; -1 if the follower does not send it. */
   readonly replicaEpoch: number;
+  /** True if the follower has registered again since it sent the fetch. It may have lost the records that the fetch confirms. */
+  readonly isReplicaEpochStale?: boolean | undefined;
   readonly upTo: ReadBound;
   /** Whether a consumer may also read from followers, and from partitions without a leader. */
   readonly fromAnyReplica: boolean;
@@ -152,6 +154,7 @@ export function readPartition(
   }
   if (fetchOffset > log.logEndOffset) return failed(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
   if (reader.replicaId >= 0 && reader.isNoted !== true) {
+    if (reader.isReplicaEpochStale === true) return failed(wanted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     found.followerFetched({
       brokerId: reader.replicaId,
       brokerEpoch: reader.replicaEpoch,

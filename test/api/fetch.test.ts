@@ -1,6 +1,10 @@
 import { expect } from 'chai';
 import { fetch } from '../../src/api/fetch.ts';
+import type { Context } from '../../src/api/context.ts';
+import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
+import type { Partition } from '../../src/partition/partition.ts';
 import { ClientQuotas, RequestCharge } from '../../src/machine/quota/client-quotas.ts';
+import { fetchPartitions } from '../../src/partition/fetch.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type {
   FetchRequestDraft,
@@ -12,7 +16,16 @@ import { batchesOf } from '../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { StorageFailure } from '../../src/world/files.ts';
-import { type Asked, FakeConnection, batchOf, idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
+import { changeLeadership, noteFetch, ReplicaFixture } from '../partition/replica-fixture.ts';
+import {
+  ANONYMOUS_REQUESTER,
+  type Asked,
+  FakeConnection,
+  batchOf,
+  idOf,
+  partitionRecord,
+  SmallBroker,
+} from '../support/small-broker.ts';
 
 const LATEST = 18;
 
@@ -321,6 +334,147 @@ describe('Fetch', () => {
       expect(part.errorCode).to.equal(ErrorCode.NONE);
       expect(part.divergingEpoch).to.include({ epoch: 0, endOffset: 2n });
       expect(valuesOf(only(ask(requestFor('orders', [{ fetchOffset: 2, lastFetchedEpoch: 0 }])).answer))).to.deep.equal(['c']);
+    });
+  });
+
+  describe('versions', () => {
+    it('allow a read from a follower from 11 on, and name the leader from 16 on', async () => {
+      await broker.applyRecords([partitionRecord('orders', 3, [2, 1], 2), partitionRecord('orders', 4, [2], 2)]);
+      const read = (partition: number, version: number) =>
+        only(ask(requestFor('orders', [{ partition }], { maxWaitMs: 0 }), version).answer);
+      expect([10, 11].map((version) => read(3, version).errorCode)).to.deep.equal([
+        ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        ErrorCode.NONE,
+      ]);
+      expect([15, 16].map((version) => read(4, version).currentLeader.leaderId)).to.deep.equal([-1, 2]);
+    });
+
+    it('name no leader for other errors, and no endpoints for a follower', () => {
+      const { answer } = ask(requestFor('orders', [{ fetchOffset: 9 }, { currentLeaderEpoch: 9 }, {}]));
+      expect(partsOf(answer).map(({ currentLeader }) => currentLeader.leaderId)).to.deep.equal([-1, -1, -1]);
+      expect(ask(requestFor('orders', [{}], { replicaState: { replicaId: 0 } })).answer.nodeEndpoints).to.deep.equal([]);
+    });
+
+    it('before 6 replace KAFKA_STORAGE_ERROR, but no other error', () => {
+      broker.partition('orders').fail(ErrorCode.KAFKA_STORAGE_ERROR);
+      const errorsAt = (version: number) =>
+        partsOf(ask(requestFor('orders', [{}, { fetchOffset: 9 }]), version).answer).map(({ errorCode }) => errorCode);
+      expect(errorsAt(5)).to.deep.equal([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.OFFSET_OUT_OF_RANGE]);
+      expect(errorsAt(6)).to.deep.equal([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.OFFSET_OUT_OF_RANGE]);
+    });
+
+    for (const version of [12, 13]) {
+      it(`such as ${version} group partitions by topic, and let a session forget them`, async () => {
+        await broker.createTopic('other');
+        await broker.append('other', ['a']);
+        const topics = [...requestFor('orders', [{}, {}]).topics, ...requestFor('other', [{}]).topics];
+        const { sessionId, responses } = ask({ maxWaitMs: 0, minBytes: 0, sessionEpoch: 0, topics }, version).answer;
+        expect(responses.map(({ partitions }) => partitions.length)).to.deep.equal([2, 1]);
+
+        const forgottenTopicsData = [{ topic: 'other', topicId: idOf('other'), partitions: [0] }];
+        const { answer } = ask(
+          { maxWaitMs: 0, minBytes: 0, sessionId, sessionEpoch: 1, topics: [], forgottenTopicsData },
+          version,
+        );
+        expect(answer).to.deep.include({ errorCode: ErrorCode.NONE, responses: [] });
+      });
+    }
+  });
+
+  it('refuses a topic that the client may not read', () => {
+    const authorizer = { allowsAll: false, allowed: () => new Set() } as unknown as Context['authorizer'];
+    const { answer } = broker.ask('fetch', fetch, LATEST, requestFor('orders', [{}]), { authorizer });
+    expect(only(answer).errorCode).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  });
+
+  it('waits despite an unknown partition, and lists it last', async () => {
+    const asked = ask(requestFor('orders', [{ partition: 9 }, {}]));
+    await broker.append('orders', ['a'], 1);
+    expect(partsOf(asked.answer).map(valuesOf)).to.deep.equal([['a'], []]);
+  });
+
+  for (const [who, replicaId, isNode, expected] of [
+    ['a consumer', -1, false, ['charged']],
+    ['a follower', 0, false, ['exempt']],
+    ['a node that consumes', -1, true, []],
+  ] as const) {
+    it(`applies quotas to ${who}: [${expected.join()}]`, () => {
+      const calls: string[] = [];
+      const charge = { maxFetchBytes: 100, exempt: () => calls.push('exempt'), chargeFetched: () => void calls.push('charged') };
+      const request = requestFor('orders', [{}], { maxWaitMs: 0, replicaState: { replicaId } });
+      broker.ask('fetch', fetch, LATEST, request, {
+        charge: charge as unknown as RequestCharge,
+        requester: { ...ANONYMOUS_REQUESTER, isNode },
+      });
+      expect(calls).to.deep.equal(expected);
+    });
+  }
+
+  it('waits for minBytes in an old segment only if its isolation level ends there', async () => {
+    const partition = broker.partition('orders');
+    partition.log.producerState.verifiesTransactions = false;
+    partition.append(batchOf(['a'], { producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }), {
+      requiredAcks: 1,
+      origin: 'client',
+    });
+    await broker.turn();
+    partition.log.roll();
+    const areAnswered = [0, 1].map(
+      (isolationLevel) => ask(requestFor('orders', [{}], { minBytes: 5000, isolationLevel })).settled,
+    );
+    expect(areAnswered).to.deep.equal([true, false]);
+  });
+
+  describe('from a leader with a follower', () => {
+    let fixture: ReplicaFixture;
+    let partition: Partition;
+
+    beforeEach(async () => {
+      fixture = new ReplicaFixture({ rackOf: (brokerId) => `rack-${brokerId}` });
+      broker = fixture.broker;
+      await broker.createTopic('orders');
+      partition = await fixture.createReplica({ epochs: [0] });
+      broker.partitions.find = () => partition;
+      broker.partitions.fetch = (options) => fetchPartitions(options, broker.partitions, fixture.replication);
+    });
+
+    for (const [replicaEpoch, fenced, isAccepted] of [
+      [0, false, false],
+      [6, false, false],
+      [7, false, true],
+      [8, false, true],
+      [-1, false, true],
+      [6, true, true],
+    ] as const) {
+      it(`${isAccepted ? 'accepts' : 'refuses'} broker epoch ${replicaEpoch} of a ${fenced ? 'fenced' : 'live'} broker with epoch 7`, () => {
+        broker.image.brokers.get = () => ({ epoch: 7, fenced }) as BrokerImage;
+        const request = requestFor('orders', [{ fetchOffset: 1 }], {
+          maxWaitMs: 0,
+          replicaState: { replicaId: 0, replicaEpoch },
+        });
+        const outcome = [only(ask(request, 15).answer).errorCode, partition.highWatermark];
+        expect(outcome).to.deep.equal(isAccepted ? [ErrorCode.NONE, 1] : [ErrorCode.NOT_LEADER_OR_FOLLOWER, 0]);
+      });
+    }
+
+    it('sends a consumer to the follower in its rack, if that has an endpoint', () => {
+      noteFetch(partition, 0, 1);
+      const request = requestFor('orders', [{}], { rackId: 'rack-0' });
+      expect(only(ask(request).answer).preferredReadReplica).to.equal(0);
+      expect(
+        only(broker.ask('fetch', fetch, LATEST, request, { endpointOf: () => undefined }).answer).preferredReadReplica,
+      ).to.equal(-1);
+    });
+
+    it('makes a throttled follower wait in an old segment, unless minBytes is 0', () => {
+      changeLeadership(partition, { isr: [1] });
+      partition.log.setHighWatermark(1);
+      partition.log.roll();
+      Object.assign(fixture.throttles.leader, { applies: true, isExceeded: true });
+      const areAnswered = [5000, 0].map(
+        (minBytes) => ask(requestFor('orders', [{}], { minBytes, replicaState: { replicaId: 0 } })).settled,
+      );
+      expect(areAnswered).to.deep.equal([false, true]);
     });
   });
 
