@@ -67,9 +67,7 @@ function acknowledgeOne(inFlight: InFlight, one: Acknowledgement, by: Acknowledg
 }
 
 function refusalOfRange(inFlight: InFlight, { firstOffset, lastOffset }: Acknowledgement): Refusal | undefined {
-  const { startOffset } = inFlight;
-  const hasStartMoved = firstOffset < startOffset && lastOffset >= startOffset;
-  if (inFlight.floor(firstOffset) === undefined && !(hasStartMoved && inFlight.floor(startOffset) !== undefined)) {
+  if (inFlight.floor(Math.max(firstOffset, inFlight.startOffset)) === undefined) {
     const message = 'Batch record not found. The request batch offsets are not found in the cache.';
     return { error: ErrorCode.INVALID_RECORD_STATE, message };
   }

@@ -107,7 +107,7 @@ class Acquisition {
     let most = 0;
     for (const run of batch.runs) {
       const isAsked = run.lastOffset >= this.#firstOffset && run.firstOffset <= this.#lastOffset;
-      if ((isAsked || !batch.isSplit) && isAvailable(run)) most = Math.max(most, run.deliveryCount);
+      if (isAsked && isAvailable(run)) most = Math.max(most, run.deliveryCount);
     }
     return most;
   }

@@ -37,7 +37,6 @@ export function deliveredPart(batches: readonly ReadBatch[], acquired: readonly 
   const parts = new Map<Buffer, { from: number; to: number }>();
   for (const [index, { baseOffset, chunk, position, sizeInBytes }] of batches.entries()) {
     const part = parts.get(chunk) ?? { from: position, to: position };
-    if (index === first) part.from = position;
     if (index < first) part.from = part.to = position + sizeInBytes;
     else if (baseOffset <= lastOffset) part.to = position + sizeInBytes;
     parts.set(chunk, part);
@@ -67,6 +66,6 @@ export function abortedIn(batches: readonly ReadBatch[], { abortedTransactions =
     const [marker] = recordsOf(batch);
     const isAbort = marker !== undefined && marker.key !== null && controlRecordKind(marker.key) === 'Abort';
     if (isAbort) producers.delete(producerId);
-    return !isAbort && producers.has(producerId);
+    return producers.has(producerId);
   });
 }

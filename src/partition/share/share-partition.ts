@@ -95,8 +95,7 @@ export class SharePartition {
   /** The next offset to read for a member. Undefined if no records can be acquired now, whatever the log contains. */
   get nextFetchOffset(): number | undefined {
     if (!this.#isLoaded || this.isReading || !this.isCurrent) return undefined;
-    const { logStartOffset } = this.partition.log;
-    if (logStartOffset > this.#inFlight.startOffset) this.#inFlight.startAt(logStartOffset);
+    this.#inFlight.startAt(this.partition.log.logStartOffset);
     const { nextFetchOffset, endOffset, size } = this.#inFlight;
     return nextFetchOffset < endOffset || size < this.limits.maxRecordLocks ? nextFetchOffset : undefined;
   }
@@ -209,7 +208,7 @@ export class SharePartition {
 
   /** Makes sure that the partition's only timer fires when the next acquisition lock expires. */
   #watchLocks(untilMs: number): void {
-    if (untilMs >= this.#locksEndMs || untilMs === Number.POSITIVE_INFINITY) return;
+    if (untilMs >= this.#locksEndMs) return;
     this.#locks?.cancel();
     this.#locksEndMs = untilMs;
     this.#locks = this.#o.deadlines.after(untilMs - this.#o.clock.monotonic(), () => this.#endLocks());

@@ -44,8 +44,8 @@ export class StateWriter {
   }
 
   #take(): readonly PendingWrite[] {
-    const next = this.#waiting.findIndex((write, index) => write.isAlone && index > 0);
-    const count = this.#waiting[0]?.isAlone === true ? 1 : next < 0 ? this.#waiting.length : next;
+    const next = this.#waiting.findIndex((write) => write.isAlone);
+    const count = next < 0 ? this.#waiting.length : Math.max(1, next);
     return this.#waiting.splice(0, count);
   }
 }

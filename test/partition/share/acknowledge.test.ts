@@ -87,4 +87,13 @@ describe('An acknowledgement', () => {
       [LOCK_MS, NOW_MS + LOCK_MS, LOCK_MS],
     );
   });
+
+  it('splits none of the batches that it covers', () => {
+    const inFlight = parseInFlight(`0-4 acquired 1 anna | ${HELD}`);
+    send(inFlight, '0-9');
+    assert.deepEqual(
+      inFlight.batches.map(({ isSplit }) => isSplit),
+      [false, false],
+    );
+  });
 });

@@ -45,6 +45,7 @@ const CASES: Record<string, readonly Case[]> = {
   ],
   'groups new records by batchSize': [
     { batchSize: 5, gets: '0-4#1 5-9#1 10-14#1' },
+    { batchSize: 4, maxRecords: 5, log: '0-4 7-9', gets: '0-4#1' },
     { batchSize: 6, gets: '0-9#1 10-14#1' },
     { batchSize: 5, maxRecords: 10, gets: '0-4#1 5-9#1' },
     { batchSize: 5, isStrict: true, gets: '0-14#1' },
@@ -57,6 +58,7 @@ const CASES: Record<string, readonly Case[]> = {
   ],
   'takes only the released records that were read': [
     { before: '0-9 available 1', log: '0-9', gets: '0-9#2', isSplit: false },
+    { before: '2-9 available 1', log: '0-9', gets: '2-9#2', isSplit: false },
     { before: '0-9 available 1', log: '0-8', gets: '0-8#2' },
     { before: '0-9 available 1', log: '1-9', fetchOffset: 1, gets: '1-9#2' },
     {
@@ -71,6 +73,12 @@ const CASES: Record<string, readonly Case[]> = {
     { before: '0-4 available 1 | 5-9 available 1', log: '5-9', gets: '5-9#2', after: '5-9 acquired 2 anna' },
   ],
   'treats records without stored state as new': [
+    {
+      before: '0-9 available 0 | 10-14 archived 1',
+      maxRecords: 5,
+      gets: '0-4#1',
+      after: '0-4 acquired 1 anna | 5-9 available 0 | 10-14 archived 1',
+    },
     { before: '0-14 available 0', batchSize: 10, gets: '0-9#1 10-14#1' },
     {
       before: '0-5 available 0',
@@ -104,6 +112,7 @@ const CASES: Record<string, readonly Case[]> = {
     { maxDeliveryCount: 2, before: '0-13 available 1, 14 archived 1', gets: '0-13#2' },
   ],
   'archives the records of aborted transactions': [
+    { aborted: '0-4', startOffset: 2, gets: '5-14#1' },
     { aborted: '5-9', gets: '0-4#1 10-14#1' },
     { aborted: '0-4 10-14', gets: '5-9#1' },
     { aborted: '0 2', log: '0 1 2', gets: '1-1#1', after: '0-0 archived 1, 1-1 acquired 1 anna, 2-2 archived 1' },

@@ -87,6 +87,12 @@ describe('Records in flight', () => {
     );
   });
 
+  it('stay in one batch if they are released above the start offset', () => {
+    const inFlight = parseInFlight('0-4 acquired 1 ben | 5-9 acquired 1 anna');
+    release(inFlight, 'anna', LIMITS);
+    assert.equal(inFlight.batches[1]?.isSplit, false);
+  });
+
   it('continue on their way to the dead-letter queue, with their cause', () => {
     const changes = toArchive(parseInFlight('0 available 1 | 1 archiving 4 | 2 archiving 5 | 3 archived 5'), LIMITS);
     assert.deepEqual(

@@ -78,5 +78,9 @@ describe('The batches of a share fetch', () => {
       abortedIn(batchesIn(read), read).map(({ baseOffset }) => baseOffset),
       [2, 7, 10],
     );
+    assert.deepEqual(
+      abortedIn(batchesIn(read).slice(3), read).map(({ baseOffset }) => baseOffset),
+      [7, 10],
+    );
   });
 });

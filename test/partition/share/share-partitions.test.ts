@@ -31,14 +31,12 @@ class FakeCoordinator implements StateStore {
   }
 
   read: StateStore['read'] = async () => {
-    const stateBatches = this.batches
-      .map(parseRun)
-      .map(({ firstOffset, lastOffset, state, deliveryCount }) => ({
-        firstOffset: BigInt(firstOffset),
-        lastOffset: BigInt(lastOffset),
-        deliveryState: state,
-        deliveryCount,
-      }));
+    const stateBatches = this.batches.map(parseRun).map(({ firstOffset, lastOffset, state, deliveryCount }) => ({
+      firstOffset: BigInt(firstOffset),
+      lastOffset: BigInt(lastOffset),
+      deliveryState: state,
+      deliveryCount,
+    }));
     return this.#respond({ stateEpoch: 1, startOffset: BigInt(this.startOffset), stateBatches });
   };
 
@@ -170,6 +168,12 @@ describe('A share partition', () => {
       });
     }
 
+    it('at the latest offset without a search in the log', async () => {
+      group.reset = 'latest';
+      broker.partition('orders').log.offsetForTimestamp = () => Promise.reject(DISK_FAILURE);
+      assert.deepEqual(await group.fetch({ minBytes: 0 }), ['']);
+    });
+
     it('not if the search for its first offset fails', async () => {
       group.reset = { timestamp: 1 };
       broker.partition('orders').log.offsetForTimestamp = () => Promise.reject(DISK_FAILURE);
@@ -214,6 +218,21 @@ describe('A share partition', () => {
       resume();
       await broker.turn();
       assert.deepEqual([fetch.value, group.shares.size], [['0-2#1'], 1]);
+    });
+
+    it('although the load of its predecessor fails late', async () => {
+      const { coordinator } = group;
+      const { read } = coordinator;
+      let failRead = (): void => {};
+      coordinator.read = () => new Promise((resolve) => (failRead = () => resolve({ results: [] })));
+      await group.fetch();
+      group.shares.clear();
+      coordinator.read = read;
+      await group.fetch();
+
+      failRead();
+      await broker.turn();
+      assert.equal(await group.acknowledge('0', ACCEPT), NONE);
     });
 
     it('after the writes of an earlier predecessor, too', async () => {
@@ -283,6 +302,22 @@ describe('A share partition', () => {
         assert.deepEqual(await group.fetch({ partitions: BOTH, ...options }), expected);
       });
     }
+
+    it('without a read at or after the high watermark', async () => {
+      broker.partition('orders').log.read = () => Promise.reject(DISK_FAILURE);
+      for (const startOffset of [3, 4]) {
+        group.shares.clear();
+        group.coordinator.startOffset = startOffset;
+        assert.deepEqual([await group.fetch(), await group.fetch({ maxWaitMs: 0 })], [WAITING, ['']]);
+      }
+    });
+
+    it('without a read of further partitions once it has maxRecords', async () => {
+      await broker.append('orders', ['a'], 1);
+      broker.partition('orders', 1).log.read = () => Promise.reject(DISK_FAILURE);
+      await group.fetch({ partitions: BOTH, maxWaitMs: 0 });
+      assert.deepEqual(await group.fetch({ partitions: BOTH, maxRecords: 3 }), ['0-2#1', '']);
+    });
 
     it('with all bytes if the other partition is still loading', async () => {
       await group.fetch({ maxWaitMs: 0 });
