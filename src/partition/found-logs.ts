@@ -28,8 +28,6 @@ export interface FoundLogsOptions {
 export interface FoundCopy {
   readonly copy: Log;
   readonly directory: LogDirectory;
-  /** Whether the metadata log already names the directory of this log. */
-  readonly recorded: boolean;
 }
 
 /** Rejects if a partition has logs in two directories and the metadata log names neither of them. */
@@ -48,7 +46,7 @@ export function foundCopies(o: FoundLogsOptions): FoundCopy[] {
   const found: FoundCopy[] = [];
   for (const directory of o.directories) {
     if (directory.failure !== undefined) continue;
-    for (const copy of directory.futures()) found.push({ copy, directory, recorded: isRecorded(copy, directory, o) });
+    for (const copy of directory.futures()) found.push({ copy, directory });
   }
   return found;
 }

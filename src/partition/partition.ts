@@ -79,6 +79,8 @@ export class Partition {
   readonly isInternal: boolean;
   /** Set only with `--worst-case`. */
   readonly lateSteps: LateSteps | undefined;
+  /** Called when a truncation begins. Set during a move, whose future log has to lose the same records. */
+  onTruncation: ((offset: number) => void) | undefined;
   readonly #nodeId: number;
   #log: Log | undefined;
   readonly #written = new OffsetWaiters();
@@ -127,7 +129,7 @@ export class Partition {
 
   /** Deletes all records. Only for a partition without followers, and not during writes. Rejects with StorageFailure. */
   async clear(): Promise<void> {
-    await this.log.truncateFullyAndStartAt(0);
+    await this.#trackTruncation(0, this.log.truncateFullyAndStartAt(0));
     this.#beginEpoch(this.leaderEpoch);
     this.wakeParked();
   }
@@ -387,14 +389,18 @@ export class Partition {
   async truncate(offset: number): Promise<void> {
     const { log } = this;
     const isOutside = offset < log.logStartOffset || offset > log.logEndOffset;
-    const truncating = isOutside ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset);
+    await this.#trackTruncation(offset, isOutside ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset));
+    if (this.isLeader) for (const waiters of [this.#written, this.#committed]) waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  async #trackTruncation(offset: number, truncating: Promise<void>): Promise<void> {
     this.#truncating = truncating;
+    this.onTruncation?.(offset);
     try {
       await truncating;
     } finally {
       this.#truncating = undefined;
     }
-    if (this.isLeader) for (const waiters of [this.#written, this.#committed]) waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   /** Set while the log is being truncated. The broker must not become leader until the promise has settled. */

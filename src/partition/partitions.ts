@@ -174,11 +174,11 @@ export class Partitions {
     for (const copy of foundCopies(found)) await this.#resumeMove(copy);
   }
 
-  async #resumeMove({ copy, directory, recorded }: FoundCopy): Promise<void> {
+  async #resumeMove({ copy, directory }: FoundCopy): Promise<void> {
     const partition = this.find(copy.topic, copy.partition);
     if (partition === undefined || partition.failure !== ErrorCode.NONE || directory.failure !== undefined) return;
     if (this.#homes.of(partition) === directory) await directory.retire(copy);
-    else this.#moves.begin(partition, directory, copy, recorded);
+    else this.#moves.begin(partition, directory, copy);
   }
 
   /** Stops replication and moves. Must be called before the directories are stopped. */
@@ -235,7 +235,7 @@ export class Partitions {
     try {
       const copy = await destination.createFuture(topic, index, topicId, this.#configs.of(topic));
       this.#homes.forget(topic, index);
-      this.#moves.begin(partition, destination, copy, false);
+      this.#moves.begin(partition, destination, copy);
       return ErrorCode.NONE;
     } catch (failure) {
       if (!(failure instanceof StorageFailure)) throw failure;

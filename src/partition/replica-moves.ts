@@ -10,6 +10,7 @@
  * - the old log is renamed only after the metadata log names the new directory, and the future log gets its final name only after
  *   that rename is durable. So after any crash or power failure, the partition has exactly one log, or a future log that is known
  *   to replace the old log;
+ * - the future log repeats each truncation of the current log before it copies more records or replaces that log;
  * - a partition has at most one move. If a directory fails, all moves from and to it end.
  *
  * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog. Apache Kafka renames the future
@@ -55,6 +56,8 @@ interface Move {
   asked: boolean;
   recorded: boolean;
   ended: boolean;
+  /** The lowest offset of the truncations that the future log has not repeated yet. */
+  truncationOffset?: number | undefined;
 }
 
 /** Number of bytes copied per step. A step blocks the event loop. */
@@ -80,13 +83,19 @@ export class ReplicaMoves {
     return this.#moves.get(partition)?.destination;
   }
 
-  /** Starts or resumes a move. `copy` is the future log in `destination`. */
-  begin(partition: Partition, destination: LogDirectory, copy: Log, recorded: boolean): void {
+  /**
+   * Starts or resumes a move. `copy` is the future log in `destination`. A resumed move records its destination again, because
+   * the startup has recorded the directory of the current log.
+   */
+  begin(partition: Partition, destination: LogDirectory, copy: Log): void {
     const source = this.#o.homes.of(partition);
     if (source === undefined) throw new Error(`${partition.name} is in no log directory, and cannot be moved`);
     const original = partition.log;
-    const move: Move = { partition, source, destination, copy, original, asked: recorded, recorded, ended: false };
+    const move: Move = { partition, source, destination, copy, original, asked: false, recorded: false, ended: false };
     this.#moves.set(partition, move);
+    partition.onTruncation = (offset) => {
+      move.truncationOffset = Math.min(offset, move.truncationOffset ?? offset);
+    };
     const running = this.#run(move, original.compaction.pause())
       .catch((error: unknown) => {
         // The failed directory is now offline. The partition stays in its current directory.
@@ -130,9 +139,11 @@ export class ReplicaMoves {
   }
 
   #end(move: Move): void {
-    if (!move.ended) move.original.compaction.resume();
+    if (move.ended) return;
     move.ended = true;
-    if (this.#moves.get(move.partition) === move) this.#moves.delete(move.partition);
+    move.original.compaction.resume();
+    move.partition.onTruncation = undefined;
+    this.#moves.delete(move.partition);
   }
 
   #isOver(move: Move): boolean {
@@ -141,6 +152,7 @@ export class ReplicaMoves {
 
   async #run(move: Move, paused: Promise<void>): Promise<void> {
     await paused;
+    await move.partition.truncating;
     if (this.#underWay < this.#o.movesAtOnce) this.#underWay++;
     else await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
@@ -168,6 +180,7 @@ export class ReplicaMoves {
       }
       await move.copy.flush();
       if (this.#isOver(move)) return;
+      if (move.truncationOffset !== undefined) continue;
       const replaced = this.#swap(move);
       if (replaced !== undefined) return this.#finish(move, replaced);
     }
@@ -176,15 +189,28 @@ export class ReplicaMoves {
   async #copy(move: Move): Promise<void> {
     const { copy } = move;
     const { log } = move.partition;
-    while (!this.#isOver(move) && copy.logEndOffset < log.writtenOffset) {
-      if (copy.logEndOffset < log.logStartOffset) await copy.truncateFullyAndStartAt(log.logStartOffset);
-      const rate = this.#o.maxBytesPerSecond();
-      const maxBytes = Math.min(STEP_BYTES, Math.max(1, rate));
-      const read = rate === 0 ? undefined : await log.read(copy.logEndOffset, { maxBytes, minOneBatch: true, upTo: 'logEnd' });
-      if (this.#isOver(move)) return;
-      if (read !== undefined && read.sizeInBytes > 0) await this.#put(move, [read.records].flat());
-      await this.#pause(move, read?.sizeInBytes ?? 0);
+    while (!this.#isOver(move)) {
+      if (move.truncationOffset !== undefined) await this.#repeatTruncation(move, move.truncationOffset);
+      else if (copy.logEndOffset < log.logStartOffset) await copy.truncateFullyAndStartAt(log.logStartOffset);
+      else if (copy.logEndOffset < log.writtenOffset) await this.#copyStep(move);
+      else return;
     }
+  }
+
+  async #repeatTruncation(move: Move, offset: number): Promise<void> {
+    move.truncationOffset = undefined;
+    await Promise.all([move.copy.truncateTo(offset), move.partition.truncating]);
+  }
+
+  async #copyStep(move: Move): Promise<void> {
+    const { copy } = move;
+    const { log } = move.partition;
+    const rate = this.#o.maxBytesPerSecond();
+    const maxBytes = Math.min(STEP_BYTES, Math.max(1, rate));
+    const read = rate === 0 ? undefined : await log.read(copy.logEndOffset, { maxBytes, minOneBatch: true, upTo: 'logEnd' });
+    if (this.#isOver(move) || move.truncationOffset !== undefined) return;
+    if (read !== undefined && read.sizeInBytes > 0) await this.#put(move, [read.records].flat());
+    await this.#pause(move, read?.sizeInBytes ?? 0);
   }
 
   async #put(move: Move, chunks: readonly Buffer[]): Promise<void> {
