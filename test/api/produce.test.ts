@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Context } from '../../src/api/context.ts';
 import { produce } from '../../src/api/produce.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type {
@@ -7,7 +8,15 @@ import type {
   ProduceResponsePartitionProduceResponse,
 } from '../../src/wire/generated/produce.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
-import { type Asked, batchOf, idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
+import {
+  type Asked,
+  type BatchOptions,
+  batchOf,
+  FakeConnection,
+  idOf,
+  partitionRecord,
+  SmallBroker,
+} from '../support/small-broker.ts';
 import { type Producer, TransactionalBroker } from '../support/transactional-broker.ts';
 
 const LATEST = 13;
@@ -297,5 +306,179 @@ describe('Produce', () => {
     await broker.applyRecords([{ kind: 'RemoveTopicRecord', value: { topicId: idOf('pair') } }]);
     expect(only(asked.answer).errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     expect(broker.deleted).to.deep.equal(['pair-0']);
+  });
+
+  describe('of several batches', () => {
+    const { NONE, INVALID_RECORD, CORRUPT_MESSAGE, UNKNOWN_SERVER_ERROR, UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS } =
+      ErrorCode;
+    let warnings: string[];
+    let verifications: number[][];
+    let verificationError: ErrorCode;
+
+    beforeEach(() => {
+      warnings = [];
+      verifications = [];
+      verificationError = NONE;
+      for (const { log } of broker.partitions.all()) log.producerState.verifiesTransactions = false;
+    });
+
+    /** Sends a batch to each partition from 0 on, and returns the errors. `services` replaces parts of the context. */
+    async function send(
+      batches: readonly Buffer[],
+      { version = LATEST, acks = -1, topic = 'orders', services = {} } = {},
+    ): Promise<number[]> {
+      const verify: Context['transactionVerifier']['verify'] = (_producer, _support, wanted) => {
+        verifications.push(wanted.map(({ partition }) => partition.index));
+        return wanted.map(() => ({ error: verificationError, guard: undefined }));
+      };
+      const loggers = { of: () => ({ warn: (line: string) => warnings.push(line) }) };
+      const context = { loggers, transactionVerifier: { verify }, ...services } as unknown as Context;
+
+      const topicData = [
+        { name: topic, topicId: idOf(topic), partitionData: batches.map((records, index) => ({ index, records })) },
+      ];
+      const asked = broker.ask(
+        'produce',
+        produce,
+        version,
+        { transactionalId: 'payments', acks, timeoutMs: 0, topicData },
+        context,
+      );
+      broker.clock.advanceNow(1);
+      await broker.turn();
+      return asked.answer.responses.flatMap(({ partitionResponses }) => partitionResponses.map(({ errorCode }) => errorCode));
+    }
+
+    const plain = (): Buffer => batchOf(['a']);
+    const transactional = (fields: BatchOptions = {}): Buffer =>
+      batchOf(['a'], { producerId: 1, producerEpoch: 1, baseSequence: 0, transactional: true, ...fields });
+    const withUnknownCodec = (): Buffer => plain().fill(7, 22, 23);
+    const withoutLength = (): Buffer => plain().fill(0, 8, 12);
+
+    for (const [what, batches, errors, warningCount] of [
+      ['no batch', () => [plain(), Buffer.alloc(0)], [NONE, INVALID_RECORD], 0],
+      ['an unknown codec', () => [plain(), withUnknownCodec()], [UNKNOWN_SERVER_ERROR, UNKNOWN_SERVER_ERROR], 1],
+      [
+        'an unknown codec for an unknown partition',
+        () => [plain(), plain(), withUnknownCodec()],
+        [NONE, NONE, UNKNOWN_TOPIC_OR_PARTITION],
+        0,
+      ],
+      [
+        'an impossible length for an unknown partition',
+        () => [plain(), plain(), withoutLength()],
+        [CORRUPT_MESSAGE, CORRUPT_MESSAGE, CORRUPT_MESSAGE],
+        0,
+      ],
+    ] as const) {
+      it(`returns the errors ${errors.join()} if the last has ${what}`, async () => {
+        expect([await send(batches(), { version: 6 }), warnings.length]).to.deep.equal([errors, warningCount]);
+        expect(broker.partition('orders').log.logEndOffset).to.equal(errors[0] === NONE ? 1 : 0);
+      });
+    }
+
+    for (const other of [{ producerId: 0 }, { producerId: 2 }, { producerEpoch: 0 }, { producerEpoch: 2 }]) {
+      it(`refuses a second producer with ${JSON.stringify(other)}`, async () => {
+        expect(await send([transactional(), transactional(other)])).to.deep.equal(
+          Array(2).fill(ErrorCode.INVALID_PRODUCER_ID_MAPPING),
+        );
+      });
+    }
+
+    for (const [what, second, indexes] of [
+      ['of the same producer', () => transactional({ producerId: 0 }), [0, 1]],
+      ['outside the transaction', plain, [0]],
+      ['without a producer id', () => transactional().fill(0xff, 43, 51), [0]],
+      ['that is invalid', () => Buffer.concat([transactional(), plain()]), [0]],
+    ] as const) {
+      it(`verifies the partitions ${indexes.join()} with a second batch ${what}`, async () => {
+        const [error] = await send([transactional({ producerId: 0 }), second()]);
+        expect([error, verifications]).to.deep.equal([NONE, [indexes]]);
+      });
+    }
+
+    it('verifies nothing without a transactional batch', async () => {
+      expect([await send([plain()]), verifications]).to.deep.equal([[NONE], []]);
+    });
+
+    for (const error of [ErrorCode.INVALID_TXN_STATE, UNKNOWN_SERVER_ERROR]) {
+      it(`refuses only the batch whose verification fails with error ${error}`, async () => {
+        verificationError = error;
+        expect(await send([transactional(), plain()])).to.deep.equal([error, NONE]);
+      });
+    }
+
+    for (const [failure, error] of [
+      [undefined, NONE],
+      ['no leader', NOT_ENOUGH_REPLICAS],
+    ] as const) {
+      it(`returns error ${error} if the schemas ${failure ? 'cannot' : 'can'} be read`, async () => {
+        const validation = { readSchemas: async () => failure, checkOf: () => undefined };
+        expect(await send([plain(), plain()], { services: { schemas: { validation } } })).to.deep.equal([error, error]);
+      });
+    }
+
+    for (const [refusal, warningCount] of [
+      [{ error: INVALID_RECORD, message: null }, 1],
+      [{ error: INVALID_RECORD, message: 'no key' }, 0],
+      [{ error: ErrorCode.MESSAGE_TOO_LARGE, message: 'expands too far', isOverOwnLimit: true }, 1],
+    ] as const) {
+      it(`logs ${warningCount} warnings for ${JSON.stringify(refusal)}`, async () => {
+        broker.partition('orders').log.append = () => ({ ok: false, recordErrors: [], ...refusal });
+        expect([await send([plain()]), warnings.length]).to.deep.equal([[refusal.error], warningCount]);
+      });
+    }
+
+    for (const [factor, acks, leader, error] of [
+      [1, -1, 1, NOT_ENOUGH_REPLICAS],
+      [2, -1, 1, NONE],
+      [undefined, -1, 1, NONE],
+      [1, 1, 1, NONE],
+      [1, -1, -1, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+    ] as const) {
+      it(`as an older release with min.insync.replicas=2 returns ${error} for ${JSON.stringify({ factor, acks, leader })}`, async () => {
+        await broker.createTopic('strict', 0, { minInsyncReplicas: 2 });
+        await broker.applyRecords([partitionRecord('strict', 0, [1], leader)]);
+        const services = { olderRelease: {}, settings: { imitatedBrokers: { factorOf: () => factor } } };
+        expect(await send([plain()], { topic: 'strict', acks, services })).to.deep.equal([error]);
+      });
+    }
+
+    it('applies the timeout only to the wait for other replicas, and waits for every batch', async () => {
+      await broker.applyRecords([partitionRecord('orders', 2, [1, 2])]);
+      expect(await send([plain(), plain(), plain()], { acks: 1 })).to.deep.equal([NONE, NONE, NONE]);
+      expect(await send([plain(), plain()])).to.deep.equal([NONE, NONE]);
+    });
+
+    it('tells the connection whether any batch is idempotent', async () => {
+      const seen: boolean[] = [];
+      const connection = Object.assign(new FakeConnection(), {
+        startNextProduce: (isIdempotent: boolean) => seen.push(isIdempotent),
+      });
+      for (const first of [plain(), transactional({ transactional: false })])
+        await send([first, plain()], { services: { connection } });
+      expect(seen).to.deep.equal([false, true]);
+    });
+  });
+
+  it('reports the loss of the leadership rather than a small ISR, with the new leader in version 10', async () => {
+    await broker.createTopic('pair', 1, { minInsyncReplicas: 2 }, [1, 2]);
+    const asked = ask(requestTo('pair', batchOf(['a'])), 10);
+    await broker.applyRecords([
+      { kind: 'PartitionChangeRecord', value: { topicId: idOf('pair'), partitionId: 0, leader: 2, isr: [2] } },
+    ]);
+    expect([only(asked.answer).errorCode, only(asked.answer).currentLeader.leaderId]).to.deep.equal([
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      2,
+    ]);
+  });
+
+  it('names no leader with other results', async () => {
+    for (const records of [batchOf(['a']), null])
+      expect((await answerOf(requestTo('orders', records))).currentLeader.leaderId).to.equal(-1);
+  });
+
+  it('takes an empty topic name for an unknown topic, not for an unknown id', async () => {
+    expect((await answerOf(requestTo('', batchOf(['a'])), 12)).errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   });
 });

@@ -254,6 +254,102 @@ describe('Fetch sessions', () => {
     });
   });
 
+  it('refuse an epoch that was used before, and negative epochs other than -1', () => {
+    const id = open([0]);
+    sessions.open(requestOf(id, 1));
+    for (const epoch of [1, -2]) {
+      const context = sessions.open(requestOf(id, epoch));
+      expect(sessions.answer(context, []).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+      expect(sessions.preview(context, [dataFor(wanted(0))])).to.deep.equal([]);
+    }
+  });
+
+  it('reject an overtaken response also when the epoch wraps', () => {
+    const id = open([0]);
+    const first = sessions.open(requestOf(id, 1));
+    if (first.kind !== 'incremental') throw new Error(first.kind);
+    first.session.epoch = 0x7fffffff;
+    sessions.open(requestOf(id, 0x7fffffff));
+    expect(answerAll(sessions, first).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+  });
+
+  it('get different ids, even from equal random numbers', () => {
+    const first = open([0]);
+    chance--;
+    expect(open([0])).to.not.equal(first);
+  });
+
+  it('keep the last entry of a repeated partition, and tell topics apart by name or id', () => {
+    const distinct = (...partitions: FetchedPartition[]) => sessions.open(requestOf(0, -1, { partitions })).partitions;
+    expect(distinct(wanted(0), wanted(0, { fetchOffset: 7 }))).to.deep.equal([wanted(0, { fetchOffset: 7 })]);
+    expect(distinct(wanted(0), wanted(0, { topic: 'other' }), wanted(0, { topicId: 'id' }))).to.have.length(3);
+  });
+
+  for (const [change, counts] of [
+    [{ preferredReadReplica: -1 }, [0, 0]],
+    [{ preferredReadReplica: 0 }, [1, 0]],
+    [{ divergingEpoch: { epoch: 0, endOffset: 0 } }, [1, 0]],
+    [{ highWatermark: 1 }, [1, 1]],
+    [{ logStartOffset: 1 }, [1, 1]],
+    [{ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }, [1, 1]],
+  ] as const) {
+    it(`return ${counts.join(' and then ')} partitions if ${JSON.stringify(change)} comes and goes`, () => {
+      const id = open([0]);
+      const returned = [change, {}].map((fields, index) => {
+        const context = sessions.open(requestOf(id, index + 1, { partitions: [wanted(0)] }));
+        const results = context.partitions.map((partition) => ({
+          ...dataFor(partition),
+          data: { ...dataFor(partition).data, ...fields },
+        }));
+        return sessions.answer(context, results).results.length;
+      });
+      expect(returned).to.deep.equal(counts);
+    });
+  }
+
+  // A session is written as its client, a consumer or a follower, and its number of partitions.
+  for (const [existing, ageMs, added, evicted] of [
+    [['c1', 'c1'], 120_000, 'c2', -1],
+    [['c1', 'c1'], 120_001, 'c2', 0],
+    [['c2', 'c1'], 120_001, 'c3', 1],
+    [['c1', 'c2'], 120_001, 'c3', 0],
+    [['f1', 'c2'], 120_001, 'c3', 1],
+    [['f1', 'f1'], 120_001, 'c3', -1],
+    [['f1', 'f1'], 120_000, 'f2', -1],
+    [['f2', 'f1'], 120_001, 'f2', 1],
+  ] as const) {
+    it(`${existing.join(' and ')}, used at the age of ${ageMs} ms, give up ${existing.find((_, index) => index === evicted) ?? 'none'} for ${added}`, () => {
+      const openAs = (name: string): number => open([0, 1, 2].slice(0, Number(name[1])), { fromFollower: name.startsWith('f') });
+      const ids = existing.map(openAs);
+      clock.advanceNow(ageMs);
+      for (const id of ids.toReversed()) sessions.open(requestOf(id, 1));
+      clock.advanceNow(120_000);
+      openAs(added);
+      expect(ids.findIndex((id) => sessions.partitionsOf(id).length === 0)).to.equal(evicted);
+    });
+  }
+
+  it('end after 30 idle seconds if their topic id is gone', () => {
+    const ids = [open([0]), open([], { partitions: [wanted(0, { topicId: 'deleted' })] })];
+    clock.advanceNow(30_000);
+    expect(ids.map((id) => sessions.partitionsOf(id).length)).to.deep.equal([1, 0]);
+  });
+
+  it('have no timer before the first session and after they are stopped', () => {
+    sessions.searchLater();
+    expect(clock.nextAt()).to.equal(undefined);
+
+    open([0]);
+    open([0]);
+    sessions.stop();
+    expect(clock.nextAt()).to.equal(undefined);
+
+    sessions = new FetchSessions({ clock, random, image, slots: 2 });
+    sessions.stop();
+    open([0]);
+    expect(clock.nextAt()).to.equal(undefined);
+  });
+
   it('remain while their client still fetches a deleted topic', async () => {
     const id = open([], { partitions: [wanted(0, { topic: 'deleted' })] });
     for (let epoch = 1; epoch < 10; epoch++) {

@@ -130,4 +130,59 @@ describe('The ISR', () => {
     expect([leader.set.isInFlight, leader.set.isr]).to.deep.equal([false, [1, 2]]);
     expect(leader.fetch(3, 0)?.isr).to.deep.equal([1, 2, 3]);
   });
+
+  for (const [fetchOffset, caughtUpMs] of [
+    [9, 0],
+    [10, 100],
+    [19, 100],
+    [20, 200],
+  ] as const) {
+    it(`counts a follower at ${fetchOffset} as caught up at ${caughtUpMs} ms if the log ended at 10 and then at 20`, () => {
+      const leader = new Leader();
+      Object.assign(leader, { nowMs: 100, endOffset: 10 }).fetch(2, 0);
+      Object.assign(leader, { nowMs: 200, endOffset: 20 }).fetch(2, fetchOffset);
+      expect(leader.set.followers.get(2)?.caughtUpMs).to.equal(caughtUpMs);
+    });
+  }
+
+  for (const [nowMs, isEligible, highWatermark] of [
+    [LAG_MS, true, 0],
+    [LAG_MS + 1, true, 10],
+    [0, false, 10],
+  ] as const) {
+    it(`commits ${highWatermark} of 10 records ${nowMs} ms after ${isEligible ? 'a live' : 'a fenced'} outsider had caught up`, () => {
+      const leader = new Leader([1]);
+      leader.fetch(2, 0, () => false);
+      Object.assign(leader, { nowMs, endOffset: 10 });
+      expect(leader.commit(() => isEligible)).to.equal(highWatermark);
+    });
+  }
+
+  it('adds only a replica outside it that has reached the high watermark, and one at a time', () => {
+    const leader = Object.assign(new Leader([1]), { endOffset: 10, highWatermark: 10 });
+    expect([leader.fetch(4, 10), leader.fetch(2, 9)]).to.deep.equal([undefined, undefined]);
+    expect(leader.fetch(2, 10)?.isr).to.deep.equal([1, 2]);
+    expect(leader.fetch(3, 10)).to.equal(undefined);
+
+    leader.record([1, 2]);
+    expect(leader.fetch(2, 10)).to.equal(undefined);
+  });
+
+  it('waits for a proposed replica until a later partition epoch, however long it lags', () => {
+    const leader = new Leader([1]);
+    leader.fetch(2, 0);
+    Object.assign(leader, { nowMs: 2 * LAG_MS, endOffset: 10 }).lead([1]);
+    leader.set.settle({ isr: [1, 3], leaderEpoch: 1, partitionEpoch: 0 });
+    expect([leader.set.isInFlight, leader.commit()]).to.deep.equal([true, 0]);
+
+    leader.record([1]);
+    expect(leader.commit()).to.equal(10);
+  });
+
+  it('removes silent replicas whose logs end before or after that of the leader', () => {
+    const leader = new Leader();
+    leader.fetch(2, 9);
+    leader.fetch(3, 11);
+    expect(leader.set.shrink(10, LAG_MS, LAG_MS + 1)?.isr).to.deep.equal([1]);
+  });
 });

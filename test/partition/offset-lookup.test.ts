@@ -4,8 +4,12 @@
  */
 import { expect } from 'chai';
 import { listOffsets } from '../../src/api/list-offsets.ts';
+import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
+import { DecodeError } from '../../src/wire/decode-error.ts';
+import { MAX_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { idOf, NODE_ID, SmallBroker } from '../support/small-broker.ts';
+import { batchOf, idOf, NODE_ID, SmallBroker } from '../support/small-broker.ts';
+import { DISK_FAILURE, noteFetch, ReplicaFixture } from './replica-fixture.ts';
 
 const FOLLOWER = 2;
 const [LATEST, EARLIEST] = [-1, -2];
@@ -49,5 +53,66 @@ describe('A new leader whose high watermark is below its epoch start offset', ()
     expect(await ask(LATEST)).to.deep.equal([ErrorCode.NONE, 3n]);
     expect(await ask(2000)).to.deep.equal([ErrorCode.NONE, 1n]);
     expect(await ask(4000)).to.deep.equal([ErrorCode.NONE, -1n]);
+  });
+});
+
+describe('The search for an offset', () => {
+  let fixture: ReplicaFixture;
+  beforeEach(() => {
+    fixture = new ReplicaFixture();
+  });
+
+  it('ends at the last stable offset, the high watermark or the log end offset', async () => {
+    const partition = await fixture.createReplica();
+    partition.log.producerState.verifiesTransactions = false;
+    await fixture.produce(
+      partition,
+      batchOf(['a'], { timestamp: 1, producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }),
+    );
+    await fixture.produce(partition);
+    noteFetch(partition, 0, 1);
+
+    for (const [bound, latest, newest] of [
+      ['lastStable', 0, -1],
+      ['highWatermark', 1, -1],
+      ['logEnd', 2, 1],
+    ] as const) {
+      expect(await partition.lookUpOffset(LATEST, bound)).to.include({ offset: latest });
+      expect(await partition.lookUpOffset(MAX_TIMESTAMP, bound)).to.include({ offset: newest });
+    }
+  });
+
+  it('returns the epoch of the log start offset only if it is known', async () => {
+    for (const [startOffset, leaderEpoch] of [
+      [undefined, -1],
+      [0, 3],
+      [1, -1],
+    ] as const) {
+      const partition = await fixture.createReplica({ leader: 0 });
+      if (startOffset !== undefined) partition.log.leaderEpochs.assign(3, startOffset);
+      expect(await partition.lookUpOffset(EARLIEST, 'logEnd')).to.include({ offset: 0, leaderEpoch });
+    }
+  });
+
+  it('reports damaged records and failed disks, but hides no defect', async () => {
+    const partition = await fixture.createReplica();
+    for (const [failure, expected] of [
+      [new DecodeError('too short', 0), { error: ErrorCode.CORRUPT_MESSAGE }],
+      [new CorruptBatch('/data', 0, 'wrong size'), { error: ErrorCode.CORRUPT_MESSAGE }],
+      [DISK_FAILURE, { error: ErrorCode.KAFKA_STORAGE_ERROR }],
+      [new Error('a defect'), 'Error: a defect'],
+    ] as const) {
+      partition.log.offsetForTimestamp = () => Promise.reject(failure);
+      expect(await Promise.resolve(partition.lookUpOffset(0, 'logEnd')).catch(String)).to.deep.equal(expected);
+    }
+  });
+
+  it('begins again if the log has moved to another directory', async () => {
+    const partition = await fixture.createReplica({ epochs: [0] });
+    const copy = await fixture.createLog({ epochs: [0] });
+    partition.log.offsetForTimestamp = () => Promise.reject(DISK_FAILURE);
+    const searching = partition.lookUpOffset(0, 'logEnd');
+    partition.replaceLog(copy);
+    expect(await searching).to.include({ offset: 0 });
   });
 });

@@ -37,4 +37,12 @@ describe('Offset waiters', () => {
     waiters.reached(1);
     expect(seen).to.deep.equal(['first', 'second']);
   });
+
+  it('for the same offset run in the order of their arrival', () => {
+    const waiters = new OffsetWaiters();
+    const seen: number[] = [];
+    for (const [arrival, offset] of [1, 2, 2, 1].entries()) waiters.add(offset, () => seen.push(arrival));
+    waiters.reached(2);
+    expect(seen).to.deep.equal([0, 3, 1, 2]);
+  });
 });
