@@ -422,7 +422,7 @@ describe('Replication', () => {
     for (const [what, response, proposals] of [
       ['an outdated controller', responseWith(ErrorCode.NOT_CONTROLLER), [['0,1']]],
       ['an unknown error', responseWith(UNKNOWN_SERVER_ERROR), [['0,1']]],
-      ['a missing result', { ...responseWith(NONE), topics: [] }, [['0,1']]],
+      ['a missing result', { ...responseWith(NONE), topics: responseWith(NONE).topics.slice(0, 1) }, [['0,1']]],
       ['a fenced leader epoch', responseWith(ErrorCode.FENCED_LEADER_EPOCH), []],
     ] as const) {
       it(`${proposals.length > 0 ? 'repeats' : 'gives up'} the proposal for a partition after ${what}`, async () => {
