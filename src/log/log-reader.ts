@@ -329,8 +329,12 @@ export class LogReader {
     return this.offsetOfMaxTimestamp(new Map([...corrected, [segment, greatest]]));
   }
 
-  /** Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws CorruptBatch. */
   async *batches(from: number): AsyncGenerator<RecordBatch> {
+    for await (const run of this.runs(from)) for (const batch of run) yield batch;
+  }
+
+  /** Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws CorruptBatch. */
+  async *runs(from: number): AsyncGenerator<readonly RecordBatch[]> {
     let next = from;
     let segment: Segment | undefined = this.segments.floor(from) ?? this.segments.first;
     while (segment !== undefined) {
@@ -338,11 +342,10 @@ export class LogReader {
       const size = this.sizeOf(segment);
       let end = segment.positionOf(next, size);
       for await (const { position, batches } of batchRuns(segment, end, size)) {
-        for (const batch of batches) {
-          next = batch.lastOffset + 1;
-          end = position + batch.position + batch.sizeInBytes;
-          yield batch;
-        }
+        const last = batches.at(-1) as RecordBatch;
+        next = last.lastOffset + 1;
+        end = position + last.position + last.sizeInBytes;
+        yield batches;
       }
       const isCurrent = this.segments.floor(segment.baseOffset) === segment;
       if (end < size && isCurrent) throw new CorruptBatch(segment.path, end, 'the batch is truncated or missing');

@@ -26,6 +26,24 @@ function firstSequenceOf(batch: ProducerBatch): number {
   return sequence < 0 ? sequence + SEQUENCES : sequence;
 }
 
+/** Whether the batch has sequence number 0, although the log is too short for its producer to have used all numbers in it. */
+export const beginsSequence = (batch: ProducerBatch): boolean => firstSequenceOf(batch) === 0 && firstOffsetOf(batch) < SEQUENCES;
+
+/** What a range of offsets contains of the producers that lack earlier batches. */
+export interface SearchedRange {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly producers: Map<number, ProducerEntry>;
+  /** The ids of the producers that have a batch of an earlier epoch here. */
+  readonly withEarlierEpoch: Set<number>;
+}
+
+export interface Searches {
+  /** They do not overlap. */
+  readonly ranges: SearchedRange[];
+  queue: Promise<void>;
+}
+
 export class ProducerEntry {
   readonly producerId: number;
   producerEpoch: number;
@@ -77,7 +95,7 @@ export class ProducerEntry {
     return batch.producerEpoch === this.producerEpoch && sequencesBefore > 0 && sequencesBefore < SEQUENCES / 2;
   }
 
-  /** Skips known batches, since two connections of a producer may search at once. */
+  /** Skips known batches, since an earlier search may have added some from the same range. */
   addEarlierBatches(batches: readonly ProducerBatch[]): void {
     const knownFrom = this.batches[0]?.lastOffset ?? 0;
     this.batches = [...batches.filter(({ lastOffset }) => lastOffset < knownFrom), ...this.batches].slice(-BATCHES_KEPT);

@@ -2,7 +2,7 @@
  * The `.snapshot` files in a log's directory, each named by the offset of its producer state.
  *
  * Invariants: `offsets` lists the valid files and the snapshot in memory, ascending; files are written as a whole and without a
- * sync; a corrupt file is removed when it is read. Source: Apache Kafka's ProducerStateManager.
+ * sync; a corrupt file is removed when it is loaded. Source: Apache Kafka's ProducerStateManager.
  */
 import type { Files } from '../world/files.ts';
 import { syncFile } from './opened-file.ts';
@@ -73,13 +73,18 @@ export class ProducerSnapshots {
     if (!this.offsets.includes(offset)) this.offsets = [...this.offsets, offset].toSorted((a, b) => a - b);
   }
 
+  /** Undefined if there is no valid snapshot at this offset. */
+  read(offset: number): readonly ProducerEntry[] | undefined {
+    if (this.held?.offset === offset) return this.held.entries;
+    return this.offsets.includes(offset) ? parseProducerSnapshot(this.files.readFile(this.pathOf(offset))) : undefined;
+  }
+
   /** The newest valid snapshot; undefined if there is none. Removes corrupt snapshots that are newer. */
   readLatest(): Snapshot | undefined {
     for (;;) {
       const offset = this.latestOffset;
       if (offset === undefined) return undefined;
-      if (this.held?.offset === offset) return this.held;
-      const entries = parseProducerSnapshot(this.files.readFile(this.pathOf(offset)));
+      const entries = this.read(offset);
       if (entries !== undefined) return { offset, entries };
       this.remove(offset);
     }

@@ -15,7 +15,7 @@ import {
   type ProducerRefusal,
   type StartedTransaction,
 } from './producer-append.ts';
-import type { ProducerBatch, ProducerEntry } from './producer-entry.ts';
+import type { ProducerBatch, ProducerEntry, Searches } from './producer-entry.ts';
 import { ProducerSnapshots } from './producer-snapshots.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import { UnstableTransactions } from './unstable-transactions.ts';
@@ -78,6 +78,7 @@ export class ProducerState {
   private forgotten: Map<number, ProducerEntry> = NONE;
   /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
   isFromSnapshot = false;
+  searches: Searches | undefined;
   endOffset = 0;
   private lastSnapshotOffset = 0;
 
@@ -311,6 +312,7 @@ export class ProducerState {
   private clear(): void {
     this.producers = NONE;
     this.forgotten = NONE;
+    this.searches = undefined;
     this.transactions = undefined;
   }
 
