@@ -4,18 +4,22 @@ import type { DirectoryLogs } from './directory-logs.ts';
 import type { Jobs } from './jobs.ts';
 import type { LogDirectoryOptions } from './log-directory-options.ts';
 
-const FIRST_RETENTION_CHECK_MS = 30_000;
 const NEVER_MS = Number.MAX_SAFE_INTEGER;
 
 export function startUpkeep(o: LogDirectoryOptions, jobs: Jobs, logs: DirectoryLogs, checkpoints: Checkpoints): void {
-  jobs.repeat(o.flushOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveRecoveryPoints());
-  jobs.repeat(o.flushStartOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveLogStarts());
+  const firstMs = o.initialTaskDelayMs ?? 30_000;
+  // Unlike in Apache Kafka, the delay never leaves data unsaved for longer than its interval.
+  const repeatSave = (intervalMs: number, save: () => Promise<void>): void =>
+    jobs.repeat(intervalMs, save, Math.min(firstMs, intervalMs));
+
+  repeatSave(o.flushOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveRecoveryPoints());
+  repeatSave(o.flushStartOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveLogStarts());
   jobs.repeat(o.highWatermarkCheckpointIntervalMs ?? 5_000, () => checkpoints.saveHighWatermarks());
-  jobs.repeat(o.flushSchedulerIntervalMs ?? NEVER_MS, () => flushDue(logs, o.clock.now()));
+  repeatSave(o.flushSchedulerIntervalMs ?? NEVER_MS, () => flushDue(logs, o.clock.now()));
   jobs.repeat(o.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
     jobs.forEach(logs.values(), (log) => log.removeExpiredProducers()),
   );
-  jobs.repeat(o.retentionCheckIntervalMs ?? 300_000, () => deleteOldSegments(jobs, logs), FIRST_RETENTION_CHECK_MS);
+  jobs.repeat(o.retentionCheckIntervalMs ?? 300_000, () => deleteOldSegments(jobs, logs), firstMs);
 }
 
 /** Syncs the logs whose flush.ms has passed. Ignores the error if a log is closed during its sync. */

@@ -25,6 +25,8 @@ export interface LogDirectoryOptions extends RemovalOptions {
   readonly path: string;
   /** Written to meta.properties if that file does not exist. Otherwise the cluster id and node id in the file have to match. */
   readonly identity: MetaProperties;
+  /** log.initial.task.delay.ms */
+  readonly initialTaskDelayMs?: number;
   /** log.flush.scheduler.interval.ms: how often flush.ms is checked; default never. */
   readonly flushSchedulerIntervalMs?: number;
   /** log.flush.offset.checkpoint.interval.ms */

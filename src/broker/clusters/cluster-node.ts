@@ -43,7 +43,7 @@ export interface ClusterNode {
   hold<T>(run: () => Promise<T>): Promise<T>;
   serve(): Promise<unknown>;
   /** Controlled shutdown: moves this broker's leaderships to other brokers before it stops. */
-  leave?(): Promise<void>;
+  readonly leave?: (() => Promise<void>) | undefined;
   /** Closes connections, stops heartbeats and leaves the quorum, including after a failed startup. */
   close?(): void | Promise<void>;
 }

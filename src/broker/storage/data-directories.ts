@@ -242,6 +242,7 @@ function optionsFor(
     random,
     path,
     identity,
+    initialTaskDelayMs: settings.long('log.initial.task.delay.ms'),
     flushSchedulerIntervalMs: settings.long('log.flush.scheduler.interval.ms'),
     flushOffsetCheckpointIntervalMs: settings.int('log.flush.offset.checkpoint.interval.ms'),
     flushStartOffsetCheckpointIntervalMs: settings.int('log.flush.start.offset.checkpoint.interval.ms'),

@@ -100,7 +100,8 @@ export async function openStorage(options: StorageOptions, listening: Listening,
   // Directory assignments are recorded before the broker may lead, as in Kafka.
   await assignments.settled();
   await node.serve();
-  return { ...node, directories, partitions, configs };
+  const leave = settings.boolean('controlled.shutdown.enable') ? node.leave : undefined;
+  return { ...node, leave, directories, partitions, configs };
 }
 
 /** A node without data and without a cluster id gets the id from the other nodes. */
