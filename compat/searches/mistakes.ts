@@ -74,6 +74,10 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
       ],
     ],
   },
+  'successor-counts-as-lost': {
+    workload: 'topics',
+    changes: [['log/checkpoints.js', 'this.listed.has(log)', 'false']],
+  },
   'successor-inherits-group-offsets': {
     workload: 'topics',
     changes: [

@@ -2,13 +2,15 @@
  * The checkpoint files of one log directory: recovery point, log start offset, high watermark and cleaner offset of each log.
  *
  * Invariants: files are replaced as a whole, one at a time, and only if their content has changed; none of them lists the
- * metadata log. Source: Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
+ * metadata log. They have no topic ids, so a name leaves them before its next use (`forget`), and in a cluster before its folder
+ * goes (`unlist`). Source: Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
 import { inSlices, type SliceClock, Slices } from '../world/slices.ts';
 import { forEach } from '../basics/stepwise.ts';
 import { formatCheckpoint, offsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
+import { directoryName } from './partition-directory-name.ts';
 
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const LOG_START_FILE = 'log-start-offset-checkpoint';
@@ -35,6 +37,9 @@ export class Checkpoints {
   readonly cleanerOffsets: ReadonlyMap<string, number>;
   /** The current cleaner offset of each log. The key is not a name, since a new partition may get the name of a deleted one. */
   private readonly cleaned = new WeakMap<Log, number>();
+  /** The logs that the recovery points or the high watermarks on disk may name. */
+  private readonly listed = new WeakSet<Log>();
+  private readonly leaving = new WeakSet<Log>();
   private readonly o: CheckpointsOptions;
   private readonly written = new Map<string, string>();
   private saving: Promise<void> = Promise.resolve();
@@ -83,6 +88,28 @@ export class Checkpoints {
     this.foundIsStale = false;
   }
 
+  /** Saves the two files from which a startup concludes that a partition without a folder has lost its log. */
+  private async savePartitionNames(): Promise<void> {
+    await this.saveRecoveryPoints();
+    await this.saveHighWatermarks();
+  }
+
+  /** Call it before the folders of these logs go. A broker that dies then may come back to new partitions with these names. */
+  async unlist(logs: readonly Log[]): Promise<void> {
+    for (const log of logs) this.leaving.add(log);
+    if (logs.some((log) => this.listed.has(log))) await this.savePartitionNames();
+    for (const log of logs) this.listed.delete(log);
+  }
+
+  /** Call it when all logs are open, before other folders go. Without recovery points, the disk may count as replaced. */
+  async unlistUnopened(): Promise<void> {
+    const logs = [...this.o.logs()];
+    const opened = new Set(logs.map(({ topic, partition }) => directoryName(topic, partition)));
+    const hasOthers = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()].some((key) => !opened.has(key));
+    if (hasOthers) await this.savePartitionNames();
+    else if (this.o.files.stat(`${this.o.path}/${RECOVERY_POINT_FILE}`) === undefined) await this.saveRecoveryPoints();
+  }
+
   noteGone(key: string): void {
     this.gone.set(key, ++this.deletions);
   }
@@ -102,10 +129,11 @@ export class Checkpoints {
     return this.cleaned.get(log);
   }
 
-  /** Gives a log that was found on startup the cleaner offset of the file. */
-  noteFound(log: Log, key: string): void {
+  /** Gives a log that was found on startup the cleaner offset of the file, unless it is a future log. */
+  noteFound(log: Log, key: string, isFuture: boolean): void {
+    this.listed.add(log);
     const offset = this.cleanerOffsets.get(key);
-    if (offset !== undefined) this.cleaned.set(log, offset);
+    if (offset !== undefined && !isFuture) this.cleaned.set(log, offset);
   }
 
   async setCleanedOffset(log: Log, offset: number | undefined): Promise<void> {
@@ -139,6 +167,8 @@ export class Checkpoints {
         const { deletions } = this;
         const lines: string[] = [];
         const listing = forEach([...this.o.logs()], (log) => {
+          if (this.leaving.has(log)) return;
+          this.listed.add(log);
           const offset = offsetOf(log);
           if (offset !== undefined) lines.push(offsetLine({ topic: log.topic, partition: log.partition, offset }));
         });

@@ -98,7 +98,7 @@ export class DirectoryLogs {
     for (const log of this.current.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
   }
 
-  /** Current and future logs of partitions. The checkpoint files list exactly these. */
+  /** Current and future logs of partitions. The checkpoint files list no others. */
   *ofReplicas(): Iterable<Log> {
     yield* this.ofPartitions();
     yield* this.copies.values();

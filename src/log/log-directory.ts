@@ -40,6 +40,8 @@ export class LogDirectory {
   readonly previousBrokerEpoch: number;
   /** A cordoned directory keeps its partitions, but gets no new partitions (KIP-1066). */
   isCordoned = false;
+  /** Only among other brokers does a missing log count as lost, so only there must the checkpoints never outlive a folder. */
+  hasOtherBrokers = (): boolean => false;
   private readonly o: LogDirectoryOptions;
   private readonly folders: NewFolders;
   private readonly handles: FileHandles;
@@ -88,7 +90,7 @@ export class LogDirectory {
       files: o.files,
       clock: o.clock,
       path: o.path,
-      logs: () => this.all.ofReplicas(),
+      logs: () => [...this.all.ofReplicas()].filter((log) => this.folders.isMade(log.directory)),
       guarded: (run) => this.guarded(run),
     });
     const openLog = logOpener({
@@ -153,7 +155,8 @@ export class LogDirectory {
     const { o, jobs, folders, checkpoints, cleanShutdown, all } = this;
     return this.guarded(async () => {
       const retireLater = (path: string): void => this.removeLater(path, this.live.directoryDeleteDelayMs);
-      await openPartitions({ o, jobs, folders, logs: all, cleanShutdown, retireLater, configOf, topicIdOf, wasDeleted });
+      const metadata = { configOf, topicIdOf, wasDeleted, hasOtherBrokers: this.hasOtherBrokers() };
+      await openPartitions({ o, jobs, folders, checkpoints, logs: all, cleanShutdown, retireLater, ...metadata });
       this.allOpened = true;
       startUpkeep(o, jobs, all, checkpoints);
     });
@@ -236,6 +239,7 @@ export class LogDirectory {
     await this.inTurn(async () => {
       await this.checkpoints.setCleanedOffset(log, undefined);
       if (!isMade) return;
+      if (this.hasOtherBrokers()) await this.checkpoints.unlist([log]);
       for (let busy = this.busy(log); busy !== undefined; busy = this.busy(log)) await busy;
       await this.guarded(async () => {
         this.o.files.rename(log.directory, path);
@@ -250,6 +254,12 @@ export class LogDirectory {
     const removed = this.givingUp.then(remove);
     this.givingUp = removed.catch(() => undefined);
     return removed;
+  }
+
+  /** Lets the following calls of `delete` share one write of the checkpoints. */
+  async prepareToDelete(partitions: readonly { readonly topic: string; readonly index: number }[]): Promise<void> {
+    if (this.hasOtherBrokers())
+      await this.checkpoints.unlist(partitions.flatMap(({ topic, index }) => this.get(topic, index) ?? []));
   }
 
   /** Resolves when the directories are renamed, which a killed process cannot undo. See `deletionsSynced`. */

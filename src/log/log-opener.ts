@@ -86,7 +86,7 @@ export function logOpener(o: LogOpenerOptions): OpenLog {
       log.setHighWatermark(log.logEndOffset);
       return log;
     }
-    if (!isNew && !isCopy) checkpoints.noteFound(log, key);
+    if (!isNew) checkpoints.noteFound(log, key, isCopy);
     const highWatermark = checkpoints.highWatermarks.get(key) ?? log.logStartOffset;
     // A log that ends below its stored high watermark has lost committed records, and may have older records at these offsets. It
     // waits for the high watermark of its leader.

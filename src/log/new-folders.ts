@@ -98,6 +98,10 @@ export class NewFolders implements Files {
     for (const path of coming.files) this.#files.open(path, 'create').close();
   }
 
+  isMade(folder: string): boolean {
+    return !this.#coming.has(folder);
+  }
+
   /** Call it when the partition is deleted. If its directory is not created yet, prevents the creation and returns true. */
   cancel(folder: string): boolean {
     return this.#coming.delete(folder);

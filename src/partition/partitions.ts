@@ -416,8 +416,13 @@ export class Partitions {
   }
 
   async #deleteLogs(partitions: readonly Partition[], pace: Pace): Promise<void> {
+    if (partitions.length === 0) return;
     // The reply goes first.
     if (partitions.length > RENAMED_BEFORE_REPLY) await pace.rest();
+    for (const directory of this.#homes.directories) {
+      const inDirectory = partitions.filter((partition) => this.#homes.of(partition) === directory);
+      await despiteDiskFailure(() => directory.prepareToDelete(inDirectory));
+    }
     for (const partition of partitions) {
       await this.#deleteLog(partition);
       if (pace.isDue()) await pace.rest();

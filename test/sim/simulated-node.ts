@@ -63,6 +63,7 @@ export class SimulatedNode {
   clock: SimulatedClock;
   files: FakeFiles;
   private process: ProcessNetwork;
+  private mayHaveLostFiles = false;
   private sickUntilMs = 0;
   private lastPromises: Promises | undefined;
   private readonly world: Environment;
@@ -132,6 +133,8 @@ export class SimulatedNode {
     const warn = (sentence: string): void => {
       const path = /^(\S+) cannot be removed yet/.exec(sentence)?.[1];
       if (path !== undefined && clock.isRunning) this.refusedRemovals.push(path);
+      const isFalseLoss = sentence.includes(' lacks the log of ') && !this.mayHaveLostFiles && !world.isSingle;
+      if (isFalseLoss && clock.isRunning) world.fail(new Violation(`node ${id} has lost no file, but warns: ${sentence}`));
       say(sentence);
     };
     const report = (sentence: string, facts: Facts = {}): void => {
@@ -212,6 +215,7 @@ export class SimulatedNode {
     this.note(kind);
     this.end(kind === 'power cut' && !this.world.isSingle);
     this.files = kind === 'kill' ? this.files.kill() : this.files.crash(this.random);
+    this.mayHaveLostFiles ||= kind === 'power cut';
     if (this.lastEnd !== 'power cut') this.lastEnd = kind;
     this.hooks.onHarm(this, kind);
     if (downMs !== undefined) this.startAfter(downMs);

@@ -176,6 +176,7 @@ export class SmallBroker {
       partitionCount: 0,
       futures: () => [],
       openLogs: () => Promise.resolve(),
+      prepareToDelete: () => Promise.resolve(),
       deletionsSynced: () => Promise.resolve(),
       get: (topic: string, index: number) => this.#logs.get(key(topic, index)),
       create: async (topic: string, index: number, topicId: string, config: LogConfig) => {

@@ -1,6 +1,7 @@
 /** Finds replicas whose logs are missing at startup, although the checkpoints of their directory name them. */
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { directoryName, partitionFolders } from '../../log/partition-directory-name.ts';
+import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isReportedLost, lastLeaderOf } from '../../machine/metadata/lost-replicas.ts';
@@ -51,7 +52,7 @@ function missingIn(files: Files, directory: LogDirectory, online: readonly LogDi
       const folder = folders.get(name);
       const isReplicated = partition.replicas.length > 1;
       // A look into each folder would delay the startup of a single broker.
-      if (folder !== undefined && !(isReplicated && lacksSegments(files, folder))) continue;
+      if (folder !== undefined && !(isReplicated && isLostDespite(files, directory, folder, topic.id))) continue;
       const assignment = { topicId: topic.id, partitionIndex: partition.index, directoryId: DIRECTORY_LOST };
       missing.push({ name, isReplicated, assignment });
     }
@@ -72,6 +73,14 @@ function foldersFor(files: Files, home: LogDirectory, online: readonly LogDirect
     }
   }
   return paths;
+}
+
+/** The checkpoints beside the folder of a deleted topic describe that topic. In another directory, such a folder says nothing. */
+function isLostDespite(files: Files, home: LogDirectory, folder: string, topicId: string): boolean {
+  const isOfOtherTopic = (): boolean => (ifReadable(() => readPartitionMetadata(files, folder)) ?? topicId) !== topicId;
+  const isAtHome = folder.slice(0, folder.lastIndexOf('/')) === home.path;
+  if (isAtHome) return lacksSegments(files, folder) && !isOfOtherTopic();
+  return lacksSegments(files, folder) || isOfOtherTopic();
 }
 
 const lacksSegments = (files: Files, folder: string): boolean =>

@@ -64,12 +64,14 @@ export async function openStorage(options: StorageOptions, listening: Listening,
 
   const node = await openNode(options, listening, directories);
   const { controller } = node;
+  const isOnlyBroker = (): boolean => node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
+  for (const directory of directories.all) directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
   shutdown.brokerEpoch = controller.brokerEpoch;
   undo.push(async () => {
     await node.close?.();
     await controller.stop();
     shutdown.clean = true;
-    shutdown.isOnlyBroker = node.metadata.isOnlyVoter && controller.image.brokers.size === 1;
+    shutdown.isOnlyBroker = isOnlyBroker();
   });
   if (!isMember(settings) && listedVoters(settings).length > 1)
     (await import('../clusters/quorum-node.ts')).checkListedVoters(options, node.metadata);

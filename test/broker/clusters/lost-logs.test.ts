@@ -1,5 +1,5 @@
 /** All brokers of a cluster stop, and some or all come back without the log of a partition. */
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { directoryOf } from '../../../src/wire/directory-id.ts';
 import { found, VotingCluster } from '../../support/voting-cluster.ts';
@@ -74,6 +74,25 @@ describe('A cluster in which replicas have lost their logs', () => {
       await logged(last, 'lacks the log of orders-0');
     });
   }
+
+  it("keeps the records if the last leader has only a deleted topic's folder, in another directory", async () => {
+    const [last = -1, ...others] = replicas;
+    const second = `${cluster.folder}/second`;
+    const folder = folderAt(last);
+    const dataDir = cluster.dataDir.bind(cluster);
+    cluster.dataDir = (id) => (id === last ? `${dataDir(id)},${second}` : dataDir(id));
+    await endAll('stop');
+    // This start formats the second directory.
+    await cluster.start(last);
+    await cluster.stop(last);
+    renameSync(folder, `${second}/orders-0`);
+    writeFileSync(`${second}/orders-0/partition.metadata`, 'version: 0\ntopic_id: dHdvdHdvdHdvdHdvdHdvMg');
+
+    await cluster.start(last);
+    expect(cluster.warnings.join()).to.include('lacks the log of orders-0');
+    await cluster.start(...others);
+    await expectEverywhere(VALUES);
+  });
 
   it('waits for the election of the third replica if both eligible replicas lack the folder', async () => {
     await endAll('stop');
