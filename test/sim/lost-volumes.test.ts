@@ -123,9 +123,11 @@ describe('three simulated nodes with both roles', function () {
     for (const node of world.nodes) node.die('kill');
     const disks = new Map(world.nodes.map((node) => [node, diskOf(node)]));
     for (const node of world.nodes) if (lost.includes(node.id)) node.replaceDisk(false);
+    // A single empty voter abstains for twice LATE_MS. If the last node started just then, chance would decide the election.
+    const maxGapMs = lost.length === 1 ? 0.5 * LATE_MS : LATE_MS;
     for (const id of order) {
       world.nodes[id - 1]?.start();
-      await world.scheduler.sleep(lost.includes(id) ? gapMs : Math.min(LATE_MS, 100 * gapMs));
+      await world.scheduler.sleep(lost.includes(id) ? gapMs : Math.min(maxGapMs, 100 * gapMs));
     }
     await settled(world);
     // Only the first listed voter founds a cluster.
