@@ -16,7 +16,8 @@ import { address, PlainClient } from '../support/plain-client.ts';
 import { requestFrame } from '../support/requests.ts';
 
 const MIB = 1024 * 1024;
-const TIMESTAMP = 1_700_000_000_000;
+/** Retention would delete old records, in whichever test runs at the time of its first check. */
+const TIMESTAMP = Date.now();
 
 const batchOf = (value: Buffer | string, more: Partial<BatchDraft> = {}): Buffer =>
   buildBatch({

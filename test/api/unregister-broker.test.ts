@@ -23,7 +23,7 @@ describe('UnregisterBroker', () => {
     const records = buildBatch({
       baseOffset: 0,
       partitionLeaderEpoch: -1,
-      records: [{ key: null, value: Buffer.from('x'), timestamp: 1 }],
+      records: [{ key: null, value: Buffer.from('x'), timestamp: Date.now() }],
     });
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }];
     const { responses } = await handlersOf(broker)('produce', 9, { transactionalId: null, acks: -1, timeoutMs: 1000, topicData });

@@ -13,7 +13,11 @@ const PRODUCE_BY_ID = 13;
 const BEAT = { groupId: 'g', memberId: 'm', generationId: 1 };
 
 const batch = (value: string): Buffer =>
-  buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [{ key: null, value: Buffer.from(value), timestamp: 1 }] });
+  buildBatch({
+    baseOffset: 0,
+    partitionLeaderEpoch: -1,
+    records: [{ key: null, value: Buffer.from(value), timestamp: Date.now() }],
+  });
 
 describe('faults', () => {
   let broker: Broker;

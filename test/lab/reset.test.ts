@@ -55,7 +55,7 @@ describe('reset', () => {
           records: buildBatch({
             baseOffset: 0,
             partitionLeaderEpoch: -1,
-            records: [{ key: null, value: Buffer.from('one'), timestamp: 1 }],
+            records: [{ key: null, value: Buffer.from('one'), timestamp: Date.now() }],
           }),
         },
       ];

@@ -18,7 +18,7 @@ const RACKS = new Map([
 const batch = buildBatch({
   baseOffset: 0,
   partitionLeaderEpoch: -1,
-  records: [{ key: null, value: Buffer.from('x'), timestamp: 1 }],
+  records: [{ key: null, value: Buffer.from('x'), timestamp: Date.now() }],
 });
 
 interface Asked {
