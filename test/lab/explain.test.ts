@@ -3,24 +3,63 @@ import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { explained } from '../../src/inspect/explain/cause.ts';
-import type { Kafka } from 'kafkajs';
+import type { Consumer, Kafka } from 'kafkajs';
 import { Broker } from '../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../src/broker/options.ts';
 import type { Question } from '../../src/lab/explain.ts';
-import { client, join, latch } from '../support/kafkajs.ts';
+import { client, join, latch, type Member, type MemberOptions } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 
 const MEMBER = 'AAAAAAAAAAAAAAAAAAAAAQ';
+/** The default of fetch.max.wait.ms: an idle consumer of Apache Kafka fetches this often. */
+const FETCH_INTERVAL_MS = 500;
+
+/** Resolves when the consumer has begun and ended a turn of its fetch loop. A paused consumer sends no request in it. */
+async function awaitFetchTurn(consumer: Consumer): Promise<void> {
+  for (const event of [consumer.events.FETCH_START, consumer.events.FETCH]) {
+    const emitted = latch();
+    const removeListener = consumer.on(event, () => emitted.release());
+    await emitted.promise;
+    removeListener();
+  }
+}
 
 describe('explain', function () {
   this.timeout(60_000);
   let broker: Broker;
   let kafka: Kafka;
-  const start = async (options: BrokerOptions = {}): Promise<void> => {
+  /** For each running consumer, a function that resolves after its next fetch. */
+  const fetchTurns = new Set<() => Promise<void>>();
+
+  const startInRealTime = async (options: BrokerOptions = {}): Promise<void> => {
     broker = await Broker.start({ port: 0, topics: { orders: 1 }, ...options });
     kafka = client(broker.bootstrapServers);
   };
-  afterEach(() => broker.stop());
+
+  /** While `explain` observes a group, the broker's clock advances as soon as all consumers have fetched. */
+  async function start(options?: BrokerOptions): Promise<void> {
+    await startInRealTime(options);
+    const pause = async (durationMs: number): Promise<void> => {
+      for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += FETCH_INTERVAL_MS) {
+        await Promise.all([...fetchTurns].map((takeTurn) => takeTurn()));
+        await broker.time.advance(FETCH_INTERVAL_MS);
+      }
+    };
+    Object.assign(await broker.laboratory, { pause });
+  }
+
+  async function consume(groupId: string, options: Partial<MemberOptions> = {}): Promise<Member> {
+    const member = await join(kafka, groupId, { topics: ['orders'], heartbeatInterval: 10, maxWaitTimeInMs: 10, ...options });
+    const takeTurn = () => awaitFetchTurn(member.consumer);
+    fetchTurns.add(takeTurn);
+    member.consumer.on(member.consumer.events.STOP, () => fetchTurns.delete(takeTurn));
+    return member;
+  }
+
+  afterEach(() => {
+    fetchTurns.clear();
+    return broker.stop();
+  });
 
   const send = async (...values: readonly string[]): Promise<void> => {
     const producer = kafka.producer();
@@ -36,9 +75,9 @@ describe('explain', function () {
   };
 
   it('finds a consumer that started at the end of the log', async () => {
-    await start();
+    await startInRealTime();
     await send('one');
-    const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
+    const member = await consume('billing', { fromBeginning: false });
     expect(await first({ group: 'billing' })).to.match(
       /^The consumer began at the end of orders-0, and no records have arrived since \| .* waits at offset 1, .* already had 1 record \| Set auto\.offset\.reset=earliest/,
     );
@@ -48,13 +87,13 @@ describe('explain', function () {
   it('finds a consumer that started at the end of the log, and has stopped', async () => {
     await start({ requests: true });
     await send('one');
-    const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
+    const member = await consume('billing', { fromBeginning: false });
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await member.stop();
     expect(await first({ topic: 'orders' })).to.match(
       /^The consumer began at the end of orders-0, .* \| kafkajs read from offset 1 on; .* had 1 record \| Set auto\.offset\.reset=earliest/,
     );
-    const other = await join(kafka, 'shipping', { topics: ['orders'], fromBeginning: true });
+    const other = await consume('shipping', { fromBeginning: true });
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await other.stop();
     expect(await first({ topic: 'orders' })).to.match(/^I cannot see why a client of orders would fail\. Checked: /);
@@ -63,11 +102,8 @@ describe('explain', function () {
   it('accepts a consumer that continues after its committed offset', async () => {
     await start({ requests: true });
     await send('one');
-    const admin = kafka.admin();
-    await admin.connect();
-    await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '1' }] });
-    await admin.disconnect();
-    const member = await join(kafka, 'billing', { topics: ['orders'], fromBeginning: false });
+    await commit(1);
+    const member = await consume('billing', { fromBeginning: false });
     await broker.waitFor({ request: 'Fetch', topic: 'orders' });
     await member.stop();
     expect(await first({ topic: 'orders' })).to.match(/^I cannot see why a client of orders would fail\. Checked: /);
@@ -76,7 +112,7 @@ describe('explain', function () {
   it('finds a group with more members than partitions', async () => {
     await start();
     await send('one');
-    const members = [await join(kafka, 'billing', { topics: ['orders'] }), await join(kafka, 'billing', { topics: ['orders'] })];
+    const members = [await consume('billing'), await consume('billing')];
     await broker.waitFor({ group: 'billing', members: 2 });
     expect(await first({ group: 'billing' })).to.match(
       /^1 member of the group got no partition.*\| 2 members share 1 partition of orders/,
@@ -90,7 +126,7 @@ describe('explain', function () {
     await producer.connect();
     const transaction = await producer.transaction();
     await transaction.send({ topic: 'orders', messages: [{ value: 'held' }] });
-    const member = await join(kafka, 'billing', { topics: ['orders'] });
+    const member = await consume('billing');
     const said =
       /An open transaction holds back orders-0 \| Transactional id payments began it at offset 0, open for \d+ s, and it holds back 1 offset from there on .* transaction\.timeout\.ms=60000/;
     expect(await first({ group: 'billing' })).to.match(said);
@@ -132,14 +168,15 @@ describe('explain', function () {
   });
 
   it('finds a quota that throttles a consumer', async () => {
-    await start();
+    // kafkajs waits for the end of a throttle by its own clock.
+    await startInRealTime();
     const plain = new PlainClient(address(broker.bootstrapServers));
     const entity = [{ entityType: 'client-id', entityName: 'kafkajs' }];
     const ops = [{ key: 'consumer_byte_rate', value: 1000, remove: false }];
     await plain.call('alterClientQuotas', { entries: [{ entity, ops }], validateOnly: false }, 1, 'test');
     plain.close();
     await send('x'.repeat(13_000));
-    const member = await join(kafka, 'billing', { topics: ['orders'] });
+    const member = await consume('billing');
     expect(await first({ group: 'billing' })).to.match(/^A quota slows kafkajs down \|.* because of consumer_byte_rate=1000/);
     await member.stop();
   });
@@ -169,7 +206,7 @@ describe('explain', function () {
 
   it('says that a group has nothing to read, and finds a missing topic', async () => {
     await start();
-    const member = await join(kafka, 'billing', { topics: ['orders'] });
+    const member = await consume('billing');
     expect(await first({ group: 'billing' })).to.match(/^The group has nothing to read \| There are no records in orders-0 \|/);
     expect(await first({ topic: 'order' })).to.equal(
       'There is no topic order | There are orders | Create it, or correct its name in the client. With auto.create.topics.enable a producer creates it',
@@ -194,7 +231,7 @@ describe('explain', function () {
 
   it('finds a member whose session timed out before the first question', async () => {
     await start();
-    const member = await join(kafka, 'billing', { topics: ['orders'] });
+    const member = await consume('billing');
     await broker.waitFor({ request: 'Heartbeat', groupId: 'billing' });
     const again = latch();
     member.consumer.on(member.consumer.events.GROUP_JOIN, () => again.release());
@@ -235,14 +272,14 @@ describe('explain', function () {
   it('reports a group without lag, unless its members often come and go', async () => {
     await start({ topics: { orders: 2 } });
     await send('one');
-    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: true });
+    const member = await consume('billing', { autoCommit: true });
     await broker.waitFor({ group: 'billing', lag: 0 });
     expect(await first({ group: 'billing' })).to.match(
       /^The group has read all of orders-0 \| It is at offset 1 of orders-0, which ends at 1 \|/,
     );
     await member.stop();
-    for (let run = 0; run < 2; run++) await (await join(kafka, 'billing', { topics: ['orders'] })).stop();
-    const last = await join(kafka, 'billing', { topics: ['orders'] });
+    for (let run = 0; run < 2; run++) await (await consume('billing')).stop();
+    const last = await consume('billing');
     const { causes } = await broker.explain({ group: 'billing' });
     expect(causes.map(({ cause }) => cause)).to.deep.equal([
       'Members leave the group and join it again, and each time it rebalances',
@@ -265,6 +302,7 @@ describe('explain', function () {
       },
     });
     await failed.promise;
+    fetchTurns.add(() => awaitFetchTurn(consumer));
     await broker.waitFor({ group: 'billing', lag: 2 });
     const { causes, text } = await broker.explain({ group: 'billing' });
     expect(causes[0]?.cause).to.match(/reads the same records of orders-0 again and again/);
@@ -319,25 +357,19 @@ describe('explain', function () {
     const beat = { groupId: 'billing', memberId: MEMBER, memberEpoch: groups[0]?.members[0]?.memberEpoch ?? 0 };
     const [partition] = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
     const fetching = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions: [partition] }] };
-    let isOver = false;
-    const retry = async (): Promise<void> => {
-      while (!isOver) {
-        const again = new PlainClient(address(broker.bootstrapServers));
-        await again.call('fetch', fetching, 12, 'till');
-        again.close();
-        await plain.call('consumerGroupHeartbeat', beat, 1, 'till');
-      }
-    };
-    const retries = retry();
+    fetchTurns.add(async () => {
+      const again = new PlainClient(address(broker.bootstrapServers));
+      await again.call('fetch', fetching, 12, 'till');
+      again.close();
+      await plain.call('consumerGroupHeartbeat', beat, 1, 'till');
+    });
     expect(await first({ group: 'billing' })).to.match(/^A consumer reads the same records of orders-0 again and again/);
-    isOver = true;
-    await retries;
     plain.close();
   });
 
   it('finds a paused consumer', async () => {
     await start({ topics: { orders: 2 } });
-    const member = await join(kafka, 'billing', { topics: ['orders'], autoCommit: true });
+    const member = await consume('billing', { autoCommit: true });
     member.consumer.pause([{ topic: 'orders' }]);
     const producer = kafka.producer();
     await producer.connect();
