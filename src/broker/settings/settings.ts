@@ -114,6 +114,11 @@ export class Settings extends ConfigValues {
     }
   }
 
+  /** @deprecated Use `isBeforeKafka4`. */
+  get isOlderRelease(): boolean {
+    return this.isBeforeKafka4;
+  }
+
   #factOf(name: string): ConfigFact | undefined {
     const fact = BROKER_CONFIG_FACTS.get(name);
     return fact !== undefined && this.isBeforeKafka4 ? withFormerLimit(fact) : fact;
