@@ -256,6 +256,21 @@ describe('blumfeld profile', function () {
     expect(await (await kept.ownRegistry())?.version('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
   });
 
+  it('wrote a file in release 1.1.0 from which a broker gets the same topics, ACLs, quotas and settings', async () => {
+    const like = 'test/fixtures/profiles/released-1.1.0.json';
+    const settings = { 'super.users': 'User:ANONYMOUS' };
+    const kept = await Broker.start({ port: 0, like, settings, schemaRegistry: 0, logLevel: 'error' });
+    others.push(kept);
+
+    const profile = await profileAt(clientConfig({ servers: kept.bootstrapServers, file: undefined }, {}), ALL);
+    const found = JSON.parse(profileText(profile)) as Record<string, object>;
+    const released = JSON.parse(readFileSync(like, 'utf8')) as Record<string, object>;
+    for (const name of ['release', 'features', 'topics', 'acls', 'quotas'])
+      expect(found[name], name).to.deep.equal(released[name]);
+    expect(found['settings']).to.include(released['settings']);
+    expect(await (await kept.ownRegistry())?.version('orders-value', 'latest', signal)).to.include({ id: 7, version: 2 });
+  });
+
   it('prints the JSON Schema of the package without logging in', async () => {
     expect((await run('nobody', '--json-schema')).stdout.toString()).to.equal(
       readFileSync('build/bin/profile.schema.json', 'utf8'),
