@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { commandSurface } from './support/surface/commands.ts';
+import { documentedDefaults } from './support/surface/defaults.ts';
 import { httpSurface } from './support/surface/http.ts';
 import { javaSurface } from './support/surface/java.ts';
 import { librarySurface } from './support/surface/library.ts';
@@ -14,6 +15,7 @@ const KINDS = [
   ['commands', 'commands and flags', commandSurface],
   ['library', 'exported names and options', librarySurface],
   ['http', 'HTTP operations and fields', httpSurface],
+  ['defaults', 'defaults', documentedDefaults],
   ['java', 'members of the library for Java', javaSurface],
   ['python', 'members of the library for Python', pythonSurface],
 ] as const;

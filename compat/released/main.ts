@@ -10,7 +10,7 @@ import { correctedIn, type Result, verdictOfNames, verdictsOfChangelog, verdicts
 const [suiteName = '', commit = '', work = ''] = process.argv.slice(2);
 
 const SUITES: Readonly<Record<string, () => Suite>> = {
-  node: () => nodeSuite(commit, work, ['test/lab', 'test/throwaway', 'test/other-kafka', 'test/broker']),
+  node: () => nodeSuite(commit, work, ['test/lab', 'test/other-kafka', 'test/broker']),
   commands: () => nodeSuite(commit, work, ['test/cli', 'test/prove']),
   http: () => nodeSuite(commit, work, ['test/control', 'test/metrics', 'test/registry', 'test/e2e/schema-registry.test.ts']),
   java: () => javaSuite(commit, work),
@@ -67,6 +67,20 @@ function runSuite(suite: Suite): void {
   console.log(`${declared} declared tests, of which ${reasons.length} are always left out`);
   for (const reason of new Set(reasons)) console.log(`  ${reasons.filter((one) => one === reason).length} ${reason}`);
 }
+
+/** Few tests send enough data to notice a default such as a limit. */
+async function checkDefaults(): Promise<void> {
+  const { documentedDefaults } = await import('../../test/support/surface/defaults.ts');
+  const current = new Set(await documentedDefaults());
+  const released = readFileSync('test/fixtures/surface/defaults.txt', 'utf8').trim().split('\n');
+  const changed = released.filter((line) => !current.has(line));
+  checks.check(
+    `${released.length} documented defaults are the released ones`,
+    changed.length === 0 ? undefined : `restore these defaults:\n${changed.join('\n')}`,
+  );
+}
+
+if (suiteName === 'http') await checkDefaults();
 
 const open = SUITES[suiteName];
 if (suiteName === 'changelog') checkChangelog();

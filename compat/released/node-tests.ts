@@ -42,8 +42,6 @@ const REPLACED = {
 };
 /** Today's errors are no instances of the release's class, which programs cannot import. */
 const REFUSAL_BY_NAME = "Object.defineProperty(Refusal, Symbol.hasInstance, { value: (error) => error?.name === 'Refusal' });\n";
-/** The release's tests ignore the warnings that depend on the machine's speed. The warning of a slow stop is one of them. */
-const SLOWNESS = /the event loop computed for \\d\+ ms(?= \.\*)/;
 
 interface MochaTest {
   readonly fullTitle: string;
@@ -148,8 +146,6 @@ function transpile(commit: string, folder: string): void {
   const { outputFiles } = buildSync({ entryPoints, outbase: folder, outdir: build, target: 'es2022', write: false });
   for (const { path, text } of outputFiles) write(path, withJsImports(text));
   for (const [path, text] of Object.entries(REPLACED)) write(join(build, path), text);
-  const childBroker = join(build, 'test/support/child-broker.js');
-  write(childBroker, readFileSync(childBroker, 'utf8').replace(SLOWNESS, '(?:$&|this node is still stopping:)'));
   appendFileSync(join(build, 'src/wire/refusal.js'), REFUSAL_BY_NAME);
 }
 

@@ -9,7 +9,7 @@ const INTERNAL =
 const KEPT = /\.services\.(?:clusterId|nodeId|image\.topicsBy)/g;
 /** Tests use this code of the release as a client, or to create their input. */
 const TOOLS =
-  /^src\/(?:(?:basics|wire|client|world|admin|security\/auto)\/|(?:cli\/client\/client-config|broker\/options|(?:throwaway|other-kafka)\/emptying)\.ts)/;
+  /^src\/(?:(?:basics|wire|client|world|admin|security\/auto)\/|(?:cli\/client\/client-config|broker\/options|other-kafka\/emptying)\.ts)/;
 /** The titles of tests that expect the topics of a test that is left out. */
 const DEPENDENT = ['reports a missing topic and an invalid cursor'];
 

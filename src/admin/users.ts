@@ -14,7 +14,8 @@ export const SCRAM = {
   'SCRAM-SHA-512': { id: 2, hash: 'sha512', bytes: 64 },
 } as const;
 export const SALT_BYTES = 26;
-const ITERATIONS = 4096;
+export const DEFAULT_ITERATIONS = 4096;
+export const DEFAULT_MECHANISM: Mechanism = 'SCRAM-SHA-256';
 
 const derive = promisify(pbkdf2);
 
@@ -54,7 +55,7 @@ export async function alterPasswords(
 ): Promise<void> {
   const deletions = deleted.map((mechanism) => ({ name, mechanism: SCRAM[mechanism].id }));
   const upsertions = await Promise.all(
-    passwords.map(async ({ password, mechanism = 'SCRAM-SHA-256', iterations = ITERATIONS }) => {
+    passwords.map(async ({ password, mechanism = DEFAULT_MECHANISM, iterations = DEFAULT_ITERATIONS }) => {
       const { id, hash, bytes } = SCRAM[mechanism];
       const salt = kafka.random.bytes(SALT_BYTES);
       const saltedPassword = await derive(password, salt, iterations, bytes, hash);

@@ -4,6 +4,7 @@ import { explainErrors, isKnownElsewhere, together } from '../../lab/explain.ts'
 import { explainReset, resetsTogether } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { reportOfBrokers, type ReportOptions } from '../../lab/report.ts';
+import { DEFAULT_EXPLAIN_MS } from '../../lab/report/likely-cause.ts';
 import { reportOf } from '../../lab/report/text.ts';
 import { Failure } from '../failure.ts';
 import { operation } from '../operation.ts';
@@ -124,7 +125,11 @@ export const EXPLAIN_OPERATIONS = [
     parameters: {
       sinceMs: Type.Optional(Type.Integer({ description: 'The start of the test, in milliseconds since the Unix epoch' })),
       explainMs: Type.Optional(
-        Type.Integer({ minimum: 0, maximum: 600_000, description: 'No explanation begins after this time. Default: 2000' }),
+        Type.Integer({
+          minimum: 0,
+          maximum: 600_000,
+          description: `No explanation begins after this time. Default: ${DEFAULT_EXPLAIN_MS}`,
+        }),
       ),
     },
     example: { parameters: { explainMs: 0 } },

@@ -78,7 +78,7 @@ export const REQUEST_OPERATIONS = [
     summary: 'List the latest requests of clients',
     description: begins,
     changes: false,
-    parameters: { ...FILTER, limit: Type.Optional(Type.Integer({ minimum: 1 })) },
+    parameters: { ...FILTER, limit: Type.Optional(Type.Integer({ minimum: 1, description: `Default: ${DEFAULT_LIMIT}` })) },
     answer: RequestList,
     run: async (laboratory, { parameters: { limit = DEFAULT_LIMIT, ...filter } }) => {
       const recorder = await laboratory.requests();

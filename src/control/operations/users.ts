@@ -1,6 +1,6 @@
 /** Lists SCRAM users, and sets and deletes their passwords. */
 import { type Static, Type } from 'typebox';
-import { deletePassword, MECHANISMS, setPassword, usersOf } from '../../admin/users.ts';
+import { DEFAULT_ITERATIONS, DEFAULT_MECHANISM, deletePassword, MECHANISMS, setPassword, usersOf } from '../../admin/users.ts';
 import { operationOfKafka } from '../operation.ts';
 
 const Mechanism = Type.Enum([...MECHANISMS]);
@@ -38,8 +38,8 @@ export const USER_OPERATIONS = [
     body: Type.Object({
       name: Type.String(),
       password: Type.String({ writeOnly: true }),
-      mechanism: Type.Optional(Mechanism),
-      iterations: Type.Optional(Type.Integer({ minimum: 4096, maximum: 16384 })),
+      mechanism: Type.Optional({ ...Mechanism, description: `Default: ${DEFAULT_MECHANISM}` }),
+      iterations: Type.Optional(Type.Integer({ minimum: 4096, maximum: 16384, description: `Default: ${DEFAULT_ITERATIONS}` })),
     }),
     example: { body: { name: 'alice', password: 'secret' } },
     answer: Done,

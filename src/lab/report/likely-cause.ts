@@ -20,7 +20,7 @@ export interface Explainer {
   isUsed(topic: string): boolean;
 }
 
-const DEFAULT_EXPLAIN_MS = 2000;
+export const DEFAULT_EXPLAIN_MS = 2000;
 /** The time for the last explanation, which may wait for a broker that does not respond. */
 const GRACE_MS = 15_000;
 const MOST_TOPICS = 20;
