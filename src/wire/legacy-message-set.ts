@@ -55,7 +55,13 @@ function recordOf(batch: RecordBatch, offset: number, timestamp: number): Legacy
 export function legacyRecordsOf(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
   if (batch.codec === 0) return [recordOf(batch, batch.baseOffset, batch.maxTimestamp)];
   const { inner, last } = decompressed(batch, maxBytes);
-  const shift = batch.magic === 1 ? batch.baseOffset - last.baseOffset : 0;
+  // Some versions of librdkafka leave the wrapper's offset at 0.
+  const shift = batch.magic === 1 && batch.baseOffset !== 0 ? batch.baseOffset - last.baseOffset : 0;
+  if (shift < 0)
+    throw new DecodeError(
+      `compressed message has offset ${batch.baseOffset}, below its last inner offset ${last.baseOffset}`,
+      batch.position,
+    );
   return inner.map((message) => innerRecord(message, batch, shift));
 }
 

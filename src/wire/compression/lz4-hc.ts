@@ -90,7 +90,7 @@ function findMatches(data: Buffer, w: Workspace, candidates: number): void {
     if (length < GOOD_ENOUGH) {
       const affordable = Math.max(FEWEST_CANDIDATES, Math.min(candidates, w.workLeft));
       const longer = longestMatch(data, w, at, end, Math.max(length, MIN_MATCH - 1), affordable);
-      if (longer > 0) {
+      if (longer >= 0) {
         distance = at - longer;
         length = matchLength(data, longer, at, end);
       }

@@ -159,3 +159,59 @@ describe('lz4 blocks compressed by level', () => {
     expect(sizeAt(17)).to.equal(sizeAt(12));
   });
 });
+
+describe('the matches in a tight lz4 block', () => {
+  const END = 'MNOPQRSTUVWX';
+
+  /** Returns the text of each match. */
+  function matchesIn(content: string, level = 10): string[] {
+    const block = compressBlockHc(Buffer.from(content, 'latin1'), level);
+    expect(decompressed(block, content.length).toString('latin1')).to.equal(content);
+    return sequencesOf(block).flatMap(({ match }) => (match ? content.slice(match.at, match.at + match.length) : []));
+  }
+
+  it('have at least four bytes', () => {
+    expect(matchesIn(`-abc.abc${END}`)).to.deep.equal([]);
+    expect(matchesIn(`-abcd.abcd${END}`)).to.deep.equal(['abcd']);
+  });
+
+  it('may refer to the first byte', () => {
+    expect(matchesIn(`abcd.abcd${END}`)).to.deep.equal(['abcd']);
+  });
+
+  it('begin at least twelve bytes before the end, and leave five literals', () => {
+    expect(matchesIn(`-${END}${END}`)).to.deep.equal([END.slice(0, 7)]);
+    expect(matchesIn(`-${END}${END.slice(0, 11)}`)).to.deep.equal([]);
+  });
+
+  it('cover a whole run, for lengths that need another byte', () => {
+    for (const length of [18, 19, 20, 273, 274, 275])
+      expect(matchesIn(`-a${'a'.repeat(length)}${END}`)).to.deep.equal(['a'.repeat(length)]);
+  });
+
+  it('give way to a longer one that begins a byte later', () => {
+    expect(matchesIn(`-abcd.bcdefghi,abcdefghi${END}`)).to.deep.equal(['bcdefghi']);
+  });
+
+  it('are shortened if the next one can take the byte that would need a longer token', () => {
+    expect(matchesIn(`-abcdefghijklmnopqrs.stuvwxyz,abcdefghijklmnopqrstuvwxyz${END}`)).to.deep.equal([
+      'abcdefghijklmnopqr',
+      'stuvwxyz',
+    ]);
+  });
+
+  it('are the longest that exist at a high level, and shorter at a low one', () => {
+    const random = randomOf(1);
+    const content = Array.from({ length: 1500 }, () => 'ab'[Math.floor(random() * 2)]).join('') + END;
+    const tight = compressBlockHc(Buffer.from(content), 10);
+
+    for (const { at, length } of sequencesOf(tight).flatMap(({ match }) => match ?? []))
+      if (length < 18) expect(content.indexOf(content.slice(at, at + length + 1)), `match at ${at}`).to.equal(at);
+    expect(matchesIn(content, 1).length).to.be.above(matchesIn(content, 10).length);
+  });
+
+  it('need a block of at most 64 KiB', () => {
+    expect(compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES), 1).length).to.be.below(300);
+    expect(() => compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES + 1), 1)).to.throw('more than 65536');
+  });
+});
