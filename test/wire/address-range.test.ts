@@ -39,3 +39,20 @@ describe('ranges of addresses', () => {
     it(`are refused: ${text} (${problem})`, () => expect(addressRange(text)).to.deep.equal({ problem }));
   }
 });
+
+describe('the limits of address ranges', () => {
+  it('exclude lower addresses, the other family and the unspecified address', () => {
+    expect(isIn('10.0.255.0/24', '10.0.254.255')).to.equal(false);
+    expect(isIn('fe80::/10', 'fe7f:0:0:0:0:0:0:1')).to.equal(false);
+    expect(isIn('0.0.0.0/0', '0:0:0:0:0:0:0:1')).to.equal(false);
+    expect(isIn('0.0.0.0/0', '0.0.0.0')).to.equal(false);
+  });
+
+  it('refuse a prefix length outside of the address, and nine groups', () => {
+    for (const text of ['::1/-1', '::1/2147483647'])
+      expect(addressRange(text)).to.deep.equal({
+        problem: `Could not parse [${text}] - prefix length must be between 0 and 128`,
+      });
+    expect(addressRange('1:2:3:4:5:6:7:8:9/8')).to.deep.equal({ problem: 'Could not parse [1:2:3:4:5:6:7:8:9]' });
+  });
+});

@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { array, assert, integer, property, uint8Array } from 'fast-check';
-import { FrameReader } from '../../src/wire/frame.ts';
+import { FrameReader, releaseFrame } from '../../src/wire/frame.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { SEED } from '../support/property.ts';
+import { fromHex } from '../support/wire-bytes.ts';
 
 function framed(...bodies: readonly Buffer[]): Buffer {
   return Buffer.concat(bodies.flatMap((body) => [sizeOf(body.length), body]));
@@ -164,5 +165,119 @@ describe('frames', () => {
     expect(reader.next()?.toString()).to.equal('hello');
     expect(asked).to.deep.equal([5, 5]);
     expect(reader.admittedBytes).to.equal(0);
+  });
+});
+
+describe('a reader with incomplete frames', () => {
+  const KIB = 1024;
+
+  function readerAfter(bytes: Buffer, growFromBytes?: number): FrameReader {
+    const reader = new FrameReader(2 ** 30, undefined, growFromBytes);
+    reader.push(bytes);
+    drain(reader);
+    return reader;
+  }
+  const beginningOf = (frameBytes: number, receivedBytes: number) =>
+    Buffer.concat([sizeOf(frameBytes), Buffer.alloc(receivedBytes)]);
+
+  it('lists the API keys of the complete frames that wait, wherever it has stopped reading', () => {
+    const stream = framed(fromHex('0102 ff'), fromHex('0304'));
+    for (let readBytes = 0; readBytes < 7; readBytes++)
+      for (let end = readBytes; end <= stream.length; end++) {
+        const reader = readerAfter(stream.subarray(0, readBytes));
+        reader.push(stream.subarray(readBytes, end));
+        const completeFrames = [7, 13].filter((frameEnd) => frameEnd <= end).length;
+        expect(reader.waitingKeys(), `${readBytes} of ${end} bytes`).to.deep.equal([0x0102, 0x0304].slice(0, completeFrames));
+      }
+  });
+
+  it('lists no API keys after a frame that is too short for one', () => {
+    const reader = new FrameReader(100);
+    reader.push(framed(fromHex('0001'), fromHex('00'), fromHex('0002')));
+    expect(reader.waitingKeys()).to.deep.equal([1]);
+  });
+
+  it('asks once for the admission of a frame', () => {
+    const asked: number[] = [];
+    const reader = new FrameReader(100, (size) => asked.push(size) > 0);
+    reader.push(beginningOf(5, 1));
+    expect([reader.next(), reader.next(), reader.admittedBytes, asked]).to.deep.equal([undefined, undefined, 5, [5]]);
+  });
+
+  it('keeps an empty frame until it is admitted', () => {
+    const answers = [false, true, true];
+    const reader = new FrameReader(100, () => answers.shift() === true);
+    reader.push(framed(Buffer.alloc(0), Buffer.from('next')));
+    expect([drain(reader), drain(reader)]).to.deep.equal([[], ['', 'next']]);
+  });
+
+  it('offers the memory of a begun frame while at least 16 KiB are missing and no bytes wait', () => {
+    expect(readerAfter(beginningOf(16 * KIB, 0)).target()).to.equal(undefined);
+    expect(readerAfter(beginningOf(16 * KIB, 1)).target()).to.equal(undefined);
+
+    const reader = readerAfter(beginningOf(16 * KIB + 1, 1));
+    expect(reader.target()).to.have.length(16 * KIB);
+    reader.push(Buffer.alloc(1));
+    expect(reader.target()).to.equal(undefined);
+  });
+
+  it('copies nothing that was read into its place', () => {
+    const reader = readerAfter(beginningOf(20 * KIB, 1));
+    const target = reader.target() as Buffer;
+    reader.push(target.fill('a'));
+    expect(reader.waitingBytes).to.equal(0);
+    expect(reader.next()?.buffer).to.equal(target.buffer);
+  });
+
+  it('copies bytes that have the same position in other memory', () => {
+    const reader = readerAfter(beginningOf(20 * KIB, 1));
+    reader.push(Buffer.alloc(20 * KIB, 'z').subarray(1));
+    expect(reader.waitingBytes).to.equal(20 * KIB - 1);
+    expect(reader.next()?.toString('latin1', 0, 3)).to.equal('\0zz');
+  });
+
+  it('expects another large frame after one of 128 KiB, until it knows the next size', () => {
+    expect(readerAfter(framed(Buffer.alloc(128 * KIB - 1))).target()).to.equal(undefined);
+    const reader = readerAfter(framed(Buffer.alloc(128 * KIB)));
+    expect(reader.target()).to.have.length(4 * KIB);
+
+    reader.push(beginningOf(20 * KIB + 1, 1));
+    reader.next();
+    expect(reader.target()).to.have.length(20 * KIB);
+  });
+
+  it('grows its memory only when it is full: sixteenfold, then twofold', () => {
+    const reader = readerAfter(sizeOf(1000), 10);
+    const heldBytes = [1, 9, 1, 149, 1].map((size) => {
+      reader.push(Buffer.alloc(size, size));
+      reader.next();
+      return reader.heldBytes;
+    });
+    expect(heldBytes).to.deep.equal([10, 10, 160, 160, 320]);
+
+    reader.push(Buffer.alloc(839));
+    expect(reader.next()?.toString('hex', 0, 12)).to.equal(`01${'09'.repeat(9)}0195`);
+  });
+
+  it('keeps all waiting chunks when the caller reuses their memory', () => {
+    const reader = new FrameReader(100);
+    const chunks = [framed(Buffer.from('a'), Buffer.from('b')), framed(Buffer.from('c')), framed(Buffer.from('d'))];
+    const lendChunks = (count: number): string => {
+      const lent = chunks.splice(0, count);
+      for (const chunk of lent) reader.push(chunk);
+      const frame = String(reader.next());
+      reader.own();
+      for (const chunk of lent) chunk.fill(0xff);
+      return frame;
+    };
+    expect([lendChunks(2), lendChunks(1), ...drain(reader)]).to.deep.equal(['a', 'b', 'c', 'd']);
+  });
+
+  it('reuses the memory of a released frame of 4 KiB', () => {
+    const reader = new FrameReader(4 * KIB);
+    reader.push(framed(Buffer.alloc(4 * KIB), Buffer.alloc(4 * KIB)));
+    const first = reader.next() as Buffer;
+    releaseFrame(first);
+    expect(reader.next()?.buffer).to.equal(first.buffer);
   });
 });

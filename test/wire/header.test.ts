@@ -1,11 +1,12 @@
 import { expect } from 'chai';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { APIS, type Api } from '../../src/wire/generated/apis.ts';
-import { readHead, responseFrame, servedApi } from '../../src/wire/header.ts';
+import { readHead, responseFrame, servedApi, failedResponseOf, servedApis } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
 import { Reader } from '../../src/wire/reader.ts';
 import { bytesOf } from '../support/chunks.ts';
 import { vectors } from '../support/protocol-data.ts';
+import { fromHex } from '../support/wire-bytes.ts';
 
 interface FrameRow {
   readonly name: string;
@@ -72,5 +73,24 @@ describe('headers', () => {
       written++;
     }
     expect(written).to.be.above(100);
+  });
+});
+
+describe('the frame of a response', () => {
+  it('carries the response only if it has an error', () => {
+    const carried = [-1, 0, 27].map((errorCode) => failedResponseOf(responseFrame(APIS.heartbeat, 4, 5, { errorCode })));
+    expect(carried).to.deep.equal([{ errorCode: -1 }, undefined, { errorCode: 27 }]);
+  });
+});
+
+describe('the served APIs', () => {
+  it('are the advertised ones that have a codec', () => {
+    const ranges = [3, 9999].map((key) => ({ key, minVersion: 0, maxVersion: 1 }));
+    expect([...servedApis(ranges).keys()]).to.deep.equal([3]);
+  });
+
+  it('are recognized from the first four bytes of a request', () => {
+    expect(() => readHead(fromHex('0012 00'))).to.throw(ProtocolViolation);
+    expect(() => readHead(fromHex('0012 0000'))).to.throw(DecodeError);
   });
 });

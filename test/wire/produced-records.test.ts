@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { checkProducedRecords } from '../../src/wire/produced-records.ts';
+import { checkProducedRecords, isIdempotent } from '../../src/wire/produced-records.ts';
 import { ATTRIBUTES_AT } from '../../src/wire/record-batch.ts';
 import { type BatchDraft, buildBatch } from '../../src/wire/record-batch-builder.ts';
 
@@ -63,5 +63,23 @@ describe('record sets of Produce requests', () => {
   it('must not use zstd before version 7', () => {
     expect(checkProducedRecords(produced({ codec: 4 }), 7)).to.equal(undefined);
     expect(checkProducedRecords(produced({ codec: 4 }), 6)?.error).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
+  });
+});
+
+describe('the header of a produced batch', () => {
+  it('must be complete', () => {
+    const errors = [60, 61].map((size) => {
+      const batch = produced().subarray(0, size);
+      batch.writeInt32BE(size - 12, 8);
+      return checkProducedRecords(batch, 9)?.error;
+    });
+    expect(errors).to.deep.equal([ErrorCode.CORRUPT_MESSAGE, undefined]);
+  });
+
+  it('is idempotent if it has magic 2 and a producer id', () => {
+    const header = () => produced({ producerId: 0 }).subarray(0, 61);
+    expect(isIdempotent(header())).to.equal(true);
+    for (const other of [produced(), header().subarray(0, 60), header().fill(1, 16, 17), header().fill(3, 16, 17)])
+      expect(isIdempotent(other)).to.equal(false);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { patternError, re2Pattern } from '../../src/wire/re2-pattern.ts';
+import { patternError, re2Pattern, isLargePattern } from '../../src/wire/re2-pattern.ts';
 import { withinCpuTime } from '../support/cpu-time.ts';
 
 describe('RE2 patterns', () => {
@@ -33,5 +33,12 @@ describe('RE2 patterns', () => {
 
   it('match in linear time, even if they would make a backtracking engine hang', () => {
     expect(re2Pattern('(a*)*b')?.matches('a'.repeat(50_000))).to.equal(false);
+  });
+});
+
+describe('large patterns', () => {
+  it('have more than 500 characters, with their repetitions and Unicode classes', () => {
+    expect(['a'.repeat(500), 'aaaaaa{50}', '\\pL'].filter(isLargePattern)).to.deep.equal([]);
+    for (const pattern of ['a'.repeat(501), 'aaaaaa{51}', '\\pL{10}']) expect(isLargePattern(pattern), pattern).to.equal(true);
   });
 });

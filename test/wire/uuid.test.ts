@@ -19,3 +19,13 @@ describe('uuids', () => {
     expect(Buffer.from(randomUuid(random), 'base64url').toString('hex')).to.equal('00000000000040008000000000000000');
   });
 });
+
+describe('consecutive uuids', () => {
+  it('are told apart by any byte', () => {
+    for (let position = 0; position < 16; position++)
+      for (const byte of [0, 1, 1, 0]) {
+        const bytes = Buffer.alloc(16).fill(byte, position, position + 1);
+        expect(stringOfUuid(bytes)).to.equal(bytes.toString('base64url'));
+      }
+  });
+});

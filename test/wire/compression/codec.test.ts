@@ -10,7 +10,7 @@ import {
   prepareToCompress,
 } from '../../../src/wire/compression/codec.ts';
 import { xxhash32 } from '../../../src/wire/compression/xxhash32.ts';
-import { DecodeError } from '../../../src/wire/decode-error.ts';
+import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
 import { checked } from '../../support/property.ts';
 import { needsLinux } from '../../support/linux.ts';
 
@@ -196,4 +196,24 @@ describe('decompression bombs', () => {
     const runs = Array.from({ length: 300 }, () => Buffer.from('02001000', 'hex'));
     bounded(4, Buffer.concat([Buffer.from('28b52ffd0058', 'hex'), ...runs, Buffer.from('010000', 'hex')]));
   });
+});
+
+describe('decompressed data', () => {
+  for (const codec of [1, 2, 3, 4] as const) {
+    it(`of ${CODEC_NAMES[codec]} may reach the limit, and a larger size is told from damage`, () => {
+      const compressed = compress(codec, Buffer.from('abc'));
+      expect(String(decompress(codec, compressed, 3))).to.equal('abc');
+      expect(() => decompress(codec, compressed, 2)).to.throw(ExpansionError);
+      expect(() => decompress(codec, compressed.subarray(0, -1), 3))
+        .to.throw(DecodeError)
+        .that.is.not.instanceOf(ExpansionError);
+    });
+  }
+
+  for (const codec of [3, 4] as const) {
+    it(`of ${CODEC_NAMES[codec]} is overwritten by the next call only if it is transient`, () => {
+      const read = (text: string, transient: boolean) => decompress(codec, compress(codec, Buffer.from(text)), 3, { transient });
+      expect([read('abc', false), read('def', true), read('ghi', true)].map(String)).to.deep.equal(['abc', 'ghi', 'ghi']);
+    });
+  }
 });

@@ -1,8 +1,9 @@
 import { compress } from '@mongodb-js/zstd';
 import { expect } from 'chai';
 import { decompressZstd } from '../../../src/wire/compression/zstd-frames.ts';
-import { DecodeError } from '../../../src/wire/decode-error.ts';
+import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
 import { randomOf, SEED } from '../../support/property.ts';
+import { fromHex } from '../../support/wire-bytes.ts';
 
 const MIB = 1024 * 1024;
 const bytes = (...hex: string[]): Buffer => Buffer.from(hex.join(''), 'hex');
@@ -83,4 +84,40 @@ describe('zstd frames', () => {
     }
     expect(refused, `seed ${SEED}`).to.be.greaterThan(3000);
   });
+});
+
+describe('the fields of a zstd frame', () => {
+  const read = (hex: string, maxBytes = MIB): string => String(decompressZstd(fromHex(`28b52ffd ${hex}`), maxBytes));
+
+  it('have a content size of any width, and may name the dictionary 0', () => {
+    for (const header of ['00 00', '01 00 00', '60 0000', 'a0 00010000', 'e0 0001000000000000'])
+      expect(read(`${header} 030800 61`, 256), header).to.equal('a'.repeat(256));
+    expect(read('00 00 100000 6162 130000 63')).to.equal('abcc');
+    expect(decompressZstd(fromHex('502a4d18 00000000'), 0)).to.have.length(0);
+  });
+
+  it('exceed the limit by their declared or their real size', () => {
+    expect(() => read('60 0000 010000', 255)).to.throw(ExpansionError);
+    expect(() => read('00 00 030800 61', 255)).to.throw(ExpansionError);
+  });
+
+  it('must have the magic and the checksum', () => {
+    for (const byte of [0, 0xff]) {
+      expect(() => decompressZstd(altered(ABC, 0, byte), MIB)).to.throw(DecodeError, 'not a frame');
+      expect(() => decompressZstd(altered(ABC, 15, byte), MIB)).to.throw(DecodeError, 'checksum is wrong');
+    }
+  });
+
+  for (const [hex, reason] of [
+    ['a0 000100', 'ends within a frame header'],
+    ['a0 00010000', 'ends within a block header'],
+    ['00 00 190000 6162', 'ends within a block at'],
+    ['00 00 070000', 'block of type 3'],
+    ['00 00 0b2000 61', 'block of type 1 and 1025 bytes'],
+    ['00 00 0d0000 ff', 'block is damaged'],
+    ['80 00 02000000 1b0000 61', 'declares 2 bytes, unpacks to 3'],
+    ['a0 01000008 010000', 'cannot unpack to 134217729'],
+    ['a0 02000008 010000', 'window of 134217730'],
+  ] as const)
+    it(`are refused: ${reason}`, () => expect(() => read(hex)).to.throw(DecodeError, reason));
 });
