@@ -1,119 +1,14 @@
 import { expect } from 'chai';
-import type { ElectionState, QuorumEffect, QuorumInput, QuorumOptions } from '../../../src/machine/quorum/contract.ts';
+import type { QuorumInput } from '../../../src/machine/quorum/contract.ts';
 import { describeQuorum, upgradedVoters } from '../../../src/machine/quorum/description.ts';
-import type { FetchRequest, QuorumRequest, QuorumResponse, VoteRequest } from '../../../src/machine/quorum/messages.ts';
-import { newQuorum, type Quorum, stepAlone } from '../../../src/machine/quorum/quorum.ts';
+import type { VoteRequest } from '../../../src/machine/quorum/messages.ts';
+import { newQuorum, stepAlone } from '../../../src/machine/quorum/quorum.ts';
 import { step } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
+import { fetch, logOf, Node, OPTIONS, STORED, vote, WALL_CLOCK_MS } from './node.ts';
 import { SimulatedLog } from './simulated-log.ts';
 import { staticVoters, voterOf } from './simulated-voter.ts';
-
-const OPTIONS: QuorumOptions = {
-  self: voterOf(1),
-  isController: true,
-  listenerName: 'CONTROLLER',
-  staticVoters: staticVoters([1, 2, 3]),
-  bootstrapServers: [],
-  timeouts: { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000, retryBackoffMs: 20 },
-  below: () => 0,
-};
-const STORED: ElectionState = { epoch: 3, leaderId: -1, votedFor: undefined, voterIds: [1, 2, 3] };
-const WALL_CLOCK_MS = 1_000_000;
-
-type Effect<Kind> = Extract<QuorumEffect, { kind: Kind }>;
-
-/** Node 1, by default in epoch 3 with a log of the epochs 1, 1, 3, 3. Its disk is done at once. */
-class Node {
-  readonly log: SimulatedLog;
-  readonly q: Quorum;
-  readonly effects: QuorumEffect[] = [];
-  nowMs = 0;
-  #lastRequestId = 0;
-
-  constructor(options: Partial<QuorumOptions> = {}, stored = STORED, log = logOf([1, 1, 3, 3])) {
-    this.log = log;
-    this.q = newQuorum({ ...OPTIONS, ...options }, log, stored);
-    this.step({ kind: 'start' });
-  }
-
-  get now() {
-    return { timeMs: WALL_CLOCK_MS + this.nowMs, monotonicMs: this.nowMs };
-  }
-
-  step(input: QuorumInput): void {
-    const effects = step(this.q, input, this.now);
-    this.effects.push(...effects);
-    for (const effect of effects)
-      if (effect.kind === 'lead' || effect.kind === 'appendVoters') this.log.append(this.q.epoch, this.#control(effect));
-    this.log.syncedOffset = this.log.endOffset;
-    if (effects.some(({ kind }) => kind === 'store')) this.step({ kind: 'stored' });
-  }
-
-  #control({ voters }: Effect<'lead' | 'appendVoters'>) {
-    return voters && { voters };
-  }
-
-  all<Kind extends QuorumEffect['kind']>(kind: Kind): Effect<Kind>[] {
-    return this.effects.filter((effect): effect is Effect<Kind> => effect.kind === kind);
-  }
-
-  ask(request: QuorumRequest): QuorumResponse | undefined {
-    this.step({ kind: 'request', requestId: ++this.#lastRequestId, request });
-    return this.lastReply;
-  }
-
-  get lastReply(): QuorumResponse | undefined {
-    return this.all('reply').find(({ requestId }) => requestId === this.#lastRequestId)?.response;
-  }
-
-  sentId(kind: QuorumRequest['kind'], to: number): number {
-    return this.all('send').findLast((sent) => sent.request.kind === kind && sent.to.port === to)?.requestId ?? -1;
-  }
-
-  answer(kind: QuorumRequest['kind'], from: number, more: Partial<QuorumResponse>): void {
-    const response = { errorCode: ErrorCode.NONE, leader: { id: this.q.leaderId, epoch: this.q.epoch, endpoints: [] }, ...more };
-    this.step({ kind: 'response', requestId: this.sentId(kind, from), response });
-  }
-
-  /** Wins epoch 4, whose first record has offset 4. */
-  elect(): this {
-    this.answer('vote', 2, { isGranted: true });
-    this.answer('vote', 2, { isGranted: true });
-    return this;
-  }
-
-  follow(id: number, epoch: number): this {
-    this.ask({ kind: 'beginQuorumEpoch', leader: { id, epoch, endpoints: [] }, voter: voterOf(1) });
-    return this;
-  }
-}
-
-function logOf(epochs: readonly number[], log = new SimulatedLog()): SimulatedLog {
-  for (const epoch of epochs) log.append(epoch);
-  log.syncedOffset = log.endOffset;
-  return log;
-}
-
-const vote = (more: Partial<VoteRequest> = {}): VoteRequest => ({
-  kind: 'vote',
-  epoch: 4,
-  candidate: voterOf(2),
-  voter: voterOf(1),
-  logEnd: { epoch: 3, endOffset: 4 },
-  isPreVote: false,
-  ...more,
-});
-
-const fetch = (epoch: number, endOffset: number, more: Partial<FetchRequest> = {}): FetchRequest => ({
-  kind: 'fetch',
-  epoch: 4,
-  replica: voterOf(2),
-  logEnd: { epoch, endOffset },
-  highWatermark: Infinity,
-  maxWaitMs: 500,
-  ...more,
-});
 
 describe('the only voter', () => {
   it('leads in its first step, with one write of its election state and no timer', () => {
