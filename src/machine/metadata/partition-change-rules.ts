@@ -89,8 +89,8 @@ export function isNothing(change: PartitionChange): boolean {
 }
 
 /**
- * Completes the reassignment if all remaining replicas are in sync: the result no longer contains the replicas to remove.
- * Otherwise returns `target`.
+ * Completes the reassignment if the added replicas are in sync: the result no longer contains the replicas to remove. Otherwise
+ * returns `target`. Source: PartitionReassignmentReplicas in Apache Kafka 4.4.
  */
 function reassigned(target: PartitionTarget): PartitionTarget {
   const { removingReplicas, addingReplicas } = target;
@@ -98,7 +98,10 @@ function reassigned(target: PartitionTarget): PartitionTarget {
   const stays = (broker: number): boolean => !removingReplicas.includes(broker);
   const replicas = target.replicas.filter(stays);
   const isr = target.isr.filter(stays);
-  if (isr.length === 0 || replicas.length === 0 || !replicas.every((broker) => isr.includes(broker))) return target;
+
+  // With fewer replicas the ISR may shrink, so all remaining ones have to be in sync.
+  const awaited = addingReplicas.length < removingReplicas.length ? replicas : addingReplicas.filter(stays);
+  if (isr.length === 0 || !awaited.every((broker) => isr.includes(broker))) return target;
   return { ...target, replicas, isr, removingReplicas: [], addingReplicas: [] };
 }
 

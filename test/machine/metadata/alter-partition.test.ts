@@ -155,4 +155,23 @@ describe('AlterPartition', () => {
       [ErrorCode.UNKNOWN_TOPIC_ID],
     ]);
   });
+
+  const reassignments: readonly [string, number[], number[], boolean][] = [
+    ['replaces a replica', [1, 2, 4], [1, 3, 4], true],
+    ['adds a replica', [1, 2, 3, 4], [1, 3, 4], true],
+    ['lowers the replication factor', [2, 4], [1, 3, 4], false],
+    ['still waits for its new replica', [1, 2, 4], [1], false],
+  ];
+  for (const [what, replicas, isr, isComplete] of reassignments) {
+    it(`${isComplete ? 'completes' : 'does not complete'} a reassignment that ${what}, while a remaining replica is down`, () => {
+      const cluster = new Cluster({ brokers: [1, 2, 3, 4] });
+      cluster.create('t', { assignments: { 0: [1, 2, 3] } });
+      cluster.perform('fenceBroker', { brokerId: 2 });
+      const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas }] }];
+      cluster.perform('alterPartitionReassignments', { timeoutMs: 0, allowReplicationFactorChange: true, topics });
+
+      expect(report(cluster, isr).errorCode).to.equal(ErrorCode.NONE);
+      expect(partitionOf(cluster)).to.deep.include(isComplete ? { replicas, addingReplicas: [] } : { addingReplicas: [4] });
+    });
+  }
 });

@@ -114,4 +114,11 @@ describe('partition reassignments', () => {
     const reply = { allowReplicationFactorChange: true, errorCode: 0, errorMessage: '', responses: [] };
     expect(new Cluster().perform('alterPartitionReassignments', request)).to.deep.equal(reply);
   });
+
+  it('complete at once if they take back a pending reassignment', () => {
+    const cluster = clusterOf([1]);
+    alter(cluster, [2]);
+    alter(cluster, [1]);
+    expect(partition(cluster)).to.deep.include({ replicas: [1], addingReplicas: [], removingReplicas: [] });
+  });
 });
