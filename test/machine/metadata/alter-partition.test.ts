@@ -174,4 +174,29 @@ describe('AlterPartition', () => {
       expect(partitionOf(cluster)).to.deep.include(isComplete ? { replicas, addingReplicas: [] } : { addingReplicas: [4] });
     });
   }
+
+  it('needs the exact broker epochs of the leader and of the members', () => {
+    const cluster = three();
+    const epochsAround = (id: number) => [-1, 0, 1].map((distance) => (cluster.image.brokers.get(id)?.epoch ?? 0) + distance);
+    const { NONE, STALE_BROKER_EPOCH, INELIGIBLE_REPLICA } = ErrorCode;
+    const leaderErrors = epochsAround(1).map((brokerEpoch) => report(cluster, [1, 2, 3], { brokerEpoch }).errorCode);
+    expect(leaderErrors).to.deep.equal([STALE_BROKER_EPOCH, NONE, STALE_BROKER_EPOCH]);
+    const memberErrors = [-2, ...epochsAround(2)].map((epoch) => report(cluster, [1, 2], { epochs: { 2: epoch } }).errorCode);
+    expect(memberErrors).to.deep.equal([INELIGIBLE_REPLICA, INELIGIBLE_REPLICA, NONE, INELIGIBLE_REPLICA]);
+  });
+
+  it('lets a recovering leader add followers only once it has recovered', () => {
+    const cluster = three();
+    cluster.setPartition('t', { isr: [1], recovering: true });
+    expect(report(cluster, [1], { recovering: true })).to.include({ errorCode: ErrorCode.NONE, leaderRecoveryState: 1 });
+    expect(report(cluster, [1, 2], { recovering: true }).errorCode).to.equal(ErrorCode.INVALID_REQUEST);
+    expect(report(cluster, [1, 2])).to.include({ errorCode: ErrorCode.NONE, leaderRecoveryState: 0 });
+  });
+
+  it('treats a follower with a lower id than the leader like any other', () => {
+    const cluster = three();
+    cluster.setPartition('t', { leader: 3, isr: [3], removingReplicas: [3] });
+    expect(report(cluster, [1, 2, 3]).errorCode).to.equal(ErrorCode.INVALID_REQUEST);
+    expect(report(cluster, [1, 2, 3], { from: 3 }).errorCode).to.equal(ErrorCode.NEW_LEADER_ELECTED);
+  });
 });

@@ -35,6 +35,8 @@ interface Beat {
   readonly fence?: boolean;
   readonly shutDown?: boolean;
   readonly epoch?: number;
+  readonly offline?: string[];
+  readonly cordoned?: string[];
 }
 
 function beat(cluster: Cluster, brokerId: number, o: Beat = {}) {
@@ -44,8 +46,8 @@ function beat(cluster: Cluster, brokerId: number, o: Beat = {}) {
     currentMetadataOffset: BigInt(o.offset ?? cluster.nextOffset - 1),
     wantFence: o.fence ?? false,
     wantShutDown: o.shutDown ?? false,
-    offlineLogDirs: [],
-    cordonedLogDirs: null,
+    offlineLogDirs: o.offline ?? [],
+    cordonedLogDirs: o.cordoned ?? null,
   });
 }
 
@@ -157,5 +159,99 @@ describe('A broker on another node', () => {
     const cluster = three();
     expect(beat(cluster, 2, { epoch: 0 }).errorCode).to.equal(ErrorCode.STALE_BROKER_EPOCH);
     expect(beat(cluster, 7).errorCode).to.equal(ErrorCode.STALE_BROKER_EPOCH);
+  });
+
+  it('is current only with its exact broker epoch', () => {
+    const cluster = new Cluster();
+    const registered = join(cluster, 2).brokerEpoch;
+    const epochs = [registered - 1, registered, registered + 1];
+    expect(epochs.map((brokerEpoch) => cluster.perform('isCurrentBroker', { brokerId: 2, brokerEpoch }))).to.deep.equal([
+      false,
+      true,
+      false,
+    ]);
+    expect(beat(cluster, 2, { epoch: registered + 1 }).errorCode).to.equal(ErrorCode.STALE_BROKER_EPOCH);
+  });
+
+  it('stays unfenced without a record, until it asks to be fenced', () => {
+    for (const shutDown of [false, true]) {
+      const cluster = three();
+      cluster.create('t', { assignments: { 0: [2, 3] } });
+      expect(beat(cluster, 2, { offset: 0 })).to.include({ isFenced: false });
+      expect(cluster.records).to.deep.equal([]);
+      expect(beat(cluster, 2, { fence: true, shutDown })).to.include({ isFenced: true, shouldShutDown: shutDown });
+    }
+  });
+
+  it('reports failed and cordoned directories', () => {
+    const cluster = new Cluster();
+    const offline = [cluster.uuid()];
+    const cordoned = [cluster.uuid()];
+    join(cluster, 2, { logDirs: [...offline, ...cordoned] });
+    beat(cluster, 2, { offline, cordoned });
+    expect(cluster.image.brokers.get(2)).to.deep.include({ logDirs: cordoned, cordonedLogDirs: cordoned, fenced: false });
+  });
+
+  it('shuts down at once if other brokers lead all partitions', () => {
+    const cluster = three();
+    cluster.create('t', { assignments: { 0: [1, 2], 1: [3, 2] } });
+    expect(beat(cluster, 2, { shutDown: true }).shouldShutDown).to.equal(true);
+  });
+
+  it('does not shut down while it leads a partition', () => {
+    const cluster = three();
+    cluster.create('t', { assignments: { 0: [2, 3] } });
+    beat(cluster, 2, { shutDown: true });
+    cluster.setPartition('t', { leader: 2, isr: [2, 3] });
+    beat(cluster, 3);
+    expect(beat(cluster, 2, { shutDown: true }).shouldShutDown).to.equal(false);
+
+    cluster.sessions.forget(2);
+    beat(cluster, 2, { shutDown: true });
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['PartitionChangeRecord']);
+  });
+
+  it('can repeat its registration, and keeps its epoch and its controlled shutdown', () => {
+    const cluster = three();
+    const request = registration(cluster, 4);
+    const { brokerEpoch } = join(cluster, 4, request);
+    beat(cluster, 4);
+    cluster.create('t', { assignments: { 0: [4, 3] } });
+    beat(cluster, 4, { shutDown: true });
+
+    expect(join(cluster, 4, request)).to.include({ error: ErrorCode.NONE, brokerEpoch });
+    expect(beat(cluster, 4, { shutDown: true, cordoned: [...request.logDirs] }).shouldShutDown).to.equal(false);
+    expect(cluster.image.brokers.get(4)).to.include({ inControlledShutdown: true, fenced: false });
+  });
+
+  it('has to read the elections before its registration, and the registration itself', () => {
+    const cluster = new Cluster({ brokers: [0, 1] });
+    cluster.create('t', { assignments: { 0: [0, 1] } });
+    const { brokerEpoch } = join(cluster, 0);
+    expect([0, 1].map((distance) => beat(cluster, 0, { offset: brokerEpoch + distance }).isFenced)).to.deep.equal([true, false]);
+  });
+
+  it('can take the id of a fenced broker at once, but not the directory of another broker', () => {
+    const cluster = three();
+    beat(cluster, 2, { fence: true });
+    expect(join(cluster, 2, { logDirs: [...(cluster.image.brokers.get(3)?.logDirs ?? [])] }).error).to.equal(
+      ErrorCode.INVALID_REGISTRATION,
+    );
+    expect(join(cluster, 2).error).to.equal(ErrorCode.NONE);
+  });
+
+  it('needs directories from metadata.version 17 on', () => {
+    const errorAt = (level: number) =>
+      join(new Cluster({ elr: false }).finalize('metadata.version', level), 2, { logDirs: [] }).error;
+    expect([16, 17].map(errorAt)).to.deep.equal([ErrorCode.NONE, ErrorCode.INVALID_REGISTRATION]);
+  });
+
+  it('is rejected if its lowest level of a feature is above the finalized one', () => {
+    const errorAt = (minSupportedVersion: number) => {
+      const cluster = new Cluster({ elr: false });
+      cluster.kraftVersion = 0;
+      return join(cluster, 2, { features: [{ name: 'metadata.version', minSupportedVersion, maxSupportedVersion: 40 }] }).error;
+    };
+    expect([33, 34].map(errorAt)).to.deep.equal([ErrorCode.NONE, ErrorCode.UNSUPPORTED_VERSION]);
   });
 });

@@ -9,6 +9,8 @@ import { BrokerSessions } from '../../../src/machine/metadata/broker-sessions.ts
 import { SUPPORTED_FEATURES } from '../../../src/machine/metadata/features.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { type MetadataChange, MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
+import { partitionRecord } from '../../../src/machine/metadata/record-versions.ts';
+import type { PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import { stringOfUuid } from '../../../src/wire/uuid.ts';
 import { violations } from './invariants.ts';
@@ -34,6 +36,8 @@ export class Cluster {
   mayChangePartitions: (partitions: number) => boolean = () => true;
   /** The source of random numbers. */
   below: (bound: number) => number = () => 0;
+  /** Replaces parts of the input of the next operations. */
+  surroundings: Partial<Surroundings> = {};
   #uuids = 0;
   /** Changes and records of the last operation. */
   changes: readonly MetadataChange[] = [];
@@ -98,6 +102,7 @@ export class Cluster {
       uuid: () => this.uuid(),
       below: (bound) => this.below(bound),
       mayChangePartitions: (partitions) => this.mayChangePartitions(partitions),
+      ...this.surroundings,
     };
   }
 
@@ -108,6 +113,19 @@ export class Cluster {
     this.nextOffset += records.length;
     this.records = records;
     this.changes = changes.list;
+  }
+
+  finalize(name: string, featureLevel: number): this {
+    this.apply([{ kind: 'FeatureLevelRecord', value: { name, featureLevel } }]);
+    return this;
+  }
+
+  /** Puts partition 0 of a topic into a state that would take many operations to reach. */
+  setPartition(topicName: string, state: Partial<PartitionImage>): void {
+    const topic = this.image.topicsByName.get(topicName);
+    const partition = topic?.partitions.get(0);
+    if (topic === undefined || partition === undefined) throw new Error(`there is no topic ${topicName}`);
+    this.apply([partitionRecord(topic.id, { ...partition, ...state }, 2)]);
   }
 
   uuid(): string {
