@@ -43,4 +43,18 @@ describe('Alarms', () => {
       Number.POSITIVE_INFINITY,
     ]);
   });
+
+  it('of the same time come due in the order in which they were set', () => {
+    const alarms = new Alarms<string>();
+    const keys = ['a', 'b', 'c', 'd'];
+    for (const key of keys) alarms.set(key, 10, key);
+    expect(keys.map(() => alarms.takeDue(10))).to.deep.equal(keys);
+  });
+
+  it('are postponed only if they are selected', () => {
+    const alarms = new Alarms<string>();
+    for (const key of ['a', 'b']) alarms.set(key, 10, key);
+    alarms.postpone(5, (key) => key === 'a');
+    expect([alarms.takeDue(10), alarms.nextMs]).to.deep.equal(['b', 15]);
+  });
 });

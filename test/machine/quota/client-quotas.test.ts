@@ -61,4 +61,29 @@ describe('the charge for a request', () => {
     clock.ms = 4500;
     expect(charge().mutations(true).apply(1)).to.equal(true);
   });
+
+  it('includes the bytes that a client got', () => {
+    const { charge } = charged({ consumer_byte_rate: 100 });
+    expect([charge().chargeFetched(1000), charge().chargeFetched(100)]).to.deep.equal([0, 1000]);
+  });
+
+  it('includes no time to send the response of an exempt request', () => {
+    const { clock, charge } = charged({ request_percentage: 1 });
+    const exempt = charge();
+    exempt.exempt();
+    clock.ms = 5000;
+    exempt.end();
+    expect(charge().chargeTime()).to.equal(0);
+  });
+
+  it('is not measured for a type of quota that nobody has', () => {
+    const { quotas, charge } = charged({});
+    expect(charge().maxFetchBytes).to.equal(Infinity);
+    charge().chargeProduced(5000);
+    quotas.produce.adjust(CLIENT, 5000, 0);
+
+    const entity = [{ entityType: 'client-id', entityName: null }];
+    quotas.configure(new Map([['all', { entity, values: new Map([['producer_byte_rate', 1]]) }]]));
+    expect(charge().chargeProduced(1)).to.equal(0);
+  });
 });

@@ -16,4 +16,13 @@ describe('meters', () => {
     expect(meters.size).to.equal(2);
     expect(meters.of(two, HOUR_MS + 2)).to.equal(4);
   });
+
+  it('are searched for expired ones at most every 30 seconds', () => {
+    const meters = new Meters(() => 0);
+    const sizes = [0, HOUR_MS, HOUR_MS + 29_999, HOUR_MS + 30_000].map((nowMs) => {
+      meters.of({ user: `user-${nowMs}`, clientId: '' }, nowMs);
+      return meters.size;
+    });
+    expect(sizes).to.deep.equal([1, 2, 3, 3]);
+  });
 });

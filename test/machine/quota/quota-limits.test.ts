@@ -74,4 +74,16 @@ describe('quota limits', () => {
     const address = { entity: [{ entityType: 'ip', entityName: '127.0.0.1' }], values: new Map([[KIND, 1]]) };
     expect(new QuotaLimits([other, address], KIND).isEmpty).to.equal(true);
   });
+
+  it('of a client id apply unless the user has its own limit for that id', () => {
+    const quotas = [quota({ user: 'ann', clientId: 'one' }, 1), quota({ clientId: 'one' }, 2)];
+    expect(['ann', 'bob'].map((user) => limitFor(quotas, user, 'one'))).to.deep.equal([1, 2]);
+  });
+
+  it('of a single kind of entity determine the holder also for clients without a limit', () => {
+    const client = { user: 'bob', clientId: 'two' };
+    expect(new QuotaLimits([quota({ user: 'ann' }, 1)], KIND).holderOf(client)).to.deep.equal({ user: 'bob', clientId: '' });
+    expect(new QuotaLimits([quota({ user: 'ann', clientId: 'one' }, 1)], KIND).holderOf(client)).to.deep.equal(client);
+    expect(new QuotaLimits([], KIND).holderOf(client)).to.deep.equal({ user: '', clientId: 'two' });
+  });
 });

@@ -49,4 +49,11 @@ describe('the rate over windows', () => {
     rate.record(-700, 0);
     expect(rate.perSecond(0)).to.equal(0);
   });
+
+  it('begins a new sample after exactly one window', () => {
+    const rate = new WindowedRate(TEN_SECONDS);
+    rate.record(1000, 0);
+    rate.record(500, 1000);
+    expect(rate.perSecond(11_000)).to.equal(50);
+  });
 });

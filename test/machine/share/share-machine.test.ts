@@ -36,6 +36,16 @@ describe('The share machine', () => {
         [batch(1, 3, 0, 1), batch(4, 5, 0, 2), batch(6, 9, 0, 1)],
       ],
       ['with the higher state of one count', [batch(1, 4, 2, 1)], [batch(3, 6, 0, 1)], 0, [batch(1, 4, 2, 1), batch(5, 6, 0, 1)]],
+      [
+        'with the higher state in the later batch',
+        [batch(1, 3, 0, 1)],
+        [batch(2, 2, 2, 1)],
+        0,
+        [batch(1, 1, 0, 1), batch(2, 2, 2, 1), batch(3, 3, 0, 1)],
+      ],
+      ['by count before state', [batch(1, 3, 0, 2)], [batch(2, 3, 4, 1)], 0, [batch(1, 3, 0, 2)]],
+      ['that begin at the same offset', [batch(1, 3, 0, 1)], [batch(1, 2, 2, 1)], 0, [batch(1, 2, 2, 1), batch(3, 3, 0, 1)]],
+      ['without a start offset', [batch(-3, 2, 0, 1)], [], -1, [batch(-3, 2, 0, 1)]],
       ['after the start offset alone', [batch(1, 4, 0, 1)], [batch(6, 9, 2, 1)], 7, [batch(7, 9, 2, 1)]],
       ['and drops one that has no records', [batch(9, 1, 0, 1)], [], 0, []],
     ];
@@ -151,6 +161,71 @@ describe('The share machine', () => {
         throw new Error(`SEED=${seed}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
       }
     }
+  });
+
+  it('accepts the current and later epochs, and rejects negative ones as invalid', () => {
+    const errorsOf = (request: (shares: Shares, epoch: number) => ShareReply) =>
+      [-1, 1, 2, 3].map((epoch) => {
+        const shares = new Shares();
+        shares.initialize(KEY, 0, 2);
+        shares.ask({ kind: 'read', key: KEY, leaderEpoch: 2 });
+        return errorOf(request(shares, epoch));
+      });
+    const ofLeader = [ErrorCode.INVALID_REQUEST, ErrorCode.FENCED_LEADER_EPOCH, undefined, undefined];
+    const ofState = [ErrorCode.INVALID_REQUEST, ErrorCode.FENCED_STATE_EPOCH, undefined, undefined];
+    expect(errorsOf((shares, leaderEpoch) => shares.ask({ kind: 'read', key: KEY, leaderEpoch }))).to.deep.equal(ofLeader);
+    expect(errorsOf((shares, leaderEpoch) => shares.write(KEY, { leaderEpoch, stateEpoch: 2 }))).to.deep.equal(ofLeader);
+    expect(errorsOf((shares, stateEpoch) => shares.write(KEY, { leaderEpoch: 2, stateEpoch }))).to.deep.equal(ofState);
+    expect(errorsOf((shares, stateEpoch) => shares.initialize(KEY, 0, stateEpoch))).to.deep.equal(ofState);
+  });
+
+  it('neither deletes nor summarizes an unknown partition', () => {
+    for (const kind of ['delete', 'readSummary'] as const) {
+      expect(errorOf(new Shares().ask({ kind, key: keyOf(TOPIC, 3) }))).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+  });
+
+  it('writes a snapshot for each initialization, and nothing for a read by the same leader', () => {
+    const shares = new Shares();
+    shares.initialize(KEY, -1);
+    expect(shares.state(KEY)).to.include({ snapshotEpoch: 0, deliveryCompleteCount: -1 });
+    shares.initialize(KEY, 0);
+    expect(shares.state(KEY)).to.include({ snapshotEpoch: 1, deliveryCompleteCount: 0 });
+    shares.ask({ kind: 'read', key: KEY, leaderEpoch: 0 });
+    expect(shares.log).to.have.length(2);
+  });
+
+  it('replays updates without a snapshot, in which -1 leaves a value unchanged', () => {
+    const shares = new Shares();
+    for (const [offset, value] of [5, -1].entries()) {
+      const update = { snapshotEpoch: 0, leaderEpoch: value, startOffset: value, deliveryCompleteCount: 0, stateBatches: [] };
+      shares.machine.apply({ kind: 'update', key: KEY, update }, { offset, producerId: -1 });
+    }
+    expect(shares.state(KEY)).to.include({ leaderEpoch: 5, startOffset: 5 });
+  });
+
+  it('prunes up to the snapshot that updates need, or up to the last deletion', () => {
+    const shares = new Shares({ pruneIntervalMs: 10 });
+    shares.initialize(KEY);
+    shares.initialize(KEY);
+    shares.write(KEY);
+    expect(shares.machine.wake(shares.now).effects).to.deep.equal([]);
+    shares.advance(10);
+    shares.ask({ kind: 'delete', key: KEY });
+    shares.advance(10);
+    expect(shares.effects.map(({ offset }) => offset)).to.deep.equal([1, 3]);
+  });
+
+  it('writes only snapshots again that are a whole interval old, also after loading', () => {
+    const shares = new Shares();
+    const recent = keyOf(TOPIC, 1);
+    expect(shares.wakeAtMs).to.equal(Infinity);
+    shares.initialize(KEY);
+    shares.reload();
+    shares.elapsedMs = INTERVAL_MS;
+    shares.initialize(recent);
+    shares.advance(0);
+    expect([KEY, recent].map((key) => shares.state(key)?.snapshotEpoch)).to.deep.equal([1, 0]);
   });
 });
 

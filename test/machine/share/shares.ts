@@ -93,6 +93,7 @@ export class Shares {
   }
 
   #take(step: ShareStep, initialized?: SharePartitionKey): void {
+    if (step.atomic === step.records.length > 1) throw new Error('only several records may be split into batches');
     const before = new Map(this.machine.durable.partitions);
     if (initialized !== undefined) before.delete(coordinatorKey(initialized));
     for (const record of step.records) {

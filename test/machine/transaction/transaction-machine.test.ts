@@ -4,9 +4,8 @@ import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { TWO_PHASE_TIMEOUT_MS } from '../../../src/machine/transaction/transaction.ts';
 import { MAX_EPOCH } from '../../../src/wire/special-values.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { type Producer, Transactions, asRead, partitions } from './transactions.ts';
+import { type Producer, Transactions, asRead, partitions, loadedIn, PRODUCER, refused } from './transactions.ts';
 
-const refused = (error: ErrorCode) => ({ kind: 'refused', error });
 const T0 = partitions('t', 0);
 const LAST_GIVEN_EPOCH = MAX_EPOCH - 1;
 
@@ -417,6 +416,29 @@ describe('The transaction machine', () => {
         runRandom(seed);
       } catch (error) {
         throw new Error(`seed ${seed}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+      }
+    }
+  });
+
+  it('begins a transaction for a request without partitions, and for a client of version 2 at transaction.version 1', () => {
+    const coordinator = loadedIn('Empty', {}, { transactionVersion: 1 });
+    coordinator.add(PRODUCER, new Map());
+    expect(coordinator.transaction('id')).to.include({ state: 'Ongoing', clientVersion: 2 });
+  });
+
+  it('lists a transaction that has just begun only without a duration filter', () => {
+    for (const [durationMs, count] of [
+      [-1, 1],
+      [0, 0],
+    ] as const) {
+      // The wall clock may have been set back.
+      for (const elapsedMs of [0, -5]) {
+        const coordinator = loadedIn('Ongoing');
+        coordinator.elapsedMs = elapsedMs;
+        const filter = { producerIds: new Set<number>(), states: undefined, durationMs, matches: () => true };
+        expect(coordinator.ask({ kind: 'list', filter }))
+          .to.have.property('transactions')
+          .with.length(count);
       }
     }
   });

@@ -7,8 +7,14 @@ import type {
   TransactionRecord,
   TransactionReply,
 } from '../../../src/machine/transaction/input.ts';
-import { PREVIOUS_STATES, type TopicPartitions, type Transaction } from '../../../src/machine/transaction/transaction.ts';
+import {
+  newTransaction,
+  PREVIOUS_STATES,
+  type TopicPartitions,
+  type Transaction,
+} from '../../../src/machine/transaction/transaction.ts';
 import { TransactionMachine, type TransactionStep } from '../../../src/machine/transaction/transaction-machine.ts';
+import type { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { violations } from './invariants.ts';
 
 const CONFIG: TransactionConfig = {
@@ -120,6 +126,7 @@ export class Transactions {
   }
 
   #take(step: TransactionStep): void {
+    if (step.atomic === step.records.length > 1) throw new Error('only several records may be split into batches');
     this.wakeAtMs = step.wakeAtMs;
     if (this.isRefusing && step.records.length > 0) {
       for (const after of step.after) this.#take(this.machine.notStored(after, 7, this.now));
@@ -150,3 +157,33 @@ export class Transactions {
 export function asRead({ transactionalId, transaction }: TransactionRecord): TransactionRecord {
   return { transactionalId, transaction: transaction && { ...transaction, lastProducerEpoch: -1 } };
 }
+
+export const PRODUCER: Producer = { transactionalId: 'id', producerId: 7, producerEpoch: 5 };
+
+/** A transaction of PRODUCER that began at the start of the test, and times out after a minute. */
+export function inState(state: Transaction['state'], changes: Partial<Transaction> = {}): Transaction {
+  const isOpen = state === 'Ongoing' || state.startsWith('Prepare');
+  return {
+    ...newTransaction(PRODUCER.producerId, 60_000, START_MS),
+    state,
+    producerEpoch: PRODUCER.producerEpoch,
+    partitions: isOpen ? partitions('t', 0) : new Map(),
+    startMs: state === 'Empty' ? -1 : START_MS,
+    clientVersion: 2,
+    ...changes,
+  };
+}
+
+/** A machine that has loaded this transaction of PRODUCER. */
+export function loadedIn(
+  state: Transaction['state'],
+  changes: Partial<Transaction> = {},
+  config: Partial<TransactionConfig> = {},
+): Transactions {
+  const coordinator = new Transactions(config);
+  coordinator.log.push({ transactionalId: PRODUCER.transactionalId, transaction: inState(state, changes) });
+  coordinator.reload();
+  return coordinator;
+}
+
+export const refused = (error: ErrorCode) => ({ kind: 'refused', error });

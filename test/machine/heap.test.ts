@@ -1,0 +1,14 @@
+import { expect } from 'chai';
+import { Heap } from '../../src/machine/heap.ts';
+
+describe('a heap', () => {
+  it('returns its items in order, and then nothing', () => {
+    const items = [5, 1, 8, 3, 9, 2, 7, 4, 6, 0];
+    const heap = new Heap<{ rank: number }>(
+      (a, b) => a.rank < b.rank,
+      items.map((rank) => ({ rank })),
+    );
+    expect(items.map(() => heap.take()?.rank)).to.deep.equal(items.toSorted((a, b) => a - b));
+    expect([heap.take(), heap.first]).to.deep.equal([undefined, undefined]);
+  });
+});
