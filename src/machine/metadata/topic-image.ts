@@ -106,7 +106,8 @@ export function mergedPartition(old: PartitionImage, record: PartitionChangeReco
   };
 }
 
+/** Before metadata.version 3.7-IV2, a record changes the number of replicas without naming their directories. */
 function directoriesFor(directories: readonly string[], replicaCount: number): readonly string[] {
-  if (directories.length > 0) return directoryIds.shared(directories);
+  if (directories.some((id) => id !== DIRECTORY_MIGRATING)) return directoryIds.shared(directories);
   return new Array<string>(replicaCount).fill(DIRECTORY_MIGRATING);
 }
