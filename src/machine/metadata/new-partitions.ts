@@ -9,7 +9,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { Stepwise } from '../../basics/stepwise.ts';
 import type { Surroundings } from './decision.ts';
-import { MAX_RECORDS_PER_OPERATION, THROTTLED, TOO_LARGE } from './operation-errors.ts';
+import { THROTTLED } from './operation-errors.ts';
 import { isCordoned, newPartition, type Placement, placeReplicas, whyNoOtherBrokers } from './replica-placement.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
@@ -137,7 +137,6 @@ export function* addedPartitions(
     return failed(ErrorCode.INVALID_PARTITIONS, message);
   }
   const additional = topic.count - existing;
-  if (additional > MAX_RECORDS_PER_OPERATION) return TOO_LARGE;
   if (topic.assignments !== null && topic.assignments.length !== additional) {
     const message =
       `Attempted to add ${additional} additional partition(s), but only ${topic.assignments.length} ` +

@@ -252,10 +252,6 @@ export function* createPartitions(
     results.push({ name: topic.name, errorCode: error, errorMessage: message });
     yield;
   }
-  if (records.length > MAX_RECORDS_PER_OPERATION) {
-    const reply = request.topics.map(({ name }) => ({ name, errorCode: TOO_LARGE.error, errorMessage: TOO_LARGE.message }));
-    return { records: [], reply };
-  }
   return { records: request.validateOnly ? [] : records, reply: results };
 }
 

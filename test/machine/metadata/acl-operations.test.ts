@@ -1,5 +1,6 @@
 /** CreateAcls and DeleteAcls: records with ids, no duplicates, and refusals with Apache Kafka's messages. */
 import { expect } from 'chai';
+import { deleteAcls } from '../../../src/machine/metadata/acl-operations.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Cluster } from './cluster.ts';
 
@@ -87,6 +88,7 @@ describe('ACLs', () => {
     ]);
     expect(cluster.image.acls.size).to.equal(0);
     create(cluster, ...many.slice(1));
+    expect(deleteAcls({ filters: [ALL] }, cluster.around()).records.length).to.equal(10_000);
     create(cluster, { resourceName: 'one more' });
     expect(remove(cluster, {})).to.deep.equal(['Cannot remove more than 10000 acls in a single delete operation.']);
     expect(cluster.image.acls.size).to.equal(10_001);
@@ -122,5 +124,21 @@ describe('ACLs', () => {
     expect(found(1, 'orders')).to.deep.equal(['orders', 'orders']);
     expect(found(3, 'orders')).to.deep.equal(['orders']);
     expect(found(4, null)).to.deep.equal(['o', 'ord-', 'orders']);
+  });
+
+  it('can be for the cluster, for all operations, and for an address range', () => {
+    const cluster = new Cluster();
+    create(cluster, { resourceType: 4, resourceName: 'kafka-cluster', operation: 2, host: '10.0.0.0/8' });
+    const filters = [{ patternTypeFilter: 99 }, { permissionType: 99 }, { operation: 2 }];
+    expect(remove(cluster, ...filters)).to.deep.equal(['Unknown patternFilter.', 'Unknown entryFilter.', ['kafka-cluster']]);
+  });
+
+  it('never get the id of an existing ACL', () => {
+    const cluster = new Cluster();
+    create(cluster, {});
+    const takenIds = [...cluster.image.acls.keys()];
+    cluster.surroundings = { uuid: () => takenIds.pop() ?? cluster.uuid() };
+    create(cluster, { resourceName: 'b' });
+    expect(cluster.image.acls.size).to.equal(2);
   });
 });

@@ -254,4 +254,24 @@ describe('A broker on another node', () => {
     };
     expect([33, 34].map(errorAt)).to.deep.equal([ErrorCode.NONE, ErrorCode.UNSUPPORTED_VERSION]);
   });
+
+  it('is caught up beyond its registration, and can be unfenced after a controlled shutdown', () => {
+    const cluster = three();
+    cluster.create('t', { assignments: { 0: [2, 3] } });
+    beat(cluster, 2, { shutDown: true });
+    beat(cluster, 3);
+    beat(cluster, 2, { shutDown: true });
+    expect(beat(cluster, 2)).to.include({ isCaughtUp: true, isFenced: false, shouldShutDown: false });
+  });
+
+  it('leads no new partition during its controlled shutdown, and gets replicas again afterwards', () => {
+    const cluster = three();
+    cluster.create('t', { assignments: { 0: [2, 3] } });
+    beat(cluster, 2, { shutDown: true });
+    expect(cluster.create('u', { assignments: { 0: [2] } })[1]).to.include('are fenced or in controlled shutdown');
+    expect(cluster.create('u', { replicationFactor: 3 })[1]).to.include('only 2 broker(s)');
+
+    cluster.perform('fenceBroker', { brokerId: 2 });
+    expect(cluster.create('u', { replicationFactor: 3 })).to.deep.equal([ErrorCode.NONE, null]);
+  });
 });

@@ -136,4 +136,42 @@ describe('several brokers', () => {
       [3, 1],
     ]);
   });
+
+  it('stay eligible only if they have stopped cleanly with their last epoch', () => {
+    const elrAfter = (distance: number) => {
+      const cluster = new Cluster({ brokers: [1, 2] });
+      cluster.create('a', { assignments: { 0: [1, 2] }, configs: { 'min.insync.replicas': '2' } });
+      cluster.register(2, (cluster.image.brokers.get(2)?.epoch ?? 0) + distance);
+      return partition(cluster)?.elr;
+    };
+    expect([-1, 0, 1].map(elrAfter)).to.deep.equal([[], [2], []]);
+  });
+
+  it('do not win an unclean election with the registration of their previous process', () => {
+    const cluster = new Cluster({ brokers: [1, 2] });
+    cluster.create('a', { assignments: { 0: [1, 2] }, configs: { 'unclean.leader.election.enable': 'true' } });
+    cluster.setPartition('a', { isr: [1] });
+    cluster.register(1, -1);
+    expect(partition(cluster)?.leader).to.equal(2);
+  });
+
+  it('change no partition of other brokers when they return', () => {
+    for (const isClean of [true, false]) {
+      const cluster = new Cluster({ brokers: [1, 2, 3] });
+      cluster.create('a', { assignments: { 0: [1, 2] } });
+      // Any change would clear this ELR, since the ISR is large enough.
+      cluster.setPartition('a', { isr: [1], elr: [2] });
+      cluster.register(3, isClean ? (cluster.image.brokers.get(3)?.epoch ?? 0) : -1);
+      cluster.perform('unfenceBroker', { brokerId: 3 });
+      expect(partition(cluster)?.partitionEpoch).to.equal(0);
+    }
+  });
+
+  it('are fenced only once, and unfenced only if they are registered', () => {
+    const cluster = new Cluster();
+    cluster.register(2, -1);
+    cluster.perform('fenceBroker', { brokerId: 2 });
+    expect(cluster.records).to.deep.equal([]);
+    expect(() => cluster.perform('unfenceBroker', { brokerId: 3 })).to.throw('broker 3 is not registered');
+  });
 });

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { describedConfigs } from '../../../src/machine/metadata/config-description.ts';
 import { Cluster } from './cluster.ts';
 
-const { TOPIC, BROKER, GROUP, CLIENT_METRICS } = ConfigResourceType;
+const { TOPIC, BROKER, BROKER_LOGGER, GROUP, CLIENT_METRICS } = ConfigResourceType;
 const SET = 0;
 const DELETE = 1;
 const APPEND = 2;
@@ -308,6 +308,94 @@ describe('altering configs', () => {
     cluster.alter(TOPIC, 'a', [['min.insync.replicas', SET, '2']]);
     expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['ConfigRecord', 'ClearElrRecord']);
   });
+
+  const causes: readonly [number, string, Parameters<Cluster['alter']>[2], string][] = [
+    [TOPIC, 'a', [['retention.ms', 9, '1']], 'Unknown operations type 9'],
+    [TOPIC, 'a b', [], 'Topic name is invalid'],
+    [TOPIC, 'a', [['compression.type', SET, 'x'.repeat(32_768)]], 'exceeds the maximum value size'],
+    [GROUP, '', [], 'Default group resources are not allowed'],
+    [CLIENT_METRICS, 'a', [['metrics', APPEND, 'x']], 'its type is not LIST'],
+    [BROKER_LOGGER, '2', [], 'Unexpected node id'],
+    [
+      BROKER,
+      '1',
+      [
+        ['x', APPEND, '1'],
+        ['a', APPEND, '1'],
+      ],
+      'Unknown config name: x',
+    ],
+    [BROKER, '1', [['follower.replication.throttled.rate', APPEND, '1']], 'Unknown config name: follower'],
+    [BROKER, '1', [['log.retention.ms', APPEND, '1']], 'Config value append is not allowed'],
+    [BROKER, '1', [['min.insync.replicas', SET, '2']], 'cannot be altered while ELR is enabled'],
+    [BROKER, '1', [['min.insync.replicas', SET, 'x']], 'Not a number of type INT'],
+  ];
+  for (const [type, name, configs, cause] of causes) {
+    it(`names the cause "${cause}"`, () => expect(withTopic().alter(type, name, configs)[1]).to.include(cause));
+  }
+
+  it('appends each item once, and ignores missing items and trailing commas', () => {
+    const cluster = withTopic();
+    const name = 'leader.replication.throttled.replicas';
+    for (const [operation, value, result] of [
+      [APPEND, '0:1,0:1,', '0:1'],
+      [APPEND, '0:1,0:2', '0:1,0:2'],
+      [SUBTRACT, '0:3', '0:1,0:2'],
+    ] as const) {
+      cluster.alter(TOPIC, 'a', [[name, operation, value]]);
+      expect(cluster.image.configsOf(TOPIC, 'a').get(name)).to.equal(result);
+    }
+    expect(cluster.alter(TOPIC, 'a', [['cleanup.policy', APPEND, '']])[0]).to.equal(ErrorCode.INVALID_CONFIG);
+  });
+
+  it('writes unchanged values of AlterConfigs only for brokers', () => {
+    const cluster = withTopic();
+    const configs = [{ name: 'compression.type', value: 'lz4' }];
+    const resources = [
+      { resourceType: TOPIC, resourceName: 'a', configs },
+      { resourceType: BROKER, resourceName: '1', configs },
+    ];
+    for (const count of [2, 1]) {
+      cluster.perform('alterConfigs', { validateOnly: false, resources });
+      expect(cluster.records).to.have.length(count);
+    }
+  });
+
+  it('validates the value of a broker before the cluster-wide one', () => {
+    const cluster = new Cluster();
+    const setThreads = (name: string, count: string) => cluster.alter(BROKER, name, [['num.io.threads', SET, count]])[0];
+    expect([setThreads('1', '9'), setThreads('', '100'), setThreads('1', '100')]).to.deep.equal([
+      0,
+      0,
+      ErrorCode.INVALID_REQUEST,
+    ]);
+  });
+
+  it('accepts any broker id and any config on a controller listener', () => {
+    const cluster = new Cluster();
+    cluster.surroundings = { isControllerListener: true };
+    const messages = ['0', '-1', 'x'].map((name) => cluster.alter(BROKER, name, [['broker.rack', SET, 'r']])[1]);
+    expect(messages).to.deep.equal([null, 'Invalid negative broker ID.', 'Unable to parse broker name as a base 10 number.']);
+  });
+
+  it('accepts a group config, and min.insync.replicas of one broker if ELRs are disabled', () => {
+    const cluster = new Cluster({ elr: false });
+    expect(cluster.alter(GROUP, 'g', [['consumer.session.timeout.ms', SET, '50000']])).to.deep.equal([0, null]);
+    cluster.alter(BROKER, '1', [['min.insync.replicas', SET, '2']]);
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['ConfigRecord']);
+  });
+
+  it('stores a small segment size of a topic under its internal name if the imitated release allows it', () => {
+    const cluster = withTopic();
+    Object.assign(cluster.properties, { allowsSmallSegments: true });
+    for (const [type, name, stored] of [
+      [TOPIC, 'a', '100'],
+      [BROKER, '1', undefined],
+    ] as const) {
+      cluster.alter(type, name, [['segment.bytes', SET, '100']]);
+      expect(cluster.image.configsOf(type, name).get('internal.segment.bytes')).to.equal(stored);
+    }
+  });
 });
 
 describe('describing configs', () => {
@@ -345,4 +433,27 @@ describe('describing configs', () => {
     expect(cluster.alter(TOPIC, 'a', [['internal.segment.bytes', SET, '1000']])).to.deep.equal([0, null]);
     expect(shown(cluster, TOPIC, 'a', 'internal.segment.bytes')?.value).to.equal('1000');
   });
+
+  const resources: readonly [number, string, ErrorCode, string?][] = [
+    [TOPIC, 'a b', ErrorCode.INVALID_TOPIC_EXCEPTION],
+    [TOPIC, 'missing', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
+    [BROKER, '', ErrorCode.NONE],
+    [BROKER, '1', ErrorCode.NONE],
+    [BROKER, '2', ErrorCode.INVALID_REQUEST, 'Unexpected broker id'],
+    [BROKER, 'x', ErrorCode.INVALID_REQUEST, 'must be an integer'],
+    [BROKER_LOGGER, '', ErrorCode.INVALID_REQUEST, 'must not be empty'],
+    [BROKER_LOGGER, '1', ErrorCode.NONE],
+    [CLIENT_METRICS, '', ErrorCode.INVALID_REQUEST],
+    [CLIENT_METRICS, 'a', ErrorCode.NONE],
+    [GROUP, '', ErrorCode.INVALID_REQUEST],
+    [GROUP, 'a', ErrorCode.NONE],
+  ];
+  for (const [type, name, error, message] of resources) {
+    it(`returns error code ${error} for "${name}" of resource type ${type}`, () => {
+      const { image, properties } = new Cluster();
+      const described = describedConfigs({ type, name }, image, 1, properties);
+      expect(described.ok ? ErrorCode.NONE : described.error.error).to.equal(error);
+      if (message !== undefined) expect(described).to.have.nested.property('error.message').that.includes(message);
+    });
+  }
 });

@@ -11,4 +11,15 @@ describe('a single controller', () => {
     cluster.perform('registerController', { controllerId: 1, endpoints: [] });
     expect(unregister(1)).to.equal(ErrorCode.INVALID_REQUEST);
   });
+
+  it('registers others from metadata.version 15 on, and unregisters them from 33 on', () => {
+    const cluster = new Cluster({ elr: false });
+    const at = (level: number) => cluster.finalize('metadata.version', level);
+    const errors = [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.NONE];
+    expect([14, 15].map((level) => at(level).perform('registerController', { controllerId: 2, endpoints: [] }))).to.deep.equal(
+      errors,
+    );
+    expect([32, 33].map((level) => at(level).perform('unregisterController', { controllerId: 2 }).error)).to.deep.equal(errors);
+    expect(cluster.image.controllers.size).to.equal(0);
+  });
 });

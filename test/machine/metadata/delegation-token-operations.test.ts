@@ -127,4 +127,26 @@ describe('Delegation tokens', () => {
     const { records, reply } = step('createDelegationToken', request, cluster.around());
     expect([records, reply.errorCode]).to.deep.equal([[], ErrorCode.INVALID_PRINCIPAL_TYPE]);
   });
+
+  it('take a period of 0 as the default, except when they are expired', () => {
+    const cluster = vault();
+    const { hmac, maxTimestampMs } = cluster.issue({ maxLifetimeMs: 0n });
+    expect(maxTimestampMs).to.equal(6000n);
+    expect(cluster.change('renewDelegationToken', hmac, 0)).to.deep.equal([0, 5300]);
+    expect(cluster.change('expireDelegationToken', hmac, 0)).to.deep.equal([0, 5000]);
+    expect(cluster.image.delegationTokens.size).to.equal(1);
+  });
+
+  it('are found only by their own HMAC', () => {
+    const cluster = vault();
+    cluster.issue();
+    expect(cluster.change('expireDelegationToken', Buffer.alloc(64), -1)).to.deep.equal([
+      ErrorCode.DELEGATION_TOKEN_NOT_FOUND,
+      0,
+    ]);
+  });
+
+  it('are reported as disabled before metadata.version is checked', () => {
+    expect(new Vault().finalize('metadata.version', 13).issue().errorCode).to.equal(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+  });
 });

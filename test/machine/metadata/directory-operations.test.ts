@@ -140,4 +140,28 @@ describe('Log directories of replicas', () => {
     assign(cluster, [0, DIRECTORY_LOST]);
     expect(partition(cluster, 0)).to.deep.include({ leader: -1, directories: [DIRECTORY_LOST], isr: [] });
   });
+
+  it('are cordoned as last reported, which does not unfence their broker', () => {
+    const cluster = twoDirectories();
+    cluster.perform('fenceBroker', { brokerId: 1 });
+    for (const directoryIds of [[ONE], [TWO], []]) {
+      cluster.perform('cordonDirectories', { brokerId: 1, directoryIds });
+      expect(cluster.image.brokers.get(1)).to.deep.include({ cordonedLogDirs: directoryIds, fenced: true });
+    }
+  });
+
+  it('leave the only replica eligible when they are lost', () => {
+    const cluster = twoDirectories();
+    assign(cluster, [0, DIRECTORY_LOST]);
+    expect(cluster.records[0]?.value).to.include({ leader: -2 });
+    cluster.register(1, cluster.image.brokers.get(1)?.epoch ?? 0, [ONE]);
+    expect([partition(cluster, 0).elr, partition(cluster, 1).elr]).to.deep.equal([[1], [1]]);
+  });
+
+  it('do not end the recovery of a leader', () => {
+    const cluster = twoDirectories();
+    cluster.setPartition('a', { recovering: true });
+    assign(cluster, [0, TWO]);
+    expect(partition(cluster, 0).recovering).to.equal(true);
+  });
 });

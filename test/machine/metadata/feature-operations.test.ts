@@ -3,9 +3,10 @@
  * request change, or none.
  */
 import { expect } from 'chai';
-import { UpgradeType } from '../../../src/machine/metadata/feature-operations.ts';
+import { UpgradeType, updateFeatures } from '../../../src/machine/metadata/feature-operations.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { INITIAL_FEATURES, SUPPORTED_FEATURES } from '../../../src/machine/metadata/features.ts';
 import { Cluster } from './cluster.ts';
 
 const { UPGRADE, SAFE_DOWNGRADE: SAFE, UNSAFE_DOWNGRADE: UNSAFE } = UpgradeType;
@@ -18,14 +19,18 @@ const NONE = [ErrorCode.NONE, null];
 
 type Updates = readonly (readonly [feature: string, level: number, upgradeType?: number])[];
 
-function update(cluster: Cluster, updates: Updates, validateOnly = false): readonly [number, string | null] {
+function requestOf(updates: Updates, validateOnly = false) {
   const featureUpdates = updates.map(([feature, maxVersionLevel, upgradeType = UPGRADE]) => ({
     feature,
     maxVersionLevel,
     allowDowngrade: false,
     upgradeType,
   }));
-  const { error, message } = cluster.perform('updateFeatures', { timeoutMs: 0, featureUpdates, validateOnly });
+  return { timeoutMs: 0, featureUpdates, validateOnly };
+}
+
+function update(cluster: Cluster, updates: Updates, validateOnly = false): readonly [number, string | null] {
+  const { error, message } = cluster.perform('updateFeatures', requestOf(updates, validateOnly));
   return [error, message];
 }
 
@@ -150,6 +155,79 @@ describe('updating features', () => {
     );
     expect(messages[0]).to.equal(messages[1]);
     expect(messages[0]).to.match(/feature a\./);
+  });
+
+  it('raises kraft.version only if all voters support it, and accepts its current level', () => {
+    const upgrade = (kraftVersion: number, isSupported: boolean, validateOnly = false) => {
+      const around = { ...new Cluster().around(), kraftVersion, canUpgradeQuorum: () => isSupported };
+      const decision = updateFeatures(requestOf([[KRAFT, 1]], validateOnly), around);
+      return [decision.reply.error, decision.kraftVersion];
+    };
+    expect(upgrade(0, true)).to.deep.equal([ErrorCode.NONE, 1]);
+    expect(upgrade(0, true, true)).to.deep.equal([ErrorCode.NONE, undefined]);
+    expect(upgrade(0, false)).to.deep.equal([ErrorCode.INVALID_UPDATE_VERSION, undefined]);
+    expect(upgrade(1, false)).to.deep.equal([ErrorCode.NONE, undefined]);
+    expect(update(new Cluster(), [[KRAFT, 1, SAFE]])).to.deep.equal(NONE);
+  });
+
+  it('keeps an upgrade of kraft.version if a later feature fails, unless it only validates', () => {
+    const around = { ...new Cluster().around(), kraftVersion: 0 };
+    const levels = [false, true].map(
+      (validateOnly) =>
+        updateFeatures(
+          requestOf(
+            [
+              [KRAFT, 1],
+              ['o', 1],
+            ],
+            validateOnly,
+          ),
+          around,
+        ).kraftVersion,
+    );
+    expect(levels).to.deep.equal([1, undefined]);
+  });
+
+  it('accepts the initial levels of a cluster, which lack kraft.version', () => {
+    expect([...INITIAL_FEATURES.keys()])
+      .to.include(METADATA)
+      .and.not.include(KRAFT);
+    expect(update(new Cluster(), [...INITIAL_FEATURES])).to.deep.equal(NONE);
+  });
+
+  it('writes nothing for the level that an imitated release shows', () => {
+    const release = { features: SUPPORTED_FEATURES, levelInForce: () => 21 };
+    const decision = updateFeatures({ ...requestOf([[METADATA, 21]]), release }, new Cluster().around());
+    expect([decision.reply.error, decision.records]).to.deep.equal([ErrorCode.NONE, []]);
+  });
+
+  it('does not take back the level that has changed the record formats', () => {
+    expect(update(at(23), [[METADATA, 22, SAFE]])[1]).to.include('might delete metadata');
+  });
+
+  it('checks the registrations of other controllers from metadata.version 15 on', () => {
+    const cluster = at(15);
+    cluster.otherVoterIds = [2, 3];
+    const features = [{ name: TRANSACTION, minSupportedVersion: 2, maxSupportedVersion: 2 }];
+    for (const controllerId of [1, 2]) cluster.perform('registerController', { controllerId, endpoints: [], features });
+    expect(update(cluster, [[TRANSACTION, 1]])[1]).to.match(/Controller 2 only supports versions 2$/);
+    expect(update(cluster.finalize(METADATA, 14), [[TRANSACTION, 1]])).to.deep.equal(NONE);
+  });
+
+  it('enables a feature only from the lowest supported metadata.version on', () => {
+    expect(update(at(7), [[TRANSACTION, 1]])).to.deep.equal(NONE);
+    expect(update(at(6), [[TRANSACTION, 0]])).to.deep.equal(NONE);
+    expect(update(at(6), [[TRANSACTION, 1]])[1]).to.include('depends on metadata.version=7');
+  });
+
+  it('changes no other configs when ELR is enabled, and none when it is disabled', () => {
+    const cluster = new Cluster();
+    cluster.create('a', { configs: { [MIN_ISR]: '2' } });
+    cluster.alter(ConfigResourceType.BROKER, '1', [['message.max.bytes', 0, '5']]);
+    update(cluster, [[ELR, 0, SAFE]]);
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['FeatureLevelRecord']);
+    update(cluster, [[ELR, 1]]);
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['ConfigRecord', 'FeatureLevelRecord']);
   });
 });
 

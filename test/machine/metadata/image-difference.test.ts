@@ -159,4 +159,21 @@ describe('the difference of two metadata images', () => {
     expect(image.configsOf(2, 'orders')).to.deep.equal(new Map([['cleanup.policy', 'compact']]));
     expect(changes.list.map(({ kind }) => kind)).to.deep.equal(['topicDeleted', 'topicCreated']);
   });
+
+  it('contains everything if the first image is empty', () => {
+    expect(differenceRecords(new MetadataImage(), imageOf([]))).to.deep.equal([...imageRecords(imageOf([]))]);
+  });
+
+  it('does not confuse a topic with a group or a config of the same name', () => {
+    const topicOf = (id: string): MetadataRecordDraft => ({ kind: 'TopicRecord', value: { name: 'a', topicId: uuid(id) } });
+    const valuesBetween = (from: MetadataRecordDraft[], to: MetadataRecordDraft[]) =>
+      differenceRecords(imageOf(from), imageOf(to)).flatMap(({ kind, value }) => (kind === 'ConfigRecord' ? [value.value] : []));
+    const ofGroup = config(32, 'a', 'a', '1');
+    const ofTopic = config(2, 'a', 'retention.ms', '2');
+
+    expect(valuesBetween([topicOf('old'), ofGroup], [])).to.deep.equal([null]);
+    expect(valuesBetween([topicOf('old'), ofGroup, ofTopic], [topicOf('new'), ofGroup, ofTopic])).to.deep.equal(['2']);
+    expect(valuesBetween([topicOf('old'), ofGroup, ofTopic], [topicOf('old')])).to.deep.equal([null, null]);
+    expect(valuesBetween([ofGroup], [config(32, 'a', 'a', '3')])).to.deep.equal(['3']);
+  });
 });

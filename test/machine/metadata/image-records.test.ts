@@ -1,6 +1,6 @@
 /** Writing an image as records and replaying them gives the same image. */
 import { expect } from 'chai';
-import { imageRecords } from '../../../src/machine/metadata/image-records.ts';
+import { imageRecords, administeredRecords } from '../../../src/machine/metadata/image-records.ts';
 import { MetadataImage } from '../../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../../src/machine/metadata/metadata-change.ts';
 import { type MetadataRecordDraft, readMetadataRecord, writeMetadataRecord } from '../../../src/wire/metadata-record.ts';
@@ -144,5 +144,17 @@ describe('a metadata image as records', () => {
     expect(new Set(kinds)).to.deep.equal(new Set(EVERYTHING.map(({ kind }) => kind)));
     const [first] = imageRecords(imageOf(EVERYTHING));
     expect(first?.value).to.deep.include({ name: 'metadata.version', featureLevel: 33 });
+  });
+
+  it('can be limited to what administrators set, without topics and their configs', () => {
+    const records = administeredRecords(imageOf(EVERYTHING));
+    expect(records.map(({ kind }) => kind)).to.deep.equal([
+      'ConfigRecord',
+      'ClientQuotaRecord',
+      'AccessControlEntryRecord',
+      'UserScramCredentialRecord',
+      'DelegationTokenRecord',
+    ]);
+    expect(records[0]?.value).to.include({ name: 'min.insync.replicas' });
   });
 });

@@ -68,4 +68,10 @@ describe('the metadata image', () => {
     expect(namesAt(7, 1)).to.deep.equal(['group.version', 'kraft.version', 'metadata.version']);
     expect(namesAt(6, 0)).to.deep.equal(['group.version']);
   });
+
+  it('shares lists of one broker between partitions', () => {
+    const cluster = new Cluster();
+    cluster.create('a', { partitions: 2 });
+    expect(cluster.image.partition('a', 0)?.isr).to.equal(cluster.image.partition('a', 1)?.isr).and.have.length(1);
+  });
 });

@@ -1,6 +1,7 @@
 /** ElectLeaders: a partition with a leader needs no election. Other partitions get a leader if an eligible replica is online. */
 import { expect } from 'chai';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { balanceLeaders, electUncleanLeaders } from '../../../src/machine/metadata/leader-elections.ts';
 import { Cluster } from './cluster.ts';
 
 const [PREFERRED, UNCLEAN] = [0, 1];
@@ -93,5 +94,39 @@ describe('leader elections', () => {
     });
     expect(elect(cluster, 7, null)).to.deep.equal({ errorCode: ErrorCode.INVALID_REQUEST, results: [] });
     expect(elect(cluster, 7, [])).to.deep.equal({ errorCode: ErrorCode.NONE, results: [] });
+  });
+});
+
+describe('periodic elections', () => {
+  it('return leadership to the preferred replica once it is in sync', () => {
+    const cluster = withoutBroker2();
+    cluster.perform('unfenceBroker', { brokerId: 2 });
+    expect(cluster.perform('balanceLeaders', null).elected).to.equal(0);
+    cluster.setPartition('a', { isr: [1, 2] });
+    expect(cluster.perform('balanceLeaders', null).elected).to.equal(1);
+    expect(cluster.image.partition('a', 0)?.leader).to.equal(2);
+  });
+
+  it('elect a live replica as unclean leader once the topic allows it', () => {
+    const cluster = withoutBroker2({ unclean: true });
+    cluster.setPartition('a', { leader: -1, isr: [2] });
+    expect(cluster.perform('electUncleanLeaders', null).elected).to.equal(0);
+    cluster.alter(2, 'a', [['unclean.leader.election.enable', 0, 'true']]);
+    expect(cluster.perform('electUncleanLeaders', null).elected).to.equal(1);
+    expect(cluster.image.partition('a', 0)).to.include({ leader: 1, recovering: true });
+  });
+
+  it('change at most 1,000 partitions at a time', () => {
+    const cluster = new Cluster();
+    cluster.create('a', { partitions: 1001, configs: { 'unclean.leader.election.enable': 'true' } });
+    const topicId = cluster.image.topicsByName.get('a')?.id ?? '';
+    cluster.apply(
+      Array.from({ length: 1001 }, (_, partitionId) => ({
+        kind: 'PartitionChangeRecord',
+        value: { topicId, partitionId, leader: -1 },
+      })),
+    );
+    for (const operation of [balanceLeaders, electUncleanLeaders])
+      expect(operation(null, cluster.around()).records.length).to.equal(1000);
   });
 });

@@ -1,8 +1,9 @@
 /** Elections after a broker has come back without the log directory of a replica. */
 import { expect } from 'chai';
-import { directoryOf } from '../../../src/wire/directory-id.ts';
+import { directoryOf, DIRECTORY_LOST, DIRECTORY_UNASSIGNED } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { stringOfUuid } from '../../../src/wire/uuid.ts';
+import { hasLostAllDirectories, isLostReplica, lastLeaderOf } from '../../../src/machine/metadata/lost-replicas.ts';
 import { Cluster } from './cluster.ts';
 
 const newDirectory = (brokerId: number): string => stringOfUuid(Buffer.alloc(16, 100 + brokerId));
@@ -18,8 +19,8 @@ function stopped(elr: boolean, configs: Record<string, string> = {}): Cluster {
 const partitionOf = ({ image }: Cluster) => image.partition('t', 0) ?? expect.fail('no partition t-0');
 const topicIdOf = ({ image }: Cluster): string => image.topicsByName.get('t')?.id ?? '';
 
-function assign(cluster: Cluster, brokerId: number): ErrorCode | undefined {
-  const assignments = [{ topicId: topicIdOf(cluster), partitionIndex: 0, directoryId: newDirectory(brokerId) }];
+function assign(cluster: Cluster, brokerId: number, directoryId = newDirectory(brokerId)): ErrorCode | undefined {
+  const assignments = [{ topicId: topicIdOf(cluster), partitionIndex: 0, directoryId }];
   return cluster.perform('assignReplicasToDirs', { brokerId, assignments })[0];
 }
 
@@ -166,5 +167,46 @@ describe('A replica that has lost its directory', () => {
     for (const brokerId of [1, 2]) cluster.register(brokerId, -1, [newDirectory(brokerId)]);
     expect(startEmpty(cluster, 3)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
     expect(partitionOf(cluster).leader).to.equal(-1);
+  });
+
+  it('leaves the eligible leader replicas when it reports a lost log, and may repeat the report', () => {
+    const cluster = stopped(true, { 'min.insync.replicas': '2' });
+    expect(isLostReplica(cluster.image, partitionOf(cluster), 2)).to.equal(false);
+    assign(cluster, 2, DIRECTORY_LOST);
+    expect(partitionOf(cluster).elr).to.deep.equal([3]);
+    for (const id of [2, 1, 3, 2]) expect(assign(cluster, id, DIRECTORY_LOST)).to.equal(ErrorCode.NONE);
+  });
+
+  it('can report that its log is back only as the last leader, after it has reported the loss', () => {
+    const cluster = stopped(true);
+    startEmpty(cluster, 3);
+    expect(assign(cluster, 3, DIRECTORY_UNASSIGNED)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
+
+    for (const id of [1, 3]) assign(cluster, id, DIRECTORY_LOST);
+    expect(assign(cluster, 1, DIRECTORY_UNASSIGNED)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
+    expect(assign(cluster, 3)).to.equal(ErrorCode.REPLICA_NOT_AVAILABLE);
+    expect(assign(cluster, 3, DIRECTORY_UNASSIGNED)).to.equal(ErrorCode.NONE);
+    expect([partitionOf(cluster).leader, lastLeaderOf(partitionOf(cluster))]).to.deep.equal([3, undefined]);
+  });
+
+  it('does not wait as the last leader if all others are reported lost', () => {
+    const cluster = stopped(true);
+    for (const id of [1, 2]) assign(cluster, id, DIRECTORY_LOST);
+    expect(startEmpty(cluster, 3)).to.equal(ErrorCode.NONE);
+  });
+
+  it('does not wait for other lost replicas if it is eligible', () => {
+    const cluster = stopped(true);
+    for (const id of [1, 2, 3]) startEmpty(cluster, id);
+    cluster.setPartition('t', { elr: [1] });
+    expect(assign(cluster, 1)).to.equal(ErrorCode.NONE);
+    expect(partitionOf(cluster).leader).to.equal(1);
+  });
+
+  it('does not count as the loss of all directories if it is the only replica', () => {
+    const cluster = new Cluster();
+    cluster.create('t');
+    assign(cluster, 1, DIRECTORY_LOST);
+    expect(hasLostAllDirectories(cluster.image, partitionOf(cluster))).to.equal(false);
   });
 });

@@ -123,9 +123,34 @@ describe('client quotas', () => {
       [['user', `u${i}`]],
       { producer_byte_rate: 1 },
     ]);
+    expect(alter(cluster, many.slice(1), true)[0]?.[1]).to.equal(ErrorCode.NONE);
     const results = alter(cluster, many);
     expect(new Set(results.map(([, error]) => error))).to.deep.equal(new Set([ErrorCode.POLICY_VIOLATION]));
     expect(kept(cluster)).to.deep.equal([]);
+  });
+
+  it('accept a known address, the largest value, and a fraction within the tolerance', () => {
+    for (const rate of [2 ** 31 - 1, 1e-6]) {
+      expect(alter(new Cluster(), [[[['ip', '::1']], { connection_creation_rate: rate }]])).to.deep.equal([['ip=::1', 0, null]]);
+    }
+  });
+
+  it('are rejected if a key is repeated, and removed without a value', () => {
+    const cluster = new Cluster();
+    alter(cluster, [[ANN, { producer_byte_rate: 1 }]]);
+    const removal = { key: 'producer_byte_rate', value: 5, remove: true };
+    const errors = [[removal, removal], [removal]].map((ops) => {
+      const entries = [{ entity: [{ entityType: 'user', entityName: 'ann' }], ops }];
+      return cluster.perform('alterClientQuotas', { entries, validateOnly: false, unknownHosts: new Set() })[0]?.errorCode;
+    });
+    expect(errors).to.deep.equal([ErrorCode.INVALID_REQUEST, ErrorCode.NONE]);
+    expect(cluster.records[0]?.value).to.include({ value: 0, remove: true });
+  });
+
+  it('fail if an error message is too long for the response', () => {
+    const errorAt = (bytes: number) =>
+      alter(new Cluster(), [[ANN, { ['x'.repeat(bytes - 'Invalid configuration key '.length)]: 1 }]])[0]?.[1];
+    expect([32_767, 32_768].map(errorAt)).to.deep.equal([ErrorCode.INVALID_REQUEST, ErrorCode.UNKNOWN_SERVER_ERROR]);
   });
 });
 

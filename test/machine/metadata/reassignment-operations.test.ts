@@ -121,4 +121,44 @@ describe('partition reassignments', () => {
     alter(cluster, [1]);
     expect(partition(cluster)).to.deep.include({ replicas: [1], addingReplicas: [], removingReplicas: [] });
   });
+
+  it('that only add or only remove can be cancelled, which keeps the ISR', () => {
+    for (const target of [[1, 2, 3, 4], [3]]) {
+      const cluster = clusterOf([1, 2, 3], [1, 2, 3, 4]);
+      cluster.perform('fenceBroker', { brokerId: 3 });
+      alter(cluster, target);
+      expect(alter(cluster, null)).to.deep.equal(OK);
+      expect(partition(cluster)).to.deep.include({ isr: [1, 2], addingReplicas: [], removingReplicas: [] });
+    }
+  });
+
+  it('need an unclean election to be cancelled if only new replicas are in sync', () => {
+    const cluster = clusterOf([1, 2, 3], [1, 2, 3]);
+    cluster.setPartition('a', { leader: 2, isr: [2], addingReplicas: [1, 2, 3] });
+    expect(alter(cluster, null)[1]).to.include('addingReplicas contains all replicas');
+
+    cluster.setPartition('a', { addingReplicas: [2, 3] });
+    expect(alter(cluster, null)[1]).to.include('would require an unclean leader election');
+    cluster.alter(2, 'a', [['unclean.leader.election.enable', 0, 'true']]);
+    expect(alter(cluster, null)).to.deep.equal(OK);
+    expect(partition(cluster)).to.deep.include({ replicas: [1], isr: [1], leader: 1, recovering: false });
+  });
+
+  it('elect an unclean leader when they are cancelled, but not when they begin', () => {
+    const cluster = clusterOf([1, 2], [1, 2, 3]);
+    cluster.setPartition('a', { isr: [1] });
+    cluster.perform('fenceBroker', { brokerId: 1 });
+    cluster.alter(2, 'a', [['unclean.leader.election.enable', 0, 'true']]);
+    alter(cluster, [1, 2, 3]);
+    expect(partition(cluster)?.leader).to.equal(-1);
+    alter(cluster, null);
+    expect(partition(cluster)?.leader).to.equal(2);
+  });
+
+  it('stay pending if a later request only reorders the replicas', () => {
+    const cluster = clusterOf([1]);
+    alter(cluster, [2]);
+    alter(cluster, [1, 2]);
+    expect(partition(cluster)).to.deep.include({ replicas: [1, 2], addingReplicas: [2], removingReplicas: [1] });
+  });
 });

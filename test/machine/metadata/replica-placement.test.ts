@@ -60,4 +60,13 @@ describe(`placing replicas (SEED=${SEED})`, () => {
       expect(replicas).to.include(2).and.include(5).and.not.include(1);
     }
   });
+
+  it('names the settings that keep a broker alone only while it is alone', () => {
+    const hasAdvice = (racks: readonly null[]) => {
+      const cluster = clusterIn(racks);
+      Object.assign(cluster.properties, { whyAlone: 'It has no voters' });
+      return cluster.create('orders', { replicationFactor: 3 })[1]?.includes('It has no voters');
+    };
+    expect([[null], [null, null]].map(hasAdvice)).to.deep.equal([true, false]);
+  });
 });

@@ -94,4 +94,12 @@ describe('SCRAM credentials', () => {
     const message = 'The current metadata.version does not support SCRAM';
     expect(alter(cluster, [{ name: 'a' }])).to.deep.equal([['a', ErrorCode.UNSUPPORTED_VERSION, message]]);
   });
+
+  it('may have 16,384 iterations, and stay refused after a first error', () => {
+    const results = alter(new Cluster(), [{ name: 'a', iterations: 16_384 }, { name: 'b', iterations: 1 }, { name: 'b' }]);
+    expect(results).to.deep.equal([
+      ['a', 0, null],
+      ['b', ErrorCode.UNACCEPTABLE_CREDENTIAL, 'Too few iterations'],
+    ]);
+  });
 });

@@ -227,11 +227,40 @@ describe('creating topics', () => {
     ]);
   });
 
-  it('decides on 9000 partitions within the time limit of a test', () => {
+  it('decides on 9,999 partitions, the most that fit into a batch, within the time limit of a test', () => {
     const cluster = new Cluster();
-    cluster.create('wide', { partitions: 9_000 });
-    expect(cluster.image.partitionCount).to.equal(9_000);
+    cluster.create('wide', { partitions: 9_999 });
+    expect(cluster.image.partitionCount).to.equal(9_999);
   });
+
+  const manual = (...assignments: [number, number[]][]) => ({
+    ...plain('a'),
+    numPartitions: -1,
+    replicationFactor: -1,
+    assignments: assignments.map(([partitionIndex, brokerIds]) => ({ partitionIndex, brokerIds })),
+  });
+  const sized = (name: string, numPartitions: number) => ({ ...plain(name), numPartitions });
+  const causes = [
+    ['a negative factor', [{ ...plain('a'), replicationFactor: -2 }], 'must be larger than 0'],
+    ['a default factor of 0', [{ ...plain('a'), replicationFactor: -1 }], 'must be positive'],
+    ['a negative count', [sized('a', -2)], 'invalid non-positive value'],
+    ['an assignment and a factor', [{ ...manual([0, [1]]), replicationFactor: 1 }], 'replication factor was not set to -1'],
+    ['a partition twice', [manual([0, [1]], [0, [2]])], 'multiple manual partition assignments'],
+    ['unequal assignments', [manual([0, [1]], [1, [1, 2]])], 'not consistent with previous partitions'],
+    ['the metadata topic twice', [plain('__cluster_metadata'), plain('__cluster_metadata')], 'Duplicate topic name'],
+    [
+      'too many partitions of all kinds',
+      [manual([0, [1]], [1, [1]]), sized('b', -1), sized('c', -2), sized('d', 9998)],
+      'Excessively large number',
+    ],
+  ] as const;
+  for (const [what, topics, cause] of causes) {
+    it(`refuses ${what}`, () => {
+      const cluster = new Cluster({ brokers: [1, 2], properties: { 'default.replication.factor': '0' } });
+      expect(cluster.perform('createTopics', { ...NO_CHANGE, topics: [...topics] }).at(-1)?.errorMessage).to.include(cause);
+      expect(cluster.records).to.deep.equal([]);
+    });
+  }
 });
 
 describe('deleting topics', () => {
@@ -288,6 +317,18 @@ describe('deleting topics', () => {
     ]);
     expect(cluster.image.topicsByName.size).to.equal(1);
   });
+
+  it('deletes a topic without an id by its name, unless the request repeats its id', () => {
+    const cluster = new Cluster();
+    cluster.create('a');
+    const byName = { name: 'a', topicId: ZERO_UUID };
+    const byId = { name: null, topicId: cluster.image.topicsByName.get('a')?.id ?? '' };
+    const counts = [[byId, byId], [byId, byId, byName], [byName]].map((topics) => {
+      cluster.perform('deleteTopics', request([], topics));
+      return cluster.image.topicsByName.size;
+    });
+    expect(counts).to.deep.equal([1, 1, 0]);
+  });
 });
 
 describe('adding partitions', () => {
@@ -323,5 +364,31 @@ describe('adding partitions', () => {
       'Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.',
     ]);
     expect(cluster.image.partitionCount).to.equal(2);
+  });
+
+  it('needs registered and unfenced brokers', () => {
+    const cluster = new Cluster();
+    cluster.create('a');
+    expect(grow(cluster, 'a', 2, [[9]])[0]).to.equal(ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+    cluster.perform('fenceBroker', { brokerId: 1 });
+    expect(grow(cluster, 'a', 2)[0]).to.equal(ErrorCode.INVALID_REPLICATION_FACTOR);
+  });
+
+  it('counts neither duplicate nor unknown topics for the limit of 10,000, and can only validate', () => {
+    const cluster = new Cluster();
+    cluster.create('a');
+    cluster.mayChangePartitions = (partitions) => partitions === 1;
+    const errorsOf = (names: string[], count: number) => {
+      const topics = names.map((name) => ({ name, count, assignments: null }));
+      return cluster.perform('createPartitions', { timeoutMs: 0, validateOnly: true, topics }).map(({ errorCode }) => errorCode);
+    };
+    expect(errorsOf(['a', 'a'], 10_002)).to.deep.equal([ErrorCode.INVALID_REQUEST]);
+    expect(errorsOf(['a', 'x'], 10_001)).to.deep.equal([
+      ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    ]);
+    expect(errorsOf(['a', 'x'], 10_002)).to.deep.equal([ErrorCode.POLICY_VIOLATION, ErrorCode.POLICY_VIOLATION]);
+    expect(errorsOf(['a'], 2)).to.deep.equal([ErrorCode.NONE]);
+    expect(cluster.image.partitionCount).to.equal(1);
   });
 });

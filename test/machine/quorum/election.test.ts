@@ -166,6 +166,25 @@ describe('a campaign', () => {
   it('ends when the node stops', () => {
     for (const node of [new Node(), new Node().grantFrom(2)]) expect(node.resign(true).q.role).to.equal('unattached');
   });
+
+  it('keeps the pre-vote of a voter to which it grants one', () => {
+    const node = among([1, 2, 3, 4, 5]).grantFrom(2);
+    node.ask(preVote());
+    expect(node.grantFrom(3).q.role).to.equal('candidate');
+  });
+
+  it('does not block a rival while it waits for its own disk', () => {
+    const node = new Node();
+    node.syncsLog = false;
+    node.log.syncedOffset = 3;
+    expect(node.grantFrom(2).ask(preVote())).to.include({ isGranted: true });
+  });
+
+  it('goes on if other voters name this node as the leader that it was', () => {
+    const node = new Node();
+    node.answer('vote', 2, { isGranted: false, leader: leaderOf(1, 3) });
+    expect(node.q.role).to.equal('prospective');
+  });
 });
 
 describe('the announcement of a leader', () => {

@@ -44,7 +44,10 @@ describe('a voter with an empty log', () => {
     expect(emptyNode().grantFrom(2).grantFrom(3).q.role).to.equal('candidate');
     expect(emptyNode().grantFrom(2).fail('vote', 3).q.role).to.equal('candidate');
     expect(emptyNode().grantFrom(2).wakeAt(499).q).to.include({ role: 'prospective', wakeAtMs: 500 });
-    expect(emptyNode().grantFrom(2).wakeAt(500).q).to.include({ role: 'candidate', wakeAtMs: 1500 });
+
+    const node = emptyNode().grantFrom(2);
+    node.storesState = false;
+    expect(node.wakeAt(500).q).to.include({ role: 'candidate', wakeAtMs: 1500 });
   });
 
   it('asks a voter again that was down before there was a majority', () => {
@@ -94,5 +97,14 @@ describe('a voter with an empty log', () => {
     const node = emptyNode([0, 1, 2]).grantFrom(0);
     expect(node.ask(preVote({ candidate: voterOf(0), logEnd: EMPTY_LOG }))).to.include({ isGranted: true });
     expect(node.wakeAt(500).q.role).to.equal('prospective');
+  });
+
+  it('has caught up if its high watermark is above that of its leader', () => {
+    const node = emptyNode().follow(2, 4);
+    node.answer('fetch', 2, { hasRecords: true, highWatermark: 3 });
+    logOf([4, 4], node.log);
+    node.step({ kind: 'written' });
+    node.answer('fetch', 2, { highWatermark: 1 });
+    expect(node.wakeAt(2000).grantFrom(3).q.role).to.equal('candidate');
   });
 });

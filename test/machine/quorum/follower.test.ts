@@ -177,6 +177,11 @@ describe('a follower', () => {
     node.step({ kind: 'written' });
     expect(node.all('store')).to.have.length(1);
   });
+
+  it('stays with its leader if a fetch from another node fails', () => {
+    const node = new Node().follow(9, 4);
+    expect(node.fail('fetch', 2).wakeAt(100).q.role).to.equal('follower');
+  });
 });
 
 describe('the download of a snapshot', () => {

@@ -45,6 +45,17 @@ describe('the founder of a quorum', () => {
       expect(node.all('store').map(({ state }) => state.voterIds)).to.deep.equal([[id], [id, 2]]);
     }
   });
+
+  it('releases no voter by a grant of another epoch', () => {
+    const node = withFounder(2);
+    node.answer('vote', 2, { isGranted: true, leader: leaderOf(-1, 4) });
+    expect(node.q.founderId).to.equal(2);
+  });
+
+  it('is awaited by an empty voter, which keeps its other pre-votes meanwhile', () => {
+    const node = withFounder(2, []).grantFrom(0).grantFrom(3);
+    expect(node.receivers('vote', () => node.ask(preVote({ candidate: voterOf(3), logEnd: EMPTY_LOG })))).to.deep.equal([]);
+  });
 });
 
 for (const [founderId, otherId] of [
@@ -132,5 +143,15 @@ describe('a follower asks its leader for no pre-vote', () => {
     for (const node of [new Node(), new Node({ self: voterOf(9) }, { ...STORED, voterIds: [2] })]) {
       expect(node.receivers('vote', () => node.answer('fetch', 2, { leader: leaderOf(2, 3) }))).to.deep.equal([]);
     }
+  });
+
+  it('without a pause, if the leader has resigned and grants it', () => {
+    const node = withFounder(0);
+    node.answer('fetch', 2, { leader: leaderOf(2, 3) });
+    const grant = () => node.answer('vote', 2, { isGranted: true, leader: leaderOf(-1, 3) });
+    expect(node.receivers('vote', grant)).to.deep.equal([]);
+
+    node.wakeAt(2000);
+    expect(node.receivers('vote', grant)).to.deep.equal([]);
   });
 });

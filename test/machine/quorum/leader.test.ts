@@ -58,6 +58,12 @@ describe('the high watermark of the leader', () => {
     node.ask(fetch(4, 5, { replica: voterOf(2, 'other') }));
     expect(node.q.highWatermark).to.equal(0);
   });
+
+  it('does not advance for a part of the records of earlier epochs', () => {
+    const node = new Node().elect();
+    node.ask(fetch(3, 3));
+    expect(node.q.highWatermark).to.equal(0);
+  });
 });
 
 describe('a fetch from the leader', () => {
@@ -102,6 +108,15 @@ describe('a fetch from the leader', () => {
       expect(node.ask(request)).to.deep.include(expected);
     });
   }
+
+  it('is answered with its records, even if the leader resigns in the same step', () => {
+    for (const request of [fetch(3, 4), fetch(4, 5, { maxWaitMs: 0 })]) {
+      const node = established();
+      node.nowMs = 3000;
+      expect(node.ask({ ...request, replica: voterOf(9) })?.errorCode).to.equal(NONE);
+      expect(node.q.role).to.equal('resigned');
+    }
+  });
 });
 
 describe('the description of a quorum', () => {

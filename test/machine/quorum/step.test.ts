@@ -224,4 +224,12 @@ describe('a node stops with a message', () => {
     expect(node.ask(vote({ logEnd: { epoch: 3, endOffset: 9 } }))).to.include({ isGranted: false });
     expect(failure(node.follow(2, 4))).to.include('node 2 leads the quorum without it');
   });
+
+  it('but passes on an unexpected error', () => {
+    const node = new Node().elect();
+    node.log.endOffsetForEpoch = () => {
+      throw new Error('the log is closed');
+    };
+    expect(() => node.ask(fetch(3, 4))).to.throw('the log is closed');
+  });
 });

@@ -14,7 +14,7 @@ export function violations(machine: ShareMachine, before: ReadonlyMap<string, Ke
     broken.push(...batchesOf(kept.state).map((what) => `${what} of ${id}`));
     if (kept.updates > machine.config.updatesPerSnapshot) broken.push(`S6 ${id}: ${kept.updates} updates`);
     const earlier = before.get(id);
-    if (earlier !== undefined) broken.push(...changes(earlier, kept).map((what) => `${what} of ${id}`));
+    if (earlier !== undefined && earlier !== kept) broken.push(...changes(earlier, kept).map((what) => `${what} of ${id}`));
   }
   const isDue = [...partitions.values()].some(({ state }) => state.writeTimestamp === state.createTimestamp);
   if (isDue && machine.alarms.at('snapshotCold') === undefined) broken.push('S7 nobody looks for old snapshots');
