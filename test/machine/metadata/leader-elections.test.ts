@@ -129,4 +129,13 @@ describe('periodic elections', () => {
     for (const operation of [balanceLeaders, electUncleanLeaders])
       expect(operation(null, cluster.around()).records.length).to.equal(1000);
   });
+
+  it('leave a partition alone whose preferred replica leads', () => {
+    const cluster = new Cluster({ brokers: [1, 2] });
+    cluster.create('a', { assignments: { 0: [1, 2] }, configs: { 'unclean.leader.election.enable': 'true' } });
+    // Any change would clear this ELR, since the ISR is large enough.
+    cluster.setPartition('a', { isr: [1], elr: [2] });
+    for (const operation of [balanceLeaders, electUncleanLeaders])
+      expect(operation(null, cluster.around()).records).to.deep.equal([]);
+  });
 });
