@@ -64,7 +64,6 @@ export class ClassicKind implements Group {
   checkCommit({ memberId, groupInstanceId, generationIdOrMemberEpoch: generation }: Request<'offsetCommit'>): ErrorCode {
     const group = this.classic;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
-    if (generation < 0 && memberId === '' && groupInstanceId === null) return ErrorCode.UNKNOWN_MEMBER_ID;
     const error = checkMember(group, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
     if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION;

@@ -6,14 +6,7 @@ import { ConsumerKind } from './consumer/consumer-kind.ts';
 import { heartbeatToConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup } from './consumer/classic-members.ts';
 import type { GroupAfter } from './input.ts';
 import { checkedInstanceId } from './older-rules.ts';
-import {
-  completeJoinWhenAllHaveJoined,
-  dropAssignments,
-  evicted,
-  expel,
-  prepareRebalance,
-  rebalanceOrCompleteJoin,
-} from './rebalance.ts';
+import { dropAssignments, evicted, expel, prepareRebalance, rebalanceOrCompleteJoin } from './rebalance.ts';
 import { type Turn, endDeadline, endSync, refuse, renewSession, reply, replySync, syncResponse } from './turn.ts';
 
 export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'>): void {
@@ -42,7 +35,6 @@ export function sync(turn: Turn, requestId: number, request: Request<'syncGroup'
 }
 
 function checkSync(turn: Turn, group: ClassicGroup, request: Request<'syncGroup'>): ErrorCode {
-  if (group.phase.state === 'Empty') return ErrorCode.UNKNOWN_MEMBER_ID;
   const error = checkMember(group, request.memberId, checkedInstanceId(turn, group, request));
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
@@ -116,8 +108,7 @@ export function leave(turn: Turn, requestId: number, request: Request<'leaveGrou
     errorCode: leaveOne(turn, group, identity),
   }));
   const anyLeft = members.some((member) => member.errorCode === ErrorCode.NONE);
-  if (anyLeft && group.phase.state === 'PreparingRebalance') completeJoinWhenAllHaveJoined(turn, group);
-  else if (anyLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(turn, group);
+  if (anyLeft && group.phase.state !== 'Empty') rebalanceOrCompleteJoin(turn, group);
   reply(turn, requestId, { kind: 'leave', response: { errorCode: ErrorCode.NONE, members } });
 }
 

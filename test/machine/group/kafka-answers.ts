@@ -1,6 +1,6 @@
 /**
  * Recorded results of Apache Kafka 4.4's own classes. Each file in `test/fixtures/group-answers` is named after a Java program of
- * `compat`, and holds pairs of a line of its input and its line of output. The inputs come from the suite that runs the program.
+ * `compat`, and holds pairs of a line of its input and its line of output. Most inputs come from the program's suite.
  */
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';

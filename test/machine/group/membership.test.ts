@@ -206,6 +206,13 @@ describe('Requests of classic members', () => {
     expect(groups.errorOf(groups.sync({ memberId, generation: 0, name: 'other' }))).to.equal(ErrorCode.REBALANCE_IN_PROGRESS);
   });
 
+  it('cannot sync with an Empty group', () => {
+    const groups = new Groups();
+    const { memberId } = groups.joined(groups.join());
+
+    expect(groups.errorOf(groups.sync({ memberId, generation: 0 }))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID);
+  });
+
   it('cannot leave a missing group', () => {
     expect(new Groups().leave({ memberId: 'm' })).to.deep.equal([ErrorCode.UNKNOWN_MEMBER_ID]);
   });

@@ -16,6 +16,7 @@ describe('Groups of older releases', () => {
   it('check only those fields of TxnOffsetCommit that are set, before 3.0', () => {
     const { groups, leader: memberId } = classicGroupIn('Stable', like({ ignoresUnknownInstances: true }));
     const cases: [CommitOptions, ErrorCode][] = [
+      [{ groupId: 'missing', memberId, generation: 1, version: 3 }, ErrorCode.ILLEGAL_GENERATION],
       [{ groupId: 'missing' }, ErrorCode.NONE],
       [{ memberId }, ErrorCode.NONE],
       [{ memberId, instanceId: 'a' }, ErrorCode.NONE],

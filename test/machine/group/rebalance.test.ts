@@ -48,6 +48,16 @@ describe('The join phase of a classic group', () => {
     expect(groups.state()).to.equal('CompletingRebalance');
   });
 
+  it('is not extended beyond the rebalance timeout', () => {
+    const groups = new Groups();
+
+    groups.enter({ rebalanceTimeoutMs: 3000 });
+    groups.enter({ rebalanceTimeoutMs: 3000 });
+    groups.pass(3000);
+
+    expect(groups.state()).to.equal('CompletingRebalance');
+  });
+
   it('does not begin in an Empty group when a pending member id leaves or expires', () => {
     const groups = new Groups();
     groups.join();

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { groupHash, topicHash } from '../../../src/machine/group/metadata-hash.ts';
 import { setOfNames } from '../../../src/machine/group/topic-names.ts';
 import { ConsumerGroups } from './consumer/consumer-groups.ts';
+import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 
 describe('The hash of a large subscription that was prepared ahead', () => {
   const names = ['t', ...Array.from({ length: 10_000 }, (_, index) => `missing-${index}`)];
@@ -23,4 +24,19 @@ describe('The hash of a large subscription that was prepared ahead', () => {
       expect(groups.stored.metadataHash).to.equal(groupHash(hashes));
     });
   }
+
+  it('is used if nothing has changed', () => {
+    const groups = new ConsumerGroups({ mostAssignedAtOnce: 0 });
+    groups.ask({ kind: 'lookAhead', topicNames: ['t'], all: setOfNames(names) });
+    groups.ask({ kind: 'lookAhead', topicNames: ['u'] });
+    const first = groups.topics.named('t');
+    groups.topics.named = (name) => (name === 't' ? first : expect.fail(`topic ${name} is read`));
+
+    expect(groups.add('a', { subscribedTopicNames: names })?.errorCode).to.equal(ErrorCode.NONE);
+    expect(groups.add('b', { subscribedTopicNames: [...names] })?.errorCode).to.equal(ErrorCode.NONE);
+    expect(groups.member('b').topicNames).to.equal(groups.member('a').topicNames);
+
+    groups.beat('b', { subscribedTopicRegex: 'u.*' });
+    expect([...groups.stored.subscriptions.expressions.keys()]).to.deep.equal(['u.*']);
+  });
 });

@@ -73,4 +73,13 @@ describe('The subscriptions of a group', () => {
       expect(areHomogeneous(subscriptions, members.length), `case ${index}`).to.equal(expected);
     }
   });
+
+  it('contain a topic once that is in a large set and in one other set', () => {
+    for (const length of [1, 10_002]) {
+      const subscriptions = noSubscriptions();
+      for (const topicNames of [names(0, 10_001), names(0, length)]) countSubscriber(subscriptions, member(topicNames), 1);
+
+      expect([...subscribedTopics(subscriptions)].length).to.equal(Math.max(10_001, length));
+    }
+  });
 });

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import { assignUniformly } from '../../../../src/machine/group/assignor/uniform.ts';
+import { groupOf, plain } from './groups.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { sameAssignment } from '../../../../src/machine/group/assignor/assignor.ts';
 import { assignorOf } from '../../../../src/machine/group/assignor/table.ts';
@@ -11,9 +13,9 @@ interface Input {
   readonly members: { memberId: string; instanceId: string | null; topicIds: string[]; assignment: Lists }[];
 }
 
-function assign({ assignor, isHomogeneous, partitions, members: plain }: Input): Lists[] {
+function assign({ assignor, isHomogeneous, partitions, members: listed }: Input): Lists[] {
   const members = new Map(
-    plain.map(({ memberId, instanceId, topicIds, assignment }) => [
+    listed.map(({ memberId, instanceId, topicIds, assignment }) => [
       memberId,
       { instanceId, rackId: null, topicIds: new Set(topicIds), assignment: setsOf(assignment) },
     ]),
@@ -21,7 +23,7 @@ function assign({ assignor, isHomogeneous, partitions, members: plain }: Input):
 
   const assignments = assignorOf(assignor)?.({ members, isHomogeneous, partitionsOf: (topicId) => partitions[topicId] ?? 0 });
 
-  return plain.map(({ memberId, assignment: before }) => {
+  return listed.map(({ memberId, assignment: before }) => {
     const after = listsOf(assignments?.get(memberId));
     const isSameObject = assignments?.get(memberId) === members.get(memberId)?.assignment;
     if (isSameObject !== isDeepStrictEqual(before, after)) expect.fail(`the unchanged assignment of ${memberId} is a copy`);
@@ -57,5 +59,32 @@ describe('Assignments of consumer groups', () => {
     for (const left of different) {
       expect(different.filter((right) => sameAssignment(setsOf(left), setsOf(right)))).to.deep.equal([left]);
     }
+  });
+
+  it('go to static members first, whatever their instance ids are', () => {
+    const members = ['a', 'b', 'c'].map((memberId) => ({
+      memberId,
+      instanceId: memberId === 'a' ? '1' : null,
+      topicIds: ['t'],
+      assignment: {},
+    }));
+
+    expect(assign({ assignor: 'range', isHomogeneous: true, partitions: { t: 3 }, members })).to.deep.equal([
+      { t: [0] },
+      { t: [1] },
+      { t: [2] },
+    ]);
+  });
+
+  it('begin with the lower id among equal topics if the subscriptions differ', () => {
+    const group = groupOf({ BB: 1, AA: 1 }, { first: ['BB', 'AA'], second: ['BB', 'AA'], third: [] });
+
+    expect(plain(assignUniformly(group))).to.deep.equal({ first: { AA: [0] }, second: { BB: [0] }, third: {} });
+  });
+
+  it('do not keep a partition beyond the end of its topic', () => {
+    const group = groupOf({ t: 1, u: 1 }, { first: ['t', 'u'], second: ['t', 'u'] }, { first: { t: [1] } });
+
+    expect(plain(assignUniformly(group))).to.deep.equal({ first: { t: [0] }, second: { u: [0] } });
   });
 });

@@ -63,4 +63,8 @@ describe('The assignor of share groups', () => {
       c: { t: [1] },
     });
   });
+
+  it('gives no more partitions to a member whose share is full', () => {
+    expect(assign({ t: 4 }, { a: ['t'], b: ['t'] }, { a: { t: [3] } })).to.deep.equal({ a: { t: [0, 3] }, b: { t: [1, 2] } });
+  });
 });

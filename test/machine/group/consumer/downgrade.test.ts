@@ -64,4 +64,15 @@ describe('The downgrade of a consumer group', () => {
 
     expect(groups.stored.members.size).to.equal(3);
   });
+
+  it('ignores the session of a static member that was replaced before', () => {
+    const groups = mixedGroup();
+    groups.join({ instanceId: 'classic', sessionTimeoutMs: 1000 });
+    groups.join({ instanceId: 'classic' });
+    groups.leave({ memberId: 'n' });
+
+    groups.pass(1000);
+
+    expect([groups.group().members.size, groups.evictions]).to.deep.equal([2, []]);
+  });
 });

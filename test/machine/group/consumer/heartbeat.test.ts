@@ -74,6 +74,15 @@ describe('ConsumerGroupHeartbeat', () => {
     expect(groups.beat('a')).to.deep.include({ memberEpoch: 3, assignment: owning([0, 1, 2]) });
   });
 
+  it('creates the group after a failed attempt and a change of its topics', () => {
+    const groups = new ConsumerGroups();
+    groups.failAppends(() => groups.add('a'));
+
+    groups.grow('t', 3);
+
+    expect(groups.add('a')?.assignment).to.deep.equal(owning([0, 1, 2]));
+  });
+
   it('reads no topics while those of the group stay the same', () => {
     const groups = new ConsumerGroups();
     groups.add('a', { subscribedTopicNames: ['t', 'missing'] });

@@ -99,4 +99,26 @@ describe('The partitions of a consumer', () => {
     groups.add('a');
     expect(groups.show('a')).to.equal('2 STABLE t0 t1');
   });
+
+  it("stay reserved for their owner while another owner's assignment changes", () => {
+    const groups = new ConsumerGroups();
+    groups.grow('t', 6);
+    groups.add('a');
+    groups.add('b');
+    groups.beat('a', owning([]));
+    groups.beat('b');
+
+    groups.add('c');
+
+    expect(groups.show('c')).to.equal('4 UNRELEASED');
+  });
+
+  it('stay as they are during a revocation if their topic is deleted', () => {
+    const groups = new ConsumerGroups().beginHandover();
+    groups.remove('t');
+
+    groups.beat('a');
+
+    expect(groups.show('a')).to.equal('2 UNREVOKED t0 -t1');
+  });
 });

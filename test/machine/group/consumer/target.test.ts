@@ -54,6 +54,16 @@ describe('The target assignment of a consumer group', () => {
     }
   });
 
+  it('does not count the successor of a static member as a further member', () => {
+    const groups = new ConsumerGroups({ mostAssignedAtOnce: 3 });
+    groups.add('a', { instanceId: 'i' });
+    groups.beat('a', { instanceId: 'i', memberEpoch: -2 });
+
+    groups.add('b', { instanceId: 'i', serverAssignor: 'range' });
+
+    expect([groups.stored.assignmentEpoch, groups.effects]).to.deep.equal([3, []]);
+  });
+
   describe('from another thread', () => {
     let groups: ConsumerGroups;
 

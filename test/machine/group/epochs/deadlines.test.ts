@@ -65,4 +65,17 @@ describe('Deadlines in groups with epochs', () => {
     groups.pass(15_000);
     expect([...groups.stored.members.keys()]).to.deep.equal(['c']);
   });
+
+  it('have no effect once the group is deleted', () => {
+    const groups = new ConsumerGroups();
+    groups.add('a', { instanceId: 'i' });
+    groups.beat('a', { instanceId: 'i', memberEpoch: -2 });
+    // The session of the replaced member keeps running.
+    groups.add('b', { instanceId: 'i' });
+    groups.beat('b', { memberEpoch: -1 });
+
+    groups.ask({ kind: 'deleteGroups', groupIds: ['g'] });
+
+    expect(groups.writtenBy(() => groups.pass(45_000))).to.deep.equal([]);
+  });
 });

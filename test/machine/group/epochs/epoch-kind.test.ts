@@ -78,4 +78,21 @@ describe('Offsets of groups with epochs', () => {
     expect([-1, 3, 4, 5].map((epoch) => fetch('a', epoch))).to.deep.equal([STALE, STALE, ErrorCode.NONE, STALE]);
     expect([-1, 0].map((epoch) => fetch(null, epoch))).to.deep.equal([ErrorCode.NONE, ErrorCode.UNKNOWN_MEMBER_ID]);
   });
+
+  it('are all refused if a later partition of the request is stale', () => {
+    const groups = afterHandover();
+    const partitions = [0, 1].map((partitionIndex) => ({
+      partitionIndex,
+      committedOffset: 1n,
+      committedLeaderEpoch: -1,
+      committedMetadata: '',
+    }));
+    const member = { groupId: 'g', memberId: 'a', generationIdOrMemberEpoch: 2, groupInstanceId: null };
+    const request = { ...member, retentionTimeMs: -1n, topics: [{ name: 't', topicId: idOf('t'), partitions }] };
+
+    expect(groups.errorOf(groups.ask({ kind: 'commit', request, client: { apiVersion: 9, clientId: '', host: '' } }))).to.equal(
+      STALE,
+    );
+    expect(groups.fetched({ topicId: idOf('t') })).to.equal(-1n);
+  });
 });

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { Groups } from '../groups.ts';
 import { idOf } from '../consumer/consumer-groups.ts';
 import { setsOf } from '../kafka-answers.ts';
+import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 
 const T = idOf('t');
 const WITH_INTERVAL = { settingsOf: () => ({ ...SHARE_CONFIG.settingsOf('s'), assignmentIntervalMs: 1000 }) };
@@ -57,6 +58,28 @@ describe('ShareGroupHeartbeat', () => {
     groups.pass(1);
     expect(assignmentOf(beat(groups, 'a', { epoch: 3 }))).to.deep.equal({ [idOf('u')]: [0] });
     expect(beat(groups, 'a', { epoch: 4 }).memberEpoch).to.equal(4);
+  });
+
+  it('raises no epoch for the state of a topic that has lost its subscribers', () => {
+    const groups = assignedShareGroup();
+    beat(groups, 'a', { epoch: 3, topics: ['missing'] });
+
+    expect(groups.writtenBy(() => beat(groups, 'a', { epoch: 4 }))).to.deep.equal([]);
+  });
+
+  it('keeps the epoch of a group that has never had a topic', () => {
+    const groups = assignedShareGroup();
+    beat(groups, 'a', { groupId: 'new', topics: ['missing'] });
+
+    expect(beat(groups, 'a', { groupId: 'new', epoch: 2 }).memberEpoch).to.equal(2);
+  });
+
+  it('stores the member as STABLE while it waits for the next assignment', () => {
+    const groups = assignedShareGroup(WITH_INTERVAL);
+
+    beat(groups, 'a', { epoch: 3, topics: ['missing'] });
+
+    expect(groups.log.at(-1)?.value).to.deep.include({ state: MemberState.STABLE, assignedPartitions: [] });
   });
 
   it('raises the epoch when a topic grows, and again when the new partition has state', () => {

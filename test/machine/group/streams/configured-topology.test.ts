@@ -102,4 +102,15 @@ describe('Streams topologies', () => {
 
     expect(Object.keys(tasksIn(found))).to.deep.equal(['a', 'b', 'p', 'z']);
   });
+
+  it('pass a number of partitions on to earlier subtopologies', () => {
+    const found = configured(
+      { t: 3 },
+      subtopology('0', { reads: { second: 0 } }),
+      subtopology('1', { reads: { first: 0 }, repartitionSinkTopics: ['second'] }),
+      subtopology('2', { sourceTopics: ['t'], repartitionSinkTopics: ['first'] }),
+    );
+
+    expect(created(found)).to.deep.equal({ first: 3, second: 3 });
+  });
 });

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { Status } from '../../../../src/machine/group/streams/status.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { JOINS, running, TwoTasks, Streams, StreamsThread, WORD_COUNT, subtopology } from './applications.ts';
+import type { GroupRecord } from '../../../../src/machine/group/record.ts';
 
 const joining = { ...JOINS, topology: WORD_COUNT };
 
@@ -277,5 +278,22 @@ describe('A member of a streams application', () => {
       expect(streams.send('a', { [field]: [end, end] }).errorCode).to.equal(ErrorCode.INVALID_REQUEST);
 
     expect(streams.member('a')).to.deep.include({ taskOffsets: [reached], taskEndOffsets: [end] });
+  });
+
+  it('cannot bring a newer topology', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+
+    expect(streams.add('b', { topology: { ...streams.topology, epoch: 2 } }).errorCode).to.equal(ErrorCode.INVALID_REQUEST);
+  });
+
+  it('has to give up its tasks if a later release has stored its state', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    const record = streams.log.find((record) => record.kind === 'StreamsGroupCurrentMemberAssignment');
+    streams.append({ ...record, value: { ...record?.value, state: 9 } } as GroupRecord);
+
+    for (const report of [{}, running(0)]) expect(streams.send('a', report).errorCode).to.equal(ErrorCode.FENCED_MEMBER_EPOCH);
+    expect(streams.add('a').errorCode).to.equal(ErrorCode.NONE);
   });
 });

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { subtopology, TwoTasks } from './applications.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
+import type { GroupRecord } from '../../../../src/machine/group/record.ts';
 
 describe('A streams group', () => {
   it("accepts a commit from the epoch of the task's assignment up to the member epoch", () => {
@@ -61,5 +62,44 @@ describe('A streams group', () => {
 
     expect(subtopologies.map(({ subtopologyId }) => subtopologyId)).to.deep.equal(names.toSorted());
     expect(subtopologies[0]?.stateChangelogTopics.map(({ name }) => name)).to.deep.equal(names.toSorted());
+  });
+
+  it('is NotReady until the next heartbeat if another epoch of its topology was validated', () => {
+    for (const validatedTopologyEpoch of [0, 2]) {
+      const streams = new TwoTasks();
+      streams.add('a');
+      const record = streams.log.find(({ kind }) => kind === 'StreamsGroupMetadata');
+
+      streams.append({ ...record, value: { ...record?.value, validatedTopologyEpoch } } as GroupRecord);
+
+      expect(streams.list()).to.deep.equal(['streams NotReady']);
+      expect(streams.send('a').memberEpoch).to.equal(3);
+    }
+  });
+
+  it('is replayed with a topology or its tombstone after the group record', () => {
+    const streams = new TwoTasks();
+    streams.add('a');
+    const topology = streams.log.find((record) => record.kind === 'StreamsGroupTopology') ?? expect.fail('no topology');
+
+    streams.append(topology);
+    expect(streams.list()).to.deep.equal(['streams Stable']);
+
+    streams.append({ ...topology, value: null });
+    expect([streams.describe()?.topology, streams.deleteOffset('t')]).to.deep.equal([null, ErrorCode.NONE]);
+  });
+
+  it('reads no topics while its own stay the same', () => {
+    const streams = new TwoTasks();
+    streams.remove('t');
+    streams.add('a');
+    streams.send('a');
+    streams.grow('other', 1);
+
+    streams.topics.named = (name) => expect.fail(`topic ${name} is read`);
+
+    expect(streams.send('a').memberEpoch).to.equal(2);
+    streams.ask({ kind: 'rebalance', groupId: 'g' });
+    expect(streams.send('a').memberEpoch).to.equal(3);
   });
 });

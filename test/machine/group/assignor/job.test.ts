@@ -1,0 +1,36 @@
+import { expect } from 'chai';
+import { changesOf, computed, jobOf } from '../../../../src/machine/group/assignor/job.ts';
+import { TestTopics } from '../groups.ts';
+import { mapOf } from '../kafka-answers.ts';
+
+function encode(topicNames: string[], subscriptions: Record<string, string[]>, isHomogeneous: boolean) {
+  const topics = new TestTopics();
+  for (const name of topicNames) topics.put(name, 2, name);
+  const members = mapOf(subscriptions, (names) => ({ topicNames: new Set(names), topicRegex: null, instanceId: null }));
+
+  const work = jobOf({ assignor: 'range', isHomogeneous, members, targets: new Map(), resolved: new Map() }, topics);
+  for (let pauses = 0; ; pauses++) {
+    const step = work.next();
+    if (step.done) return { job: step.value, pauses };
+  }
+}
+
+describe('An assignment job', () => {
+  it('leaves out topics that do not exist', () => {
+    const { job } = encode(['t'], { a: ['t'], b: ['missing'] }, false);
+
+    expect(job.topicIds).to.equal('t');
+    expect([...changesOf(job, computed(job))]).to.deep.equal([
+      { memberId: 'a', instanceId: null, topicPartitions: [{ topicId: 't', partitions: [0, 1] }] },
+    ]);
+  });
+
+  it('reads a common subscription once, and pauses after each member and each hundred topics', () => {
+    const names = Array.from({ length: 250 }, (_, index) => `t${index}`);
+
+    const { job, pauses } = encode(names, { b: names, a: names }, true);
+
+    expect(pauses).to.equal(4);
+    expect([...changesOf(job, computed(job))].map(({ topicPartitions }) => topicPartitions.length)).to.deep.equal([250, 250]);
+  });
+});
