@@ -49,7 +49,7 @@ describe('The protocol of a classic group', () => {
   for (const [title, preferences, chosen] of cases) {
     it(`is the one ${title}`, () => {
       const groups = new Groups();
-      for (const names of preferences) groups.enter({ protocols: [...names] });
+      for (const names of preferences) groups.enter({ protocols: names.split('') });
 
       groups.pass(6000);
 

@@ -42,7 +42,7 @@ function comparable(answer: Lists[], { assignor, isHomogeneous, members }: Input
   const after = answer.map(namesOf);
   return {
     partitions: after.flat().sort(),
-    sizes: after.map(({ length }) => length).sort(),
+    sizes: after.map(({ length }) => length).sort((a, b) => a - b),
     kept: after.flatMap((names, member) => names.filter((name) => before[member]?.includes(name))).length,
     hasEmptyTopic: answer.flatMap((lists) => Object.values(lists)).some(({ length }) => length === 0),
   };

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { subscriptionBytes, assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
-import { Groups } from '../groups.ts';
+import type { Groups } from '../groups.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import { ConsumerGroups, owning } from './consumer-groups.ts';
 

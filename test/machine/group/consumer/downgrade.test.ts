@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
-import { Groups } from '../groups.ts';
+import type { Groups } from '../groups.ts';
 import { ConsumerGroups } from './consumer-groups.ts';
 
 /** The static member `n` uses the new protocol and owns u0. The classic member `c` owns t0 and t1. The epoch is 3. */

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
 import { subscriptionBytes, assignmentBytes } from '../../../../src/wire/consumer-protocol.ts';
-import { Groups, type JoinOptions } from '../groups.ts';
+import type { Groups, JoinOptions } from '../groups.ts';
 import { ConsumerGroups } from './consumer-groups.ts';
 
 const ASSIGNMENT = assignmentBytes(

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Groups } from '../groups.ts';
+import type { Groups } from '../groups.ts';
 import { ConsumerGroups, owning } from '../consumer/consumer-groups.ts';
 
 const missedIn = ({ evictions }: Groups) => evictions.map(({ missed, timeoutMs }) => [missed, timeoutMs]);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { askShare, assignedShareGroup, assignmentOf, beat, initialize, recordedStates, SHARE_CONFIG } from './sharers.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { Groups } from '../groups.ts';
+import type { Groups } from '../groups.ts';
 import { idOf } from '../consumer/consumer-groups.ts';
 import { setsOf } from '../kafka-answers.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { askShare, assignedShareGroup, beat, recordedStates } from './sharers.ts';
 import { ErrorCode } from '../../../../src/wire/generated/errors.ts';
-import { Groups } from '../groups.ts';
+import type { Groups } from '../groups.ts';
 import { idOf } from '../consumer/consumer-groups.ts';
 import type { Lists } from '../kafka-answers.ts';
 
