@@ -273,6 +273,12 @@ describe('Fetch sessions', () => {
     expect(answerAll(sessions, first).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
   });
 
+  it('learn the name of a topic that was unknown when they began', () => {
+    const id = open([], { usesTopicIds: true, partitions: [wanted(0, { topicId: 'id', topic: undefined })] });
+    const context = sessions.open(requestOf(id, 1, { usesTopicIds: true, nameOf: () => 'late' }));
+    expect(context.partitions[0]?.topic).to.equal('late');
+  });
+
   it('get different ids, even from equal random numbers', () => {
     const first = open([0]);
     chance--;

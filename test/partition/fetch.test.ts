@@ -117,6 +117,43 @@ describe('A fetch of partitions', () => {
     );
   });
 
+  it('refuses a failed replica and another topic id, even if any replica would do', async () => {
+    assert.equal((await read({ topicId: partition.topicId })).errorCode, NONE);
+    assert.equal((await read({ topicId: 'other' })).errorCode, ErrorCode.INCONSISTENT_TOPIC_ID);
+
+    partition.fail(ErrorCode.KAFKA_STORAGE_ERROR);
+    assert.equal(observe(fetch({}, { fromAnyReplica: true })).value?.[0]?.data.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+  });
+
+  it('of a follower with a stale broker epoch confirms no records', async () => {
+    const { errorCode } = await read({ fetchOffset: 4 }, { ...FOLLOWER, isReplicaEpochStale: true });
+    assert.deepEqual([errorCode, partition.highWatermark], [NOT_LEADER_OR_FOLLOWER, 3]);
+  });
+
+  it('tells an unknown replica to wait for the metadata only if it has sent a leader epoch', async () => {
+    partition = await fixture.createReplica({ leaderEpoch: 0 });
+    assert.equal((await read({ currentLeaderEpoch: 0 }, { replicaId: 9 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH);
+    assert.equal((await read({}, { replicaId: 9 })).errorCode, NOT_LEADER_OR_FOLLOWER);
+  });
+
+  it('lists aborted transactions only with READ_COMMITTED, even above the last stable offset', async () => {
+    assert.equal((await read({})).abortedTransactions, null);
+    assert.deepEqual((await read({ fetchOffset: 4 }, { readCommitted: true })).abortedTransactions, []);
+  });
+
+  it('lets its caller replace the read', async () => {
+    const options = {
+      partitions: [fetchedPartition()],
+      find: () => partition,
+      replicaId: -1,
+      maxBytes: 1,
+      maxWaitMs: 0,
+    } as unknown as FetchOptions;
+    const { partitions } = fixture.broker;
+    assert.equal((await partitions.fetch(options)).length, 1);
+    assert.deepEqual(await partitions.fetch(options, async () => []), []);
+  });
+
   it('refuses a broker that is no longer a replica', async () => {
     changeLeadership(partition, { replicas: [1, 2], isr: [1, 2] });
     assert.equal((await read({ currentLeaderEpoch: 5 }, FOLLOWER)).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH);
@@ -213,6 +250,57 @@ describe('A fetch of partitions', () => {
       const areDone = [-1, 0, 1].map((extra) => observe(fetch({}, { minBytes: 3 * BATCH_BYTES + extra })).isDone);
       assert.deepEqual(areDone, [true, true, false]);
       assert.equal(partition.hasWaitingConsumer, true);
+    });
+
+    it('not if maxWaitMs is 0 or less, or if the disk has returned enough', async () => {
+      for (const maxWaitMs of [0, -1]) assert.equal(observe(fetch({ fetchOffset: 3 }, { maxWaitMs })).isDone, true);
+
+      readFromDisk(partition.log);
+      assert.equal((await fetch({}))[0]?.sizeInBytes, 3 * BATCH_BYTES);
+    });
+
+    for (const minBytes of [2 * BATCH_BYTES - 1, 2 * BATCH_BYTES]) {
+      it(`for the second batch if it wants ${minBytes} bytes`, async () => {
+        const waiting = observe(fetch({ fetchOffset: 4 }, { ...FOLLOWER, minBytes }));
+        await fixture.produce(partition);
+        assert.equal(waiting.isDone, false);
+        await fixture.produce(partition);
+        assert.equal(waiting.isDone, true);
+      });
+    }
+
+    it('above the high watermark', async () => {
+      const waiting = observe(fetch({ fetchOffset: 4 }));
+      await fixture.produce(partition);
+      assert.equal(waiting.isDone, false);
+    });
+
+    it('until the leader changes', async () => {
+      const waiting = observe(fetch({ fetchOffset: 3 }));
+      changeLeadership(partition, { leader: 0 });
+      await fixture.broker.turn();
+      assert.equal(waiting.value?.[0]?.data.errorCode, NOT_LEADER_OR_FOLLOWER);
+    });
+
+    it('not for a record that was committed during a pause of its first read', async () => {
+      const other = await fixture.createReplica();
+      Object.assign(fixture.broker.clock, { sliceItems: 2 });
+      const partitions = [fetchedPartition({ fetchOffset: 3 }), fetchedPartition({ index: 1 }), fetchedPartition({ index: 2 })];
+      const waiting = observe(fetch({}, { partitions, find: ({ index }) => (index === 0 ? partition : other) }));
+      noteFetch(partition, 0, 4);
+      await fixture.broker.turn();
+      assert.equal(waiting.value?.[0]?.sizeInBytes, BATCH_BYTES);
+    });
+
+    it('with one listener for all fetches of a connection', () => {
+      const listeners: unknown[] = [];
+      const onClosed = (listener: () => void) => {
+        listeners.push(listener);
+        return () => {};
+      };
+      const connection = { closed: false, onClosed };
+      for (const fetchOffset of [3, 4]) void fetch({ fetchOffset }, { connection });
+      assert.equal(listeners.length, 1);
     });
 
     it('as a follower until a record is written', async () => {

@@ -39,6 +39,7 @@ describe('A startup', () => {
     [{ 'a/0': 1, 'b/0': 2 }, 'b', '', 'a/0-stray b/0', []],
     [{ 'a/0': 2, 'b/0-future': 3 }, 'a', '', 'a/0-delete b/0', ['b']],
     [{ 'a/0': 2, 'b/0-future': 1 }, 'b', '', 'a/0-delete b/0', ['a', 'b']],
+    [{ 'a/0': 1, 'b/0-future': 2 }, 'b', '', 'a/0-delete b/0', []],
     [{ 'c/0': 2, 'b/0-future': 2 }, 'b', '', 'b/0 c/0-delete', []],
     [{ 'a/0': 3, 'b/0-future': 2 }, 'b', 'a', 'a/0 b/0', []],
     [{ 'a/0': 2, 'b/0-future': 1 }, 'a', 'b', 'a/0 b/0-future', []],
@@ -75,9 +76,10 @@ describe('A startup', () => {
   }
 
   for (const [what, highWatermark, records, folders] of [
-    ['deletes the log of a topic whose deletion is committed', 4, [], 'a/0-delete'],
+    ['deletes the log of a topic whose deletion is committed', 5, [], 'a/0-delete'],
     ['keeps the log of a topic whose deletion is not committed', 3, [], 'a/0-stray'],
-    ['keeps the log of a deleted topic that exists again', 4, topicRecords('orders', ['a'], [2]), 'a/0-stray'],
+    ['keeps the log of a topic whose deletion is in a batch that is committed in part', 4, [], 'a/0-stray'],
+    ['keeps the log of a deleted topic that exists again', 5, topicRecords('orders', ['a'], [2]), 'a/0-stray'],
   ] as const) {
     it(what, async () => {
       const metadataLog = await new ReplicaFixture().createLog();
@@ -85,11 +87,12 @@ describe('A startup', () => {
         writeMetadataRecord(record, 0),
       );
       for (const [baseOffset, value = null] of [Buffer.from('control'), null, creation, removal].entries()) {
+        const record = { key: Buffer.from([0, 0, 0, 2]), value, timestamp: 1 };
         const batch = buildBatch({
           baseOffset,
           partitionLeaderEpoch: 0,
           control: baseOffset === 0,
-          records: [{ key: Buffer.from([0, 0, 0, 2]), value, timestamp: 1 }],
+          records: value === removal ? [record, record] : [record],
         });
         metadataLog.append(batch, { leaderEpoch: 0, origin: 'replication' });
       }

@@ -136,6 +136,7 @@ describe('The ISR', () => {
     [10, 100],
     [19, 100],
     [20, 200],
+    [21, 200],
   ] as const) {
     it(`counts a follower at ${fetchOffset} as caught up at ${caughtUpMs} ms if the log ended at 10 and then at 20`, () => {
       const leader = new Leader();
@@ -184,5 +185,16 @@ describe('The ISR', () => {
     leader.fetch(2, 9);
     leader.fetch(3, 11);
     expect(leader.set.shrink(10, LAG_MS, LAG_MS + 1)?.isr).to.deep.equal([1]);
+  });
+
+  it('commits up to its slowest replica, whichever that is', () => {
+    for (const offsets of [
+      [4, 7],
+      [7, 4],
+    ]) {
+      const leader = Object.assign(new Leader(), { endOffset: 10 });
+      for (const [index, offset] of offsets.entries()) leader.fetch(index + 2, offset);
+      expect(leader.highWatermark).to.equal(4);
+    }
   });
 });

@@ -1,6 +1,7 @@
 /** How `Partitions` follows the metadata log. */
 import assert from 'node:assert/strict';
 import type { LateStep, LateSteps } from '../../src/partition/late-steps.ts';
+import type { ReceivedLogs } from '../../src/partition/new-replicas.ts';
 import type { PartitionsOptions } from '../../src/partition/partitions.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -85,6 +86,18 @@ describe('A metadata change', () => {
     assert.equal(epochs?.latestEpoch, 1);
   });
 
+  it('uses the logs of a restore for a new topic, but not for added partitions', async () => {
+    const home = fixture.directory('c');
+    const create = home.create.bind(home);
+    home.create = (topic, index, topicId, config) => create(topic, index, topicId, config);
+    fixture.partitions.received.set(idOf('orders'), new Map([0, 1].map((index) => [index, { home }])) as ReceivedLogs);
+
+    const records = topicRecords('orders', ['a', 'a']);
+    await fixture.apply(...records.slice(0, 2));
+    await fixture.apply(...records.slice(2));
+    assert.equal(fixture.folders, 'a/1 c/0');
+  });
+
   it('makes a follower the leader only after its truncation', async () => {
     await fixture.apply(...topicRecords('orders', ['a'], [2, 1]));
     const partition = fixture.partition();
@@ -109,6 +122,9 @@ describe('A metadata change', () => {
       [partition.failure, fixture.folders, [...fixture.partitions.all()].length],
       [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'a/0-delete a/1', 1],
     );
+
+    await fixture.apply(removalOf('orders'));
+    assert.equal(fixture.folders, 'a/0-delete a/1-delete');
   });
 
   for (const [resourceType, resourceName, limits] of [

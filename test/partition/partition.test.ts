@@ -128,6 +128,7 @@ describe('A partition', () => {
       const partition = await fixture.createReplica({ leader: 0, epochs: FOUR_RECORDS, logStartOffset: 2 });
       await partition.truncate(offset);
       assert.deepEqual([partition.log.logStartOffset, partition.log.logEndOffset], [logStartOffset, offset]);
+      assert.equal(partition.log.sizeInBytes > 0, logStartOffset === 2);
     });
   }
 

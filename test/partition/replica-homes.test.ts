@@ -159,6 +159,44 @@ describe('A move to another directory', () => {
     });
   }
 
+  it('that was requested twice does not apply to the next topic of that name', async () => {
+    await moveWithLateChange(() => fixture.partitions.alterLogDir('orders', 0, '/b'));
+    await fixture.apply(removalOf('orders'), ...topicRecords('orders', ['c']));
+    assert.equal(fixture.partition().log.directory, '/c/orders-0');
+  });
+
+  it('keeps the log start offset if compaction has removed the first batches', async () => {
+    await fixture.partition().truncate(0);
+    fixture.partition().log.append(batchAt(3, 0), { leaderEpoch: 0, origin: 'replication' });
+    await fixture.broker.turn();
+    await fixture.move('b');
+    assert.deepEqual([fixture.folders, fixture.partition().log.logStartOffset], ['a/0-delete b/0', 0]);
+  });
+
+  it('gives way after each step, even without a rate limit', async () => {
+    await fixture.partitions.alterLogDir('orders', 0, '/b');
+    await new Promise(setImmediate);
+    assert.deepEqual([futureEndOffset(), fixture.assigned], [3, []]);
+  });
+
+  it('hides no defect', async () => {
+    const respond = await moveUntilAssignment();
+    fixture.directory('b').adopt = () => assert.fail('a defect');
+    await Promise.all([assert.rejects(fixture.partitions.movesSettled(), /a defect/), respond(NONE)]);
+  });
+
+  it('appends nothing after it has ended during a read', async () => {
+    const { log } = fixture.partition();
+    const read = log.read.bind(log);
+    log.read = async (offset, options) => {
+      void fixture.partitions.stop();
+      await new Promise<void>((resolve) => fixture.broker.clock.endOfTurn(resolve));
+      return read(offset, options);
+    };
+    await fixture.move('b');
+    assert.equal(futureEndOffset(), 0);
+  });
+
   it('is not affected by the refusal of a move that it has replaced', async () => {
     const respond = await moveUntilAssignment();
     fixture.respondToAssignment = async () => NONE;

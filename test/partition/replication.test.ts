@@ -138,6 +138,12 @@ describe('Replication', () => {
       });
     }
 
+    it('gets a log start offset that a truncation has lowered', async () => {
+      const partition = await fixture.replicate({ epochs: [5, 5], logStartOffset: 2 });
+      await fixture.respond([{ records: batchAt(0, 5, 2) }]);
+      assert.deepEqual([rangeOf(partition), sentPartitions()[0]?.logStartOffset], [[0, 2], 0]);
+    });
+
     it('forgets a removed partition', async () => {
       fixture.replication.drop(await fixture.replicate({}, { index: 1 }));
       await fixture.respond([{}]);
@@ -267,6 +273,7 @@ describe('Replication', () => {
       const partition = await fixture.replicate({ epochs: FOUR_RECORDS });
       await fixture.respond([{ records: batchAt(3, 5, 3) }]);
       assert.deepEqual([rangeOf(partition), leaders()], [[0, 4], []]);
+      assert.match(fixture.logged.join(), /refuses the batches of its source/);
     });
 
     it('keeps its log start offset if compaction has removed the first batches', async () => {
@@ -274,6 +281,12 @@ describe('Replication', () => {
       await fixture.respond([{ records: batchAt(3).subarray(0, 5) }]);
       await fixture.respond([{ records: batchAt(3) }]);
       assert.deepEqual(rangeOf(partition), [0, 4]);
+    });
+
+    it("accepts an overlapping batch if its records end before the leader's log start offset", async () => {
+      const partition = await fixture.replicate({ epochs: FOUR_RECORDS });
+      await fixture.respond([{ records: batchAt(3, 5, 3), logStartOffset: 5 }]);
+      assert.deepEqual([partition.log.logEndOffset, fixture.logged], [6, []]);
     });
 
     it('leaves the report of a disk failure to the log directory', async () => {
