@@ -197,7 +197,7 @@ function appendBatch(batch: Batch, producing: Producing): Attempt<Answer> {
 /** With a profile of a release that requires min.insync.replicas even of a topic with fewer replicas. */
 function lacksReplicas(partition: Partition, { settings, image }: Context): boolean {
   const factor = settings.imitatedBrokers?.factorOf?.(partition, image.brokers.size);
-  if (factor === undefined || !partition.isLeader || partition.failure !== ErrorCode.NONE) return false;
+  if (factor === undefined || !partition.isLeader) return false;
   return factor < partition.log.config.minInsyncReplicas;
 }
 

@@ -425,6 +425,11 @@ describe('Fetch', () => {
     expect(areAnswered).to.deep.equal([true, false]);
   });
 
+  it('waits for minBytes in the middle of the last segment', async () => {
+    await broker.append('orders', ['a', 'b']);
+    expect(ask(requestFor('orders', [{ fetchOffset: 1 }], { minBytes: 5000 })).settled).to.equal(false);
+  });
+
   describe('from a leader with a follower', () => {
     let fixture: ReplicaFixture;
     let partition: Partition;

@@ -394,6 +394,7 @@ describe('Produce', () => {
       it(`verifies the partitions ${indexes.join()} with a second batch ${what}`, async () => {
         const [error] = await send([transactional({ producerId: 0 }), second()]);
         expect([error, verifications]).to.deep.equal([NONE, [indexes]]);
+        expect(broker.partition('orders').log.logEndOffset).to.equal(1);
       });
     }
 
@@ -444,7 +445,7 @@ describe('Produce', () => {
       });
     }
 
-    it('applies the timeout only to the wait for other replicas, and waits for every batch', async () => {
+    it('applies the timeout only to the wait for other replicas', async () => {
       await broker.applyRecords([partitionRecord('orders', 2, [1, 2])]);
       expect(await send([plain(), plain(), plain()], { acks: 1 })).to.deep.equal([NONE, NONE, NONE]);
       expect(await send([plain(), plain()])).to.deep.equal([NONE, NONE]);
@@ -471,6 +472,14 @@ describe('Produce', () => {
       ErrorCode.NOT_LEADER_OR_FOLLOWER,
       2,
     ]);
+  });
+
+  it('waits for the last of its batches', async () => {
+    await broker.applyRecords([partitionRecord('orders', 2, [1, 2])]);
+    const partitionData = [0, 2].map((index) => ({ index, records: batchOf(['a']) }));
+    const asked = ask(requestTo('orders', null, { topicData: [{ topicId: idOf('orders'), partitionData }] }));
+    await broker.turn();
+    expect(asked.settled).to.equal(false);
   });
 
   it('names no leader with other results', async () => {

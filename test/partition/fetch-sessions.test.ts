@@ -279,6 +279,16 @@ describe('Fetch sessions', () => {
     expect(context.partitions[0]?.topic).to.equal('late');
   });
 
+  it('move a partition with records to the end', () => {
+    const id = open([0, 1]);
+    const context = sessions.open(requestOf(id, 1));
+    sessions.answer(
+      context,
+      context.partitions.map((partition) => dataFor(partition, 0, 1 - partition.index)),
+    );
+    expect(indexesOf(sessions.open(requestOf(id, 2)))).to.deep.equal([1, 0]);
+  });
+
   it('get different ids, even from equal random numbers', () => {
     const first = open([0]);
     chance--;

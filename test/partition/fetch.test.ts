@@ -389,6 +389,8 @@ describe('A fetch of partitions', () => {
       for (const brokerId of [0, 2]) noteFetch(partition, brokerId, 4);
       assert.deepEqual([select(0, 'a'), select(0, 'c'), select(0, 'b', false)], [undefined, undefined, undefined]);
       assert.equal((await read({})).preferredReadReplica, undefined);
+      partition.log.setHighWatermark(4);
+      assert.equal((await read({}, { rackClient: { rackId: 'a', isReachable: () => true } })).batchCount, 4);
 
       changeLeadership(partition, { isr: [1, 0] });
       assert.equal(select(0), undefined);

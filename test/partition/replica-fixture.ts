@@ -15,7 +15,7 @@ import { Writer } from '../../src/wire/writer.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { batchOf, idOf, NODE_ID, SmallBroker } from '../support/small-broker.ts';
 
-export const LEADER_EPOCH = 5;
+const LEADER_EPOCH = 5;
 export const MAX_LAG_MS = 1000;
 export const BATCH_BYTES = batchOf(['a']).length;
 export const DISK_FAILURE = new StorageFailure('write', '/data', 'EIO');
