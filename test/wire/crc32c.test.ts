@@ -33,3 +33,9 @@ describe('crc32c', () => {
     expect(manifest.optionalDependencies['@node-rs/crc32'], 'read src/wire/crc32c.ts before upgrading').to.equal('1.10.7');
   });
 });
+
+describe('the checksum of a range', () => {
+  it('ignores the bytes after it', () => {
+    expect(crc32c(Buffer.from('123456789abc'), 0, 9)).to.equal(0xe306_9283);
+  });
+});

@@ -200,6 +200,7 @@ describe('a reader with incomplete frames', () => {
   it('asks once for the admission of a frame', () => {
     const asked: number[] = [];
     const reader = new FrameReader(100, (size) => asked.push(size) > 0);
+    expect(reader.next()).to.equal(undefined);
     reader.push(beginningOf(5, 1));
     expect([reader.next(), reader.next(), reader.admittedBytes, asked]).to.deep.equal([undefined, undefined, 5, [5]]);
   });
@@ -271,6 +272,16 @@ describe('a reader with incomplete frames', () => {
       return frame;
     };
     expect([lendChunks(2), lendChunks(1), ...drain(reader)]).to.deep.equal(['a', 'b', 'c', 'd']);
+  });
+
+  it('keeps its position in a copied chunk when it copies the next one', () => {
+    const reader = new FrameReader(100);
+    reader.push(framed(Buffer.from('a'), Buffer.from('b')));
+    reader.own();
+    reader.next();
+    reader.push(framed(Buffer.from('c')));
+    reader.own();
+    expect(drain(reader)).to.deep.equal(['b', 'c']);
   });
 
   it('reuses the memory of a released frame of 4 KiB', () => {

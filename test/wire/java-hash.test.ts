@@ -81,3 +81,14 @@ describe("Apache Kafka's timeline map", () => {
     expect(topicPartitionHash('a', 2)).to.equal(31 * 33 + 97);
   });
 });
+
+describe('the table of a timeline map', () => {
+  it('doubles when three quarters of its entries exceed its size', () => {
+    // The multiplied hashes of 1 and 3 begin with the bits 10 and 11.
+    const orders = [2, 3].map((most) => timelineMapOrder([1, 3], (hash) => String.fromCharCode(hash), most));
+    expect(orders).to.deep.equal([
+      [3, 1],
+      [1, 3],
+    ]);
+  });
+});

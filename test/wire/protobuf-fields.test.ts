@@ -20,6 +20,7 @@ describe('the fields of a Protocol Buffers message', () => {
   });
 
   it('may be groups of all other types', () => {
+    expect(read('33 0a02 3434 34').map(({ content }) => content)).to.deep.equal([fromHex('0a02 3434')]);
     expect(read(`33 ${EACH_TYPE} 34`).map(({ content }) => content)).to.deep.equal([fromHex(EACH_TYPE)]);
   });
 

@@ -215,3 +215,11 @@ describe('control records', () => {
     expect(() => readControlRecord(Buffer.from('00000001', 'hex'), Buffer.alloc(3))).to.throw(DecodeError);
   });
 });
+
+describe('writing a record', () => {
+  it('fails with a negative version', () => {
+    expect(() => writeMetadataRecord({ kind: 'NoOpRecord', value: {} }, -1)).to.throw(RangeError, 'no version -1');
+    const record = { kind: 'ConsumerGroupMetadata', key: { groupId: 'billing' }, value: { epoch: 1 } } as const;
+    expect(() => writeGroupRecord(record, -1)).to.throw(RangeError, 'no version -1');
+  });
+});

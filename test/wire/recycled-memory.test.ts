@@ -113,3 +113,28 @@ describe('Recycled memory', () => {
     for (const bytes of again) release(bytes);
   });
 });
+
+describe('Unused memory', () => {
+  const MIB = 1024 * 1024;
+  let instances = 0;
+  const freshModule = async () => (await import(`${room}?${instances++}`)) as typeof RecycledMemory;
+
+  it('serves smaller requests only from 256 KiB on, and is not overwritten', async () => {
+    const memory = await freshModule();
+    memory.release(memory.takeMemory(MIB / 2).fill(7));
+    expect(memory.takeMemory(MIB / 8).buffer.byteLength).to.equal(MIB / 8);
+
+    const reused = memory.takeMemory(MIB / 4);
+    expect([reused.buffer.byteLength, reused[0]]).to.deep.equal([MIB / 2, 7]);
+  });
+
+  it('is dropped above 64 MiB, in the size that was requested first', async () => {
+    const memory = await freshModule();
+    const sizes = [8, 16, 16, 16, 4, 4, 4, 4].map((sizeMib) => sizeMib * MIB);
+    const pieces = sizes.map((size) => memory.takeMemory(size));
+    for (const piece of pieces) memory.release(piece);
+
+    const reused = new Set(sizes.toReversed().map((size) => memory.takeMemory(size).buffer));
+    expect(pieces.filter(({ buffer }) => !reused.has(buffer)).map(({ length }) => length)).to.deep.equal([8 * MIB]);
+  });
+});

@@ -199,6 +199,10 @@ describe('decompression bombs', () => {
 });
 
 describe('decompressed data', () => {
+  it('without a codec may reach the limit', () => {
+    expect(String(decompress(0, Buffer.from('abc'), 3))).to.equal('abc');
+  });
+
   for (const codec of [1, 2, 3, 4] as const) {
     it(`of ${CODEC_NAMES[codec]} may reach the limit, and a larger size is told from damage`, () => {
       const compressed = compress(codec, Buffer.from('abc'));

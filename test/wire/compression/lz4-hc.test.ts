@@ -210,6 +210,21 @@ describe('the matches in a tight lz4 block', () => {
     expect(matchesIn(content, 1).length).to.be.above(matchesIn(content, 10).length);
   });
 
+  it('continue after a longer one that overlaps their beginning', () => {
+    const matches = matchesIn(`-abcdefghij.ijklmnop,abcdefghijklmnop${END}`, 1);
+    expect(matches).to.deep.equal(['abcdefghij', 'klmnop']);
+  });
+
+  it('are the nearest of equal length', () => {
+    const block = compressBlockHc(Buffer.from(`-abcde.abcde,abcde${END}`), 10);
+    expect(sequencesOf(block).flatMap(({ match }) => match?.distance ?? [])).to.deep.equal([6, 6]);
+  });
+
+  it('are found behind many shorter candidates, even at the lowest level', () => {
+    const shorter = 'abcd0abcd1abcd2abcd3abcd4abcd5abcd6';
+    expect(matchesIn(`-abcdefghij${shorter}abcdef.abcdefghij${END}`, 1).at(-1)).to.equal('abcdefghij');
+  });
+
   it('need a block of at most 64 KiB', () => {
     expect(compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES), 1).length).to.be.below(300);
     expect(() => compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES + 1), 1)).to.throw('more than 65536');

@@ -42,6 +42,7 @@ describe('a produced message set', () => {
     ['a wrapper at a negative offset', legacyWrapper([third], { offset: -1 }), INVALID_RECORD],
     ['a wrapper below its last offset', legacyWrapper([third], { offset: 1 }), INVALID_RECORD],
     ['a wrapper at its last offset', legacyWrapper([third], { offset: 2 }), [1000]],
+    ['a wrapper above its last offset', legacyWrapper([third], { offset: 3 }), [1000]],
     ['a wrapper of magic 0 at any offset', legacyWrapper([oldest], { magic: 0, offset: -1 }), [-1]],
     ['a timestamp below -1', legacyMessage({ timestamp: -2 }), UNKNOWN_SERVER_ERROR],
     ['a timestamp beyond 2^53', legacyMessage({ timestamp: 2 ** 60 }), INVALID_TIMESTAMP],
