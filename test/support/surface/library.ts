@@ -102,7 +102,7 @@ function isPublished(member: Symbol): boolean {
   if (member.declarations.length === 0) return true;
   if (!isOwn(member)) return false;
 
-  const { modifierFlags = 0 } = member.declarations[0]?.resolve() as { readonly modifierFlags?: number };
+  const { modifierFlags = 0 } = (member.declarations[0]?.resolve() ?? {}) as { readonly modifierFlags?: number };
   return (modifierFlags & ModifierFlags.NonPublicAccessibilityModifier) === 0;
 }
 
