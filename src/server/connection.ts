@@ -30,7 +30,7 @@ import { messageOf } from '../basics/thrown.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { Chunk, StorageFailure } from '../world/files.ts';
 import type { Connection } from '../world/network.ts';
-import { ANSWERED_WHILE_STOPPING } from './stopping.ts';
+import { ANSWERED_WHILE_STOPPING, timeOutProduce } from './stopping.ts';
 import type { Answer, Dispatch } from './dispatch.ts';
 import { type ClosedClients, foreignPeerOf, isForeign } from './closed-clients.ts';
 import type { Logger } from './logger.ts';
@@ -345,6 +345,21 @@ export class ClientConnection implements SessionClient {
     this.#muted?.cancel();
     if (this.#muted !== UNTIL_KNOWN) this.#muted = undefined;
     this.#work();
+  }
+
+  /**
+   * Ends a shutdown that takes too long. Produce requests that wait for replicas still get a response: if the first request of a
+   * connection gets none, clients assume a mismatch of SASL, and fail their sends.
+   */
+  timeOut(): void {
+    if (this.closed) return;
+    for (const { head, state, answer } of this.#inFlight) {
+      if (state === 'running') break;
+      const response = state === 'done' ? answer : timeOutProduce(readHead(head.body.buffer, this.#o.apis));
+      if (response !== undefined) this.#add(response);
+    }
+    this.#flush();
+    this.end();
   }
 
   /** Starts no further request, and closes the connection once the pending responses are sent. */

@@ -251,7 +251,7 @@ export class Listeners {
     this.#sweep?.cancel();
   }
 
-  /** Answers the pending requests. Requests that exceed the grace period are dropped. */
+  /** Waits for the responses to the pending requests, but no longer than the grace period. */
   async #answerAll(): Promise<void> {
     const unanswered = new Set(this.#connections);
     if (unanswered.size === 0) return;
@@ -266,7 +266,7 @@ export class Listeners {
         });
       }
     });
-    for (const connection of unanswered) connection.end();
+    for (const connection of unanswered) connection.timeOut();
   }
 
   #accept(arrived: Waiting): void {

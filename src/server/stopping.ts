@@ -6,10 +6,13 @@
  * Invariant: these handlers use only data in memory, since all files may be closed already.
  */
 import { type Handler, type HandlerTable, NO_REPLY } from '../api/context.ts';
+import type { Answer } from '../api/dispatching.ts';
 import { aliveBrokers } from '../api/shared/partition-view.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseDraft } from '../wire/generated/metadata.ts';
+import type { ProduceRequest } from '../wire/generated/produce.ts';
+import { type RequestHead, responseFrame } from '../wire/header.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
 /** Any other request closes the connection, so that the client looks for another broker. */
@@ -26,19 +29,35 @@ const refuseProducerId: Handler<'initProducerId'> = () => ({
   producerEpoch: -1,
 });
 
-const refuseRecords: Handler<'produce'> = ({ acks, topicData }, { partitions }) => {
-  if (acks === 0) return NO_REPLY;
+const refuseRecords: Handler<'produce'> = (request, { partitions }) => {
+  if (request.acks === 0) return NO_REPLY;
   const errorOf = (name: string, topicId: string, index: number): ErrorCode => {
     const partition = partitions.find(name, index) ?? partitions.findById(topicId, index);
     return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR ? partition.failure : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   };
+  return failedProduce(request, errorOf);
+};
+
+function failedProduce({ topicData }: ProduceRequest, errorOf: (name: string, topicId: string, index: number) => ErrorCode) {
   const responses = topicData.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
     partitionResponses: partitionData.map(({ index }) => ({ index, errorCode: errorOf(name, topicId, index), baseOffset: -1n })),
   }));
   return { responses };
-};
+}
+
+/** The response to a Produce request whose batches are appended, but still wait for replicas. Their outcome is unknown. */
+export function timeOutProduce({ served, apiVersion, correlationId, body }: RequestHead): Answer {
+  const request = served.api.readRequest(body, apiVersion) as ProduceRequest;
+  if (request.acks === 0) return undefined;
+  return responseFrame(
+    served.api,
+    apiVersion,
+    correlationId,
+    failedProduce(request, () => ErrorCode.REQUEST_TIMED_OUT),
+  );
+}
 
 function withoutLeaders(metadata: Handler<'metadata'> | null): Handler<'metadata'> | null {
   if (metadata === null) return null;

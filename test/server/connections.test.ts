@@ -6,6 +6,9 @@ import type { Facts, Logger } from '../../src/server/logger.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
+import { APIS } from '../../src/wire/generated/apis.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { Reader } from '../../src/wire/reader.ts';
 import { readProduceRequest } from '../../src/wire/generated/produce.ts';
 import { type RequestHead, responseFrame } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
@@ -132,6 +135,23 @@ describe('Connections', () => {
     network.connect(port).connection.write([heartbeat(2)]);
     await turns();
     expect(requests.map(({ correlationId }) => correlationId)).to.deep.equal([1, 2]);
+  });
+
+  it('get REQUEST_TIMED_OUT for a Produce request that still waits for replicas at the end of a shutdown', async () => {
+    const { network, clock, listeners, port, serve } = await started();
+    serve();
+    const client = network.connect(port);
+    const topicData = [{ name: 'orders', partitionData: [{ index: 2, records: null }] }];
+    client.connection.write([requestFrame('produce', 3, 1, { acks: -1, timeoutMs: 30_000, topicData })]);
+    await turns();
+
+    void listeners.stop();
+    while (!client.closed) await Promise.all([clock.advance(100), turns()]);
+
+    const response = client.take();
+    expect(correlationIdsIn(response)).to.deep.equal([1]);
+    const { responses } = APIS.produce.readResponse(new Reader(response.subarray(8)), 3);
+    expect(responses[0]?.partitionResponses[0]).to.include({ index: 2, errorCode: ErrorCode.REQUEST_TIMED_OUT });
   });
 
   it('process consecutive Produce requests concurrently, but respond in order', async () => {
