@@ -57,6 +57,8 @@ export class BrokerLifecycle {
   #phase: Phase = 'starting';
   #timer: Timer | undefined;
   #beating = false;
+  /** Whether the last heartbeat has not reached the active controller. */
+  #isUnanswered = false;
   /** Heartbeats since the last change of the phase. */
   #beats = 0;
   #changed: (() => void)[] = [];
@@ -184,14 +186,21 @@ export class BrokerLifecycle {
     void this.#heartbeat().finally(() => {
       this.#beating = false;
       if (this.#phase === 'gone') return;
-      const isWaiting =
-        this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
-      const pauseMs = isWaiting ? backoffMs(1, this.#beats++, TRANSITION_HEARTBEAT_MS) : this.#o.heartbeatIntervalMs;
-      this.#timer = this.#o.clock.after(pauseMs, () => this.#beat());
+      this.#timer = this.#o.clock.after(this.#nextPauseMs(), () => this.#beat());
     });
   }
 
+  #nextPauseMs(): number {
+    const isWaiting =
+      this.#phase === 'starting' || this.#phase === 'leaving' || (this.#phase === 'caughtUp' && this.#wantsToServe);
+    if (isWaiting) return backoffMs(1, this.#beats++, TRANSITION_HEARTBEAT_MS);
+
+    // The session is running out, or the broker is fenced already. The channel has waited for its own backoff.
+    return this.#isUnanswered ? 1 : this.#o.heartbeatIntervalMs;
+  }
+
   async #heartbeat(): Promise<void> {
+    this.#isUnanswered = false;
     // This broker would not learn of the partitions that it gets, so it lets its session expire.
     if (this.#phase === 'serving' && this.#o.isStalled?.() === true) return;
     const { channel, brokerId, heartbeatIntervalMs, electionMs = 0 } = this.#o;
@@ -209,6 +218,7 @@ export class BrokerLifecycle {
       peer.request('brokerHeartbeat', request, { timeoutMs: Math.max(1000, heartbeatIntervalMs) }),
     );
     if (answer === undefined || answer.errorCode === ErrorCode.NOT_CONTROLLER) {
+      this.#isUnanswered = true;
       this.#refused(NO_CONTROLLER, Math.max(electionMs, LATE_HEARTBEATS * heartbeatIntervalMs));
       return answer && channel.refused();
     }

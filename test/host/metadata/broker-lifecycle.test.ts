@@ -1,8 +1,9 @@
-/** Log messages of a broker whose controller rejects its registration or heartbeats. */
+/** A broker whose controller rejects its registration or heartbeats. */
 import { expect } from 'chai';
 import { BrokerLifecycle } from '../../../src/host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../../src/host/metadata/controller-channel.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import type { Clock, Timer } from '../../../src/world/clock.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../../src/world/node-network.ts';
 import { NodeRandom } from '../../../src/world/node-random.ts';
@@ -16,13 +17,14 @@ const SERVED = [62, 63].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: ap
 async function withController(
   answers: Answers,
   run: (lifecycle: BrokerLifecycle, logged: readonly string[], at: string) => Promise<void>,
+  heartbeatIntervalMs = 10,
+  clock: Clock = new NodeClock(),
 ): Promise<void> {
   const controller = await AnsweringRelay.start({
     apiVersions: () => ({ errorCode: ErrorCode.NONE, apiKeys: SERVED, throttleTimeMs: 0 }),
     ...answers,
   });
   const at = controller.address;
-  const clock = new NodeClock();
   const channel = new ControllerChannel({
     network: new NodeNetwork(),
     clock,
@@ -46,7 +48,7 @@ async function withController(
     cordonedLogDirIds: () => [],
     metadataOffset: () => 0,
     previousBrokerEpoch: -1,
-    heartbeatIntervalMs: 10,
+    heartbeatIntervalMs,
     registrationTimeoutMs: 1e4,
     log: (message) => void logged.push(message),
   });
@@ -61,6 +63,20 @@ async function withController(
 const until = async (isSo: () => boolean): Promise<void> => {
   while (!isSo()) await new Promise((resolve) => void setTimeout(resolve, 2));
 };
+
+const SKIPPED_INTERVAL_MS = 777;
+
+/** Counts the pauses between two regular heartbeats, and ends them at once. */
+class IntervalCountingClock extends NodeClock {
+  intervals = 0;
+
+  override after(delayMs: number, run: () => void): Timer {
+    if (delayMs !== SKIPPED_INTERVAL_MS) return super.after(delayMs, run);
+
+    this.intervals++;
+    return super.after(0, run);
+  }
+}
 
 describe('BrokerLifecycle', () => {
   /** Returns the error message of a broker that tries to register in a cluster with these feature levels. */
@@ -108,6 +124,39 @@ describe('BrokerLifecycle', () => {
         expect(one).to.match(/^the controller accepts this broker's heartbeats again, after \d/);
     });
   });
+
+  for (const [failure, errorCode, intervals] of [
+    ['a closed connection', undefined, 0],
+    ['NOT_CONTROLLER', ErrorCode.NOT_CONTROLLER, 0],
+    ['STALE_BROKER_EPOCH', ErrorCode.STALE_BROKER_EPOCH, 1],
+    ['a success', ErrorCode.NONE, 1],
+  ] as const) {
+    it(`${intervals === 0 ? 'does not wait' : 'waits'} for the heartbeat interval after ${failure}`, async () => {
+      const clock = new IntervalCountingClock();
+      const accepted = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, isCaughtUp: true, isFenced: false, shouldShutDown: false };
+      const intervalsAtHeartbeat: number[] = [];
+      let isServing = false;
+      const answers: Answers = {
+        brokerRegistration: () => ({ throttleTimeMs: 0, errorCode: ErrorCode.NONE, brokerEpoch: 7n }),
+        brokerHeartbeat: () => {
+          if (!isServing) return accepted;
+
+          intervalsAtHeartbeat.push(clock.intervals);
+          return errorCode === undefined ? undefined : { ...accepted, errorCode };
+        },
+      };
+      const serve = async (lifecycle: BrokerLifecycle): Promise<void> => {
+        await lifecycle.join();
+        await lifecycle.serve();
+        isServing = true;
+        await until(() => intervalsAtHeartbeat.length >= 4);
+      };
+
+      await withController(answers, serve, SKIPPED_INTERVAL_MS, clock);
+
+      expect(Number(intervalsAtHeartbeat[3]) - Number(intervalsAtHeartbeat[2])).to.equal(intervals);
+    });
+  }
 
   it('reports unsupported feature levels, and the command that downgrades them', async () => {
     const { sentence, at } = await refusal({ 'metadata.version': 33, 'share.version': 3, 'streams.version': 2 });
