@@ -18,7 +18,7 @@ import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { MetadataListener, MetadataPreparation } from './controller.ts';
 import { readSnapshot } from './metadata-snapshot.ts';
 import { MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
-import { type LogPart, type MetadataState, partOf } from './metadata-state.ts';
+import { joinElections, type LogPart, type MetadataState, partOf } from './metadata-state.ts';
 
 /** Tells an operation of this node's controller whether its records are committed. */
 export type Settle = (failure?: Error) => void;
@@ -176,10 +176,10 @@ export class MetadataPublisher {
     const { quorum, clock, onFollowed } = this.#o;
     while (await this.#until(() => this.#nextOffset < quorum.state.highWatermark)) {
       const pace = new Slices(clock);
-      for (const read of await this.#read()) {
+      for (const part of await inSlices(joinElections(await this.#read()), pace)) {
         // A new leader needs `ahead` at once. Otherwise the preparations get an image without later changes.
         if (!(await this.#until(() => this.#isIdle || quorum.isLeader))) return;
-        await inSlices(this.add(await inSlices(read, pace)), pace);
+        await inSlices(this.add(part), pace);
         if (pace.isDue()) await pace.rest();
       }
       onFollowed();
@@ -291,7 +291,7 @@ const addsPartitions = ({ kind }: MetadataChange): boolean => kind === 'topicCre
 
 /**
  * Listeners have to see a topic before its deletion, and a new topic of the same name can be prepared only afterwards. The
- * batches of other leaders may be far apart in time, so each is a change of its own.
+ * parts from other leaders may be far apart in time, so each is a change of its own.
  */
 function isSeparate({ upcoming = [], settle }: Pending): boolean {
   return settle === undefined ? upcoming.length > 0 : upcoming.some(({ kind }) => kind === 'topicDeleted');

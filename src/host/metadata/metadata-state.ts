@@ -16,7 +16,7 @@ import type { RecordBatch } from '../../wire/record-batch.ts';
 import { controlEntries, decodingBatch, type Entry } from './metadata-batch.ts';
 import type { SnapshotId } from './metadata-snapshot.ts';
 
-/** Decoded records that change an image together: those of a batch or an operation, or those that lead to a snapshot. */
+/** Decoded records that change an image together: those of batches or an operation, or those that lead to a snapshot. */
 export interface LogPart {
   readonly records: readonly MetadataRecord[];
   readonly controls: readonly ControlRecord[];
@@ -36,6 +36,50 @@ export function* partOf(batch: RecordBatch, from: number): Stepwise<LogPart> {
   const controls = batch.isControl ? wanted(controlEntries(batch)) : [];
   const records = batch.isControl ? [] : wanted(yield* decodingBatch(batch));
   return { records, controls, lastOffset, epoch, timestampMs, sizeInBytes };
+}
+
+/**
+ * Decodes the parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
+ * would otherwise send its clients to each former leader in turn. Apache Kafka publishes one image for all batches of a read.
+ */
+export function* joinElections(reads: readonly Stepwise<LogPart>[]): Stepwise<readonly LogPart[]> {
+  const parts: LogPart[] = [];
+  let elections: LogPart[] = [];
+  for (const read of reads) {
+    const part = yield* read;
+    if (part.isSnapshot !== true && part.records.every(belongsToElection)) {
+      elections.push(part);
+    } else {
+      parts.push(...joinParts(elections), part);
+      elections = [];
+    }
+    yield;
+  }
+
+  return [...parts, ...joinParts(elections)];
+}
+
+const ELECTION_RECORDS: ReadonlySet<MetadataRecord['kind']> = new Set([
+  'BrokerRegistrationChangeRecord',
+  'FenceBrokerRecord',
+  'UnfenceBrokerRecord',
+  'NoOpRecord',
+]);
+
+function belongsToElection({ kind, value }: MetadataRecord): boolean {
+  if (kind === 'PartitionChangeRecord') return value.replicas === null && value.directories === null;
+  return ELECTION_RECORDS.has(kind);
+}
+
+/** Returns at most one part. */
+function joinParts(parts: readonly LogPart[]): readonly LogPart[] {
+  const last = parts.at(-1);
+  if (last === undefined) return [];
+
+  const records = parts.flatMap((part) => part.records);
+  const controls = parts.flatMap((part) => part.controls);
+  const sizeInBytes = parts.reduce((sum, part) => sum + part.sizeInBytes, 0);
+  return [{ ...last, records, controls, sizeInBytes }];
 }
 
 export class MetadataState {

@@ -71,6 +71,46 @@ describe('an observer of the metadata log', () => {
     await relay.stop();
   });
 
+  it('skips the brokers and leaders that are outdated when it fetches them', async () => {
+    const to = { host: '127.0.0.1', port: 0 };
+    let isCutOff = false;
+    let refusedFetches = 0;
+    const nothing = { partitionIndex: 0, errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH, highWatermark: -1n, records: null };
+    const fetch = (): FetchResponseDraft | undefined => {
+      if (!isCutOff) return undefined;
+
+      refusedFetches++;
+      return { responses: [{ topicId: METADATA_TOPIC_ID, partitions: [nothing] }] };
+    };
+    const relay = await AnsweringRelay.start({ fetch }, to);
+    const cluster = await SmallCluster.start(0, { 'advertised.listeners': `CONTROLLER://${relay.address}` });
+    to.port = address(cluster.controller.bootstrapServers).port;
+    const { controller, image, partitions } = (await cluster.join(1)).services;
+    await cluster.ask(1, 'createTopics', { topics: [topicOf('orders')], timeoutMs: 5000 }, 7);
+    await controller.upToDate?.();
+
+    isCutOff = true;
+    await cluster.until(() => refusedFetches > 0);
+    const active = cluster.controller.services;
+    await active.controller.submit('fenceBroker', { brokerId: 1 });
+    await cluster.until(() => active.image.brokers.get(1)?.fenced === false);
+
+    const published: object[] = [];
+    controller.onChange(() => {
+      const leader = image.topicsByName.get('orders')?.partitions.get(0)?.leader;
+      published.push({ fenced: image.brokers.get(1)?.fenced, leader });
+    });
+    isCutOff = false;
+    await controller.upToDate?.();
+    const leaderEpoch = partitions.find('orders', 0)?.leaderEpoch;
+    const beforeStop = [...published];
+    await cluster.stop();
+    await relay.stop();
+
+    expect(beforeStop).to.deep.equal([{ fenced: false, leader: 1 }]);
+    expect(leaderEpoch).to.equal(2);
+  });
+
   it('is up to date only once it has applied all committed records', async () => {
     const to = { host: '127.0.0.1', port: 0 };
     let isBehind = false;
