@@ -21,10 +21,10 @@ export class LeaderHints {
   }
 
   of(topic: string, index: number): LeaderHint {
-    const here = this.#context.partitions.find(topic, index);
+    // The replica passes through each former leader while this broker catches up. The image already has the last one.
     const image = this.#context.image.partition(topic, index);
-    const leaderId = here?.leaderId ?? image?.leader ?? -1;
-    const leaderEpoch = here?.leaderEpoch ?? image?.leaderEpoch ?? -1;
+    const leaderId = image?.leader ?? -1;
+    const leaderEpoch = image?.leaderEpoch ?? -1;
     const endpoint = leaderId < 0 ? undefined : this.#context.endpointOf(leaderId, this.#context.connection);
     if (endpoint !== undefined) {
       this.#endpoints ??= new Map();

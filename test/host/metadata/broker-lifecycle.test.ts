@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { BrokerLifecycle } from '../../../src/host/metadata/broker-lifecycle.ts';
 import { ControllerChannel } from '../../../src/host/metadata/controller-channel.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import type { Clock, Timer } from '../../../src/world/clock.ts';
+import type { Clock } from '../../../src/world/clock.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../../src/world/node-network.ts';
 import { NodeRandom } from '../../../src/world/node-random.ts';
@@ -70,7 +70,7 @@ const SKIPPED_INTERVAL_MS = 777;
 class IntervalCountingClock extends NodeClock {
   intervals = 0;
 
-  override after(delayMs: number, run: () => void): Timer {
+  override after(delayMs: number, run: () => void): ReturnType<NodeClock['after']> {
     if (delayMs !== SKIPPED_INTERVAL_MS) return super.after(delayMs, run);
 
     this.intervals++;

@@ -89,6 +89,10 @@ describe('an observer of the metadata log', () => {
     await cluster.ask(1, 'createTopics', { topics: [topicOf('orders')], timeoutMs: 5000 }, 7);
     await controller.upToDate?.();
 
+    const wanted = { partition: 0, currentLeaderEpoch: 0, fetchOffset: 0n, partitionMaxBytes: 1000 };
+    const topics = [{ topicId: image.topicsByName.get('orders')?.id ?? '', partitions: [wanted] }];
+    const waitingFetch = cluster.ask(1, 'fetch', { maxWaitMs: 60_000, minBytes: 1, topics }, FETCH_VERSION);
+
     isCutOff = true;
     await cluster.until(() => refusedFetches > 0);
     const active = cluster.controller.services;
@@ -103,12 +107,14 @@ describe('an observer of the metadata log', () => {
     isCutOff = false;
     await controller.upToDate?.();
     const leaderEpoch = partitions.find('orders', 0)?.leaderEpoch;
+    const { responses } = await waitingFetch;
     const beforeStop = [...published];
     await cluster.stop();
     await relay.stop();
 
     expect(beforeStop).to.deep.equal([{ fenced: false, leader: 1 }]);
     expect(leaderEpoch).to.equal(2);
+    expect(responses[0]?.partitions[0]?.currentLeader).to.include({ leaderId: 1, leaderEpoch: 2 });
   });
 
   it('is up to date only once it has applied all committed records', async () => {
