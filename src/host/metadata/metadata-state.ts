@@ -39,7 +39,7 @@ export function* partOf(batch: RecordBatch, from: number): Stepwise<LogPart> {
 }
 
 /**
- * Decodes the parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
+ * Decodes parts, and joins neighbours that only fence or unfence brokers, and change leaders or ISRs. A broker that catches up
  * would otherwise send its clients to each former leader in turn. Apache Kafka publishes one image for all batches of a read.
  */
 export function* joinElections(reads: readonly Stepwise<LogPart>[]): Stepwise<readonly LogPart[]> {
