@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { FileHandles } from '../../src/log/file-handles.ts';
+import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 
 describe('FileHandles', () => {
@@ -45,5 +46,35 @@ describe('FileHandles', () => {
     done();
     expect(await reading).to.equal('abc');
     expect([...files.openFiles].map((file) => file.path)).to.deep.equal(['/d/b']);
+  });
+});
+
+describe('FileHandles above their capacity', () => {
+  function crowded() {
+    const files = new FakeFiles();
+    for (const path of ['/a', '/b', '/c']) files.writeFile(path, '');
+    const handles = new FileHandles(files, 1);
+    return {
+      handles,
+      held: ['/a', '/b'].map((path) => handles.hold(path)),
+      openPaths: () => Array.from(files.openFiles, ({ path }) => path),
+    };
+  }
+
+  it('close all surplus files once these are given back', () => {
+    const { handles, held, openPaths } = crowded();
+    for (const { giveBack } of held) giveBack();
+    expect(openPaths()).to.deep.equal(['/a', '/b']);
+    handles.file('/c');
+    expect(openPaths()).to.deep.equal(['/c']);
+  });
+
+  it('keep a file for its last user when they are closed, and open no other', () => {
+    const { handles, held, openPaths } = crowded();
+    handles.hold('/a');
+    handles.close();
+    for (const { giveBack } of held) giveBack();
+    expect(() => handles.file('/c')).to.throw(StorageFailure, 'closed');
+    expect(openPaths()).to.deep.equal(['/a']);
   });
 });

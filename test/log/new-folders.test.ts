@@ -1,12 +1,16 @@
 import { expect } from 'chai';
+import { FileHandles } from '../../src/log/file-handles.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
+import { NewFolders } from '../../src/log/new-folders.ts';
+import { fileNamesIn } from '../../src/log/recovery.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { checkStoppedDisk } from '../sim/stopped-disk.ts';
 import { SEED } from '../support/property.ts';
-import { batch, put, TOPIC_ID, turn } from './log-fixture.ts';
+import { turns } from './compaction/compacted-log.ts';
+import { batch, foldersIn, put, TOPIC_ID, turn, watchDisk } from './log-fixture.ts';
 
 const PATH = '/data';
 const EPOCH = 3;
@@ -194,5 +198,56 @@ describe('The directory of a new partition', () => {
     await Promise.all(Array.from({ length: 300 }, (_, partition) => directory.create('topic-b', partition, TOPIC_ID, CONFIG)));
     await directory.stop({ clean: true, brokerEpoch: 1 });
     expect(count()).to.equal(599);
+  });
+});
+
+describe('NewFolders', () => {
+  function requested(count: number) {
+    const disk = watchDisk();
+    disk.files.makeDirectory(PATH);
+    const folders = new NewFolders(disk.files, PATH, new VirtualClock(), (run) => {
+      run();
+      return true;
+    });
+    for (let i = 0; i < count; i++) folders.make(`${PATH}/t-${i}`, i === 0 ? TOPIC_ID : null);
+    return { disk, folders };
+  }
+
+  it('creates 50 folders at once, and others with their files on first use or when the requests end', async () => {
+    const { disk, folders } = requested(53);
+    new FileHandles(folders).create('/data/t-50/file');
+    expect(foldersIn(disk.files)).to.have.length(50);
+    expect(fileNamesIn(folders, '/data/t-50')).to.deep.equal(['file']);
+    expect(['/data/t-50', '/data/t-51'].map((folder) => folders.cancel(folder))).to.deep.equal([false, true]);
+
+    for (let i = 53; i < 57; i++) {
+      folders.make(`/data/t-${i}`, null);
+      await turn();
+    }
+    expect(foldersIn(disk.files)).to.have.length(51);
+    await turns(5);
+    expect(foldersIn(disk.files)).to.have.length(56);
+  });
+
+  it('holds back the latest content of each small file until the first sync', async () => {
+    const { disk, folders } = requested(1);
+    expect(folders.isUntouched('/data/t-0')).to.equal(true);
+    for (const content of ['a1', 'b1', 'a2']) await folders.replaceFile(`/data/t-0/${content[0]}`, content);
+    expect([folders.isUntouched('/data/t-0'), disk.take(/^sync/)]).to.deep.equal([false, []]);
+
+    await folders.syncDirectory('/data/t-0');
+    expect(disk.take(/^sync/)).to.have.members(['sync partition.metadata', 'sync a.tmp', 'sync b.tmp', 'sync t-0', 'sync data']);
+    expect(['a', 'b'].map((name) => String(folders.readFile(`/data/t-0/${name}`)))).to.deep.equal(['a2', 'b1']);
+  });
+
+  it('syncs the small files of a folder once after a crash, and also the name of a copy', async () => {
+    const { disk, folders } = requested(1);
+    const sync = (): Promise<string[]> => folders.syncDirectory('/data/t-0').then(() => disk.take(/^sync/));
+    await sync();
+    folders.noteLeft('/data/t-0');
+    expect(await sync()).to.have.members(['sync partition.metadata', 'sync t-0']);
+    folders.noteReceived('/data/t-0');
+    expect(await sync()).to.have.members(['sync partition.metadata', 'sync t-0', 'sync data']);
+    expect(await sync()).to.deep.equal(['sync t-0']);
   });
 });

@@ -101,3 +101,43 @@ describe('Ordinary records', () => {
     expect(ordinary).to.be.greaterThan(100);
   });
 });
+
+describe('The bytes of an ordinary record', () => {
+  /** Each record has: size, attributes, timestamp delta, offset delta, key, value, number of headers. */
+  function newestIn(records: readonly string[], ids?: ReadonlySet<number>): number {
+    const bytes = Buffer.from(records.join('').replaceAll(' ', ''), 'hex');
+    return newestOfOrdinary(bytes, 0, bytes.length, records.length, false, { keyIds: ids, valueIds: ids });
+  }
+
+  for (const [what, records, newest] of [
+    ['the shortest record', ['0c 00 00 00 01 01 00'], 0],
+    ['a delta of two bytes', ['0e 00 8001 00 01 01 00'], 64],
+    ['a delta of three bytes', ['10 00 808001 00 01 01 00'], 8192],
+    ['null as any negative length', ['0c 00 00 00 03 03 00'], 0],
+    ['a delta of four bytes', ['10 00 80808000 01 01 00'], -1],
+    ['a negative size', ['0d 00 00 00 01 01 00'], -1],
+    ['a negative timestamp delta', ['0c 00 01 00 01 01 00'], -1],
+    ['a negative offset delta', ['0c 00 00 01 01 01 00'], -1],
+    ['a skipped offset', ['0c 00 00 02 01 01 00'], -1],
+    ['a repeated offset', ['0c 00 00 00 01 01 00', '0c 00 00 00 01 01 00'], -1],
+    ['a missing header', ['0c 00 00 00 01 01 02'], -1],
+    ['a byte after the headers', ['0e 00 00 00 01 01 00 00'], -1],
+    ['a byte after the record', ['0c 00 00 00 01 01 00 00'], -1],
+    ['a value that reaches into the next record', ['0c 00 00 00 01 04 00', '0c 00 00 02 01 01 00'], -1],
+  ] as const) {
+    it(`${newest < 0 ? 'exclude' : 'include'} ${what}`, () => {
+      expect(newestIn(records)).to.equal(newest);
+    });
+  }
+
+  it('begin with a zero and a known schema id, in the key and the value of each record', () => {
+    const parts = ['0a 0000000100', '0a 0000000001', '0a 0000000200', '0a 0100000100', '0a 00ffffffff'];
+    const known = '0a 0000000100';
+    const isOrdinary = (key: string, value: string): boolean =>
+      newestIn([`20 00 00 00 ${known} ${known} 00`, `20 00 00 02 ${key} ${value} 00`], new Set([256])) === 0;
+    expect(parts.filter((key) => isOrdinary(key, known))).to.deep.equal([known]);
+    expect(parts.filter((value) => isOrdinary(known, value))).to.deep.equal([known]);
+    const singles = ['0c 00 00 00 01 01 00', '14 00 00 00 01 08 00000001 00', '16 00 00 00 01 0a 00ffffffff 00'];
+    expect(singles.map((single) => newestIn([single], new Set([256])))).to.deep.equal([0, -1, -1]);
+  });
+});

@@ -9,7 +9,7 @@ import { type OpenFile, type OpenMode, StorageFailure } from '../../src/world/fi
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { contentOf } from '../support/chunks.ts';
-import { batch, DIRECTORY, offsetsIn, openLog, put, turn } from './log-fixture.ts';
+import { batch, DIRECTORY, offsetsIn, openLog, put, segmentWith, turn } from './log-fixture.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -260,5 +260,69 @@ describe('The limits of read-ahead', () => {
     expect(loads.most).to.equal(LOADS_AT_ONCE);
     await clock.advance(20_000);
     expect(await read(1, 1)).to.be.greaterThan(LARGEST_WINDOW_BYTES / 2);
+  });
+});
+
+describe('The readers that read-ahead follows', () => {
+  /** Three segments of 1000 bytes, of which the last is in the page cache. */
+  function smallLog() {
+    const loads: string[] = [];
+    const disk = { done: Promise.resolve(true) };
+    const segmentNamed = (name: string): Segment => {
+      const segment = segmentWith(Buffer.alloc(1000));
+      Object.assign(segment.handles.file(segment.path), {
+        isInMemory: () => name === 'third',
+        readLater: async () => loads.push('copy'),
+        cacheLater: (position: number) => {
+          loads.push(`${name} ${position}`);
+          return disk.done;
+        },
+      });
+      return segment;
+    };
+    const named = { first: segmentNamed('first'), second: segmentNamed('second'), third: segmentNamed('third') };
+    const segments = Object.values(named);
+    const ahead = new ReadAhead({ sizeOf: ({ size }) => size, after: (segment) => segments[segments.indexOf(segment) + 1] });
+    return { ...named, ahead, loads, disk };
+  }
+
+  for (const [firstEnd, name, from, to, expected] of [
+    [200, 'first', 99, 300, []],
+    [200, 'first', 100, 200, []],
+    [200, 'first', 100, 300, ['first 300', 'second 0']],
+    [200, 'first', 200, 1000, ['second 0']],
+    [200, 'first', 201, 300, []],
+    [999, 'second', 0, 50, []],
+    [1000, 'second', 0, 50, ['second 50']],
+    [1000, 'second', 100, 300, []],
+  ] as const) {
+    it(`${expected.length > 0 ? 'include' : 'exclude'} one that reads [100, ${firstEnd}), then [${from}, ${to}) of the ${name} segment`, async () => {
+      const log = smallLog();
+      log.ahead.note(log.first, 100, firstEnd);
+      log.ahead.note(log[name], from, to);
+      await turn();
+      expect(log.loads).to.deep.equal(expected);
+    });
+  }
+
+  it('are the last 32', () => {
+    for (const count of [32, 33]) {
+      const { ahead, first, loads } = smallLog();
+      for (let i = 0; i < count; i++) ahead.note(first, 10 * i, 10 * i + 1);
+      ahead.note(first, 1, 2);
+      expect(loads).to.deep.equal(count === 32 ? ['first 2'] : []);
+    }
+  });
+
+  it('load one piece at a time, and wait only for a piece that overlaps their read', async () => {
+    const { ahead, first, second, loads, disk } = smallLog();
+    disk.done = new Promise(() => undefined);
+    for (const from of [0, 100, 200]) ahead.note(first, from, from + 100);
+    const passed: number[] = [];
+    for (const position of [190, 191, 999, 1000])
+      void ahead.passed({ segment: first, position }, 10).then(() => passed.push(position));
+    void ahead.passed({ segment: second, position: 500 }, 10).then(() => passed.push(500));
+    await turn();
+    expect([loads, passed]).to.deep.equal([['first 200'], [190, 1000, 500]]);
   });
 });

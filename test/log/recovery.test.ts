@@ -1,10 +1,29 @@
 /** Tests single cases of the recovery of a log. Random cases are in random-model.test.ts. */
 import { expect } from 'chai';
+import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { checkInvariants } from '../../src/log/invariants.ts';
 import { OFFSET_ENTRY_SIZE } from '../../src/log/offset-index.ts';
+import { formatProducerSnapshot } from '../../src/log/producer-snapshot.ts';
+import { fileNamesIn } from '../../src/log/recovery.ts';
+import { TimeIndex } from '../../src/log/time-index.ts';
+import { formatTransactionIndex } from '../../src/log/transaction-index.ts';
 import { batchesOf, MAGIC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
-import { baseOffsets, batch, DIRECTORY, type Fixture, marker, offsetsIn, openLog, put, turn } from './log-fixture.ts';
+import {
+  baseOffsets,
+  batch,
+  BATCH_BYTES,
+  batchesAt,
+  DIRECTORY,
+  type Fixture,
+  marker,
+  offsetsIn,
+  openLog,
+  put,
+  storedAt,
+  turn,
+  watchDisk,
+} from './log-fixture.ts';
 
 const SEGMENT_0 = `${DIRECTORY}/00000000000000000000`;
 const CONFIG = { indexIntervalBytes: 1 };
@@ -594,5 +613,145 @@ describe('Recovery', () => {
     const { log } = await openLog(CONFIG, { files: await stopped(), logStartOffset: 5 });
     expect(log.logStartOffset).to.equal(5);
     expect(log.leaderEpochs.earliest).to.deep.equal({ epoch: 0, startOffset: 5 });
+  });
+});
+
+describe('Recovery of single files', () => {
+  /** Recovers a log from these files, by their names without leading zeros. */
+  async function recover(contents: Record<string, Buffer | string>, o: Parameters<typeof openLog>[1] = {}) {
+    const disk = watchDisk();
+    disk.files.makeDirectory(DIRECTORY);
+    for (const [name, bytes] of Object.entries(contents))
+      disk.files.writeFile(`${DIRECTORY}/${name.replace(/^\d+/, (digits) => digits.padStart(20, '0'))}`, bytes);
+    disk.take();
+    const { log } = await openLog({}, { topicId: null, files: disk.files, ...o });
+    const names = (pattern: RegExp): string[] =>
+      fileNamesIn(disk.files, DIRECTORY)
+        .map((name) => name.replace(/^0+(?=\d)/, ''))
+        .filter((name) => pattern.test(name))
+        .sort();
+    return { log, disk, names };
+  }
+
+  const indexesAt = (offset: number) => ({ [`${offset}.index`]: '', [`${offset}.timeindex`]: '' });
+  const NO_PRODUCERS = formatProducerSnapshot([]);
+  const TORN = batchesAt(0, 1).subarray(0, -1);
+
+  for (const name of ['0.log.deleted', '0.log.cleaned', '0.log.copy.deleted', '9.index', '9.timeindex', '9.txnindex']) {
+    it(`removes ${name}`, async () => {
+      const { names } = await recover({ '0.log': batchesAt(0), [name]: '' });
+      expect(names(/^\d/)).to.deep.equal(['0.log']);
+    });
+  }
+
+  it('leaves the snapshots of the metadata log alone', async () => {
+    const { names } = await recover({ '0.log': '', '5-1.checkpoint.deleted': '' });
+    expect(names(/deleted/)).to.have.length(1);
+  });
+
+  it('replaces exactly the segments within a .swap file below the first .cleaned file', async () => {
+    const old = Object.fromEntries([0, 1, 2, 3].map((offset) => [`${offset}.log`, batchesAt(offset)]));
+    const { log } = await recover({ ...old, '0.index.swap': '', '1.log.swap': batchesAt(2), '3.log.cleaned': '' });
+    expect(await baseOffsets(log)).to.deep.equal([0, 2, 3]);
+    expect(log.segmentCount).to.equal(3);
+  });
+
+  it('keeps a log that ends exactly at its log start offset', async () => {
+    const contents = { '0.log': batchesAt(0, 1) };
+    expect((await recover(contents, { logStartOffset: 2 })).names(/log$/)).to.deep.equal(['0.log']);
+    const { names, log } = await recover(contents, { logStartOffset: 3, cleanShutdown: true });
+    expect([names(/log$/), log.recoveryPoint]).to.deep.equal([['3.log'], 0]);
+  });
+
+  for (const [what, contents] of [
+    ['a torn batch', { '0.log': TORN }],
+    ['a snapshot beyond the end', { '0.log': batchesAt(0), '2.snapshot': NO_PRODUCERS }],
+    ['a gap', { '0.log': '', '1.log': '' }],
+  ] as const) {
+    it(`syncs a snapshot at the new end if ${what} shows a loss`, async () => {
+      const { disk, names } = await recover(contents);
+      expect(names(/snapshot/)).to.deep.equal(['1.snapshot']);
+      expect(disk.take(/^sync.*snapshot/)).to.deep.equal(['sync 1.snapshot']);
+    });
+  }
+
+  it('syncs no snapshot if nothing is lost, and writes one at the end only after a clean shutdown', async () => {
+    for (const cleanShutdown of [false, true]) {
+      const contents = { '0.log': batchesAt(0), '1.log': batchesAt(1), '2.log': batchesAt(2), '3.log': batchesAt(3) };
+      const { disk, names } = await recover(Object.assign(contents, ...[0, 1, 2, 3].map(indexesAt)), {
+        cleanShutdown,
+        recoveryPoint: 3,
+      });
+      expect(names(/snapshot/)).to.deep.equal(['2.snapshot', '3.snapshot', ...(cleanShutdown ? ['4.snapshot'] : [])]);
+      expect(disk.take(/^(sync.*snapshot|truncate)/)).to.deep.equal([]);
+    }
+  });
+
+  it('reports the gap after a later segment, but none after a clean shutdown', async () => {
+    const contents = { '0.log': batchesAt(0), '1.log': batchesAt(1), '5.log': batchesAt(5) };
+    expect((await recover(contents)).log.gapOffset).to.equal(2);
+    expect((await recover(contents, { cleanShutdown: true })).log.gapOffset).to.equal(undefined);
+  });
+
+  it('cuts a torn batch and index entries beyond the end even after a clean shutdown', async () => {
+    expect((await recover({ '0.log': TORN, ...indexesAt(0) }, { cleanShutdown: true })).log.sizeInBytes).to.equal(BATCH_BYTES);
+    const times = new TimeIndex(0);
+    times.maybeAppend(LATER, 1);
+    const { log } = await recover(
+      { '0.log': storedAt(0, batch({ timestamp: 5 })), '0.index': '', '0.timeindex': times.entries.bytes() },
+      { cleanShutdown: true },
+    );
+    expect(log.segmentList()[0]?.largestTimestamp()).to.equal(5);
+  });
+
+  it('keeps an old entry of a rebuilt transaction index only if its records remain and its marker is lost', async () => {
+    const entries = [
+      [0, 1],
+      [1, 2],
+      [2, 3],
+    ].map(([firstOffset = 0, lastOffset = 0]) => ({ producerId: 1, firstOffset, lastOffset, lastStableOffset: 0 }));
+    const contents = { '0.log': batchesAt(0, 1), '0.txnindex': formatTransactionIndex(entries) };
+    const rolled = await recover({ ...contents, '4.log': '' }, { cleanShutdown: true });
+    expect(rolled.log.abortedTransactions(0, 9)).to.deep.equal(entries.slice(1, 2));
+    expect(
+      (await recover(contents, { cleanShutdown: true })).log.abortedTransactions(0, 9),
+      'in the active segment',
+    ).to.deep.equal([]);
+  });
+
+  it('indexes only aborted transactions', async () => {
+    const batches = (['commit', 'abort'] as const).flatMap((kind, producerId) => [
+      batch({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true }),
+      marker(producerId, 0, kind),
+    ]);
+    const { log } = await recover({ '0.log': Buffer.concat(batches.map((bytes, offset) => storedAt(offset, bytes))) });
+    expect(log.abortedTransactions(0, 9).map(({ producerId }) => producerId)).to.deep.equal([1]);
+  });
+
+  for (const [what, stored, o, expected] of [
+    ['corrects a higher epoch at the log start offset', '5 1', { logStartOffset: 1 }, '3 1'],
+    ['adds later epochs when it rebuilds indexes', '1 0', { cleanShutdown: true }, '2 0,3 1'],
+    ['corrects no epoch when it only rebuilds indexes', '5 0', { cleanShutdown: true }, '5 0'],
+  ] as const) {
+    it(what, async () => {
+      const { log, disk } = await recover(
+        {
+          '0.log': Buffer.concat([storedAt(0, batch(), 2), storedAt(1, batch(), 3)]),
+          'leader-epoch-checkpoint': formatCheckpoint([stored]),
+        },
+        o,
+      );
+      await log.leaderEpochs.saved();
+      expect(String(disk.files.readFile(`${DIRECTORY}/leader-epoch-checkpoint`))).to.equal(formatCheckpoint(expected.split(',')));
+    });
+  }
+
+  it('replays the producers from exactly the offset of the last snapshot', async () => {
+    const batches = [0, 1, 2].map((offset) => storedAt(offset, batch({ producerId: offset, producerEpoch: 0, baseSequence: 0 })));
+    const { log } = await recover(
+      { '0.log': Buffer.concat(batches), '1.snapshot': NO_PRODUCERS, ...indexesAt(0) },
+      { cleanShutdown: true },
+    );
+    expect(Array.from(log.producerState.entries(), ({ producerId }) => producerId)).to.deep.equal([1, 2]);
   });
 });

@@ -5,12 +5,28 @@
 import { expect } from 'chai';
 import { checkInvariants } from '../../src/log/invariants.ts';
 import type { LogConfig } from '../../src/log/log-config.ts';
+import { fileNamesIn } from '../../src/log/recovery.ts';
+import { offsetOfName } from '../../src/log/segment-names.ts';
+import { splitOverflowed } from '../../src/log/segment-split.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { SEED } from '../support/property.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
-import { baseOffsets, batch, DIRECTORY, type Fixture, marker, offsetsIn, openLog, put } from './log-fixture.ts';
+import {
+  baseOffsets,
+  batch,
+  batchesAt,
+  DIRECTORY,
+  type Fixture,
+  marker,
+  offsetsIn,
+  openLog,
+  put,
+  segmentWith,
+  storedAt,
+} from './log-fixture.ts';
+import { altered } from './validator-fixture.ts';
 
 const FAR = 2 ** 31;
 const DISKS_PER_MOMENT = process.env['THOROUGH'] === undefined ? 4 : 60;
@@ -212,6 +228,34 @@ describe('Splitting an overflowed segment', () => {
           throw new Error(`SEED=${SEED}, the power goes before ${before}`, { cause: error });
         }
       }
+    });
+  }
+});
+
+describe('The decision to split a segment', () => {
+  const spanning = (baseOffset: number, lastOffsetDelta: number): Buffer =>
+    altered(storedAt(baseOffset), (bytes) => bytes.writeInt32BE(lastOffsetDelta, 23));
+
+  for (const [what, batches, nextOffset, parts] of [
+    ['splits off a single batch before another segment', [batchesAt(0, FAR)], FAR + 1, [0, FAR]],
+    ['splits at the first offset out of range', [batchesAt(0, FAR - 1, FAR, FAR + 1)], 2 * FAR, [0, FAR]],
+    ['ignores the offset of a corrupt batch', [batchesAt(5), batchesAt(0).fill(1, 70), batchesAt(FAR)], 2 * FAR, [0, FAR]],
+    ['leaves a batch at the offset of the next segment', [batchesAt(0, FAR + 1)], FAR + 1, [0]],
+    ['leaves repeated offsets', [batchesAt(0, 0, FAR)], 2 * FAR, [0]],
+    ['leaves overlapping batches', [batchesAt(FAR - 1), spanning(FAR - 1, 1)], 2 * FAR, [0]],
+    ['leaves a batch that ends before it begins', [batchesAt(0), spanning(FAR + 1, -1)], 2 * FAR, [0]],
+    ['leaves a torn segment without an overflow', [batchesAt(0), Buffer.alloc(1)], 2 * FAR, [0]],
+  ] as const) {
+    it(what, async () => {
+      const segment = segmentWith(Buffer.concat(batches));
+      const { files, handles, clock } = segment;
+      const segments = [segment, segmentWith(Buffer.alloc(0), nextOffset)];
+      const isSplit = await splitOverflowed({ files, handles, clock, directory: DIRECTORY }, segments, {
+        withLast: false,
+        isCompacted: false,
+      });
+      expect(isSplit).to.equal(parts.length > 1);
+      expect(fileNamesIn(files, DIRECTORY).map((name) => offsetOfName(name))).to.have.members([...parts]);
     });
   }
 });

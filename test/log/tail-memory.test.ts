@@ -1,8 +1,9 @@
 import { expect } from 'chai';
+import { baseOffsetAt } from '../../src/log/batch-header.ts';
 import { LogTail, TailMemory } from '../../src/log/tail-memory.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { release } from '../../src/wire/recycled-memory.ts';
-import { batch, bytesOf, offsetsIn } from './log-fixture.ts';
+import { batch, bytesOf, offsetsIn, storedAt } from './log-fixture.ts';
 
 function fill(tail: LogTail, count: number, size: number): void {
   for (let i = 0; i < count; i++) {
@@ -97,5 +98,41 @@ describe('Tail memory', () => {
     const tail = new LogTail(new TailMemory(0));
     fill(tail, 3, 100);
     expect(tail.read(4, 1000, true, 6)).to.equal(undefined);
+  });
+});
+
+describe('The blocks of the tail memory', () => {
+  it('are filled completely, and may use exactly the budget', () => {
+    const memory = new TailMemory(3072);
+    const tail = new LogTail(memory);
+    for (let offset = 0; offset < 6; offset++) tail.append(Buffer.alloc(512), offset, offset + 1);
+    expect([tail.firstOffset, memory.usedBytes]).to.deep.equal([0, 3072]);
+    new LogTail(memory).append(Buffer.alloc(1), 0, 1);
+    expect([tail.firstOffset, memory.usedBytes]).to.deep.equal([2, 3072]);
+  });
+
+  it('keep growing until all are dropped', () => {
+    const memory = new TailMemory();
+    const tail = new LogTail(memory);
+    for (let offset = 0; offset < 3; offset++) tail.append(Buffer.alloc(1024), offset, offset + 1);
+    tail.dropBelow(1);
+    tail.append(Buffer.alloc(1), 3, 4);
+    expect(memory.usedBytes).to.equal(2048 + 4096);
+    tail.dropBelow(4);
+    tail.append(Buffer.alloc(1), 4, 5);
+    expect(memory.usedBytes).to.equal(1024);
+    tail.append(Buffer.alloc(64 * 1024), 5, 6);
+    expect(memory.usedBytes).to.equal(0);
+  });
+
+  it('are read across their boundary with the same limits, also after a gap', () => {
+    const tail = new LogTail(new TailMemory());
+    const batches = [0, 5, 6].map((offset) => storedAt(offset, batch({ size: 600 + offset })));
+    for (const bytes of batches) tail.append(bytes, baseOffsetAt(bytes, 0), baseOffsetAt(bytes, 0) + 1);
+    const size = batches[0]?.length ?? 0;
+    expect(tail.read(2, 1, true, 7)).to.include({ nextOffset: 6 });
+    expect(tail.read(0, size + 1, false, 7, true)).to.include({ nextOffset: 1, sizeInBytes: size + 1 });
+    expect(tail.read(0, size, true, 7, true)?.chunks).to.deep.equal(batches.slice(0, 1));
+    expect(tail.read(0, 10_000, true, 5)?.chunks).to.deep.equal(batches.slice(0, 1));
   });
 });

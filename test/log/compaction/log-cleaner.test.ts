@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { checkInvariants } from '../../../src/log/invariants.ts';
+import type { Log } from '../../../src/log/log.ts';
 import { MAGIC_AT } from '../../../src/wire/record-batch.ts';
+import { TOPIC_ID } from '../log-fixture.ts';
 import {
   checkpoint,
   type CompactedFixture,
@@ -251,4 +253,39 @@ describe('LogCleaner', () => {
       await cleaner.stop();
     }
   });
+});
+
+describe('The choice of the next log to compact', () => {
+  it('prefers the highest dirty ratio, and does not wait between logs', async () => {
+    const fixture = await openCompacted({ minCleanableDirtyRatio: 0.1 });
+    const { directory } = fixture;
+    for (const partition of [0, 1, 2]) {
+      const log = await directory.create('keyed', partition, TOPIC_ID, fixture.log.config);
+      await dirty({ ...fixture, log });
+      if (partition !== 1) await directory.setCleanedOffset(log, 3);
+    }
+    const { cleaner, cleaned } = startCleaner(fixture);
+    await fixture.clock.advance(0);
+    await turns();
+    expect([cleaned[0]?.partition, cleaned.length]).to.deep.equal([1, 3]);
+    await cleaner.stop();
+  });
+
+  const obstacles: readonly (readonly [string, number, (log: Log) => unknown])[] = [
+    ['without threads', 0, () => undefined],
+    ['that is paused', 1, (log) => log.compaction.pause()],
+    ['without committed segments', 1, (log) => log.setHighWatermark(2)],
+  ];
+  for (const [what, threads, prepare] of obstacles) {
+    it(`skips an overdue log ${what}`, async () => {
+      const fixture = await openCompacted({ maxCompactionLagMs: 1 });
+      await dirty(fixture);
+      await prepare(fixture.log);
+      const { cleaner, cleaned } = startCleaner(fixture, { threads });
+      await fixture.clock.advance(15_000);
+      await turns();
+      expect([cleaned, fixture.directory.cleanedOffset(fixture.log)]).to.deep.equal([[], undefined]);
+      await cleaner.stop();
+    });
+  }
 });
