@@ -221,19 +221,20 @@ export class LogWriter {
       for (const segment of ended) if (this.rolled.includes(segment)) await segment.sync(true);
       // When a segment is rolled, only this segment needs a sync, not the new active one.
       const withActive = this.wantedOffset > active.baseOffset || this.waiters.length > 0;
-      const isThere = active === this.o.segments.active || this.rolled.includes(active);
-      if (withActive && isThere) await active.sync(false);
+      if (withActive && active === this.o.segments.active) await active.sync(false);
+      // A roll writes the transaction index without a sync, so the recovery point has to wait for the next round.
+      const isActiveSynced = withActive && active === this.o.segments.active;
       if (withDirectory) await this.o.files.syncDirectory(this.o.directory());
       await this.o.leaderEpochs.saved();
       if (this.failure !== undefined) break;
       if (generation === this.generation) {
         this.rolled = this.rolled.filter((segment) => !ended.includes(segment));
-        this.recoveryPoint = Math.max(this.recoveryPoint, withActive ? target : Math.min(target, active.baseOffset));
+        this.recoveryPoint = Math.max(this.recoveryPoint, isActiveSynced ? target : Math.min(target, active.baseOffset));
         this.lastSyncMs = this.o.clock.now();
         this.advance();
       }
       this.release();
-      if (this.recoveryPoint >= this.wantedOffset && this.waiters.length === 0) break;
+      if (this.recoveryPoint >= this.wantedOffset && this.waiters.length === 0 && this.rolled.length === 0) break;
     }
     // This runs synchronously after the decision to stop, so that a later request starts a new sync.
     this.syncing = false;

@@ -6,7 +6,7 @@ import type { Segment } from '../../src/log/segment.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
-import { batch, BATCH_BYTES, DIRECTORY, openLog, put, turn, watchDisk } from './log-fixture.ts';
+import { batch, BATCH_BYTES, DIRECTORY, marker, openLog, put, turn, watchDisk } from './log-fixture.ts';
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -216,6 +216,63 @@ describe('The syncs of a log', () => {
     expect(log.recoveryPoint).to.equal(1);
   });
 
+  it('cover the transaction index of a segment that is rolled meanwhile, before the recovery point passes it', async () => {
+    const { disk, log } = await synced();
+    put(log, batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }));
+    log.append(marker(1, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
+    const flushed = log.flush();
+    log.roll();
+    await flushed;
+    expect(log.recoveryPoint).to.equal(3);
+    expect(disk.take(SYNCS)).to.include.members(['sync 0.txnindex', 'sync topic-0']);
+  });
+
+  it('cover the indexes of a segment that is rolled while the directory is synced', async () => {
+    const disk = watchDisk();
+    const { log } = await openLog({}, { files: disk.files });
+    put(log, batch(), -1);
+    disk.files.syncDirectory = async () => log.roll();
+    await log.flush();
+    await turn();
+    expect(disk.take(SYNCS)).to.include('sync 0.timeindex');
+  });
+
+  it('still cover a rolled segment after the deletion of another one', async () => {
+    const { disk, log } = await synced();
+    log.roll();
+    put(log, batch());
+    log.roll();
+    log.setHighWatermark(2);
+    log.advanceLogStartOffset(1);
+    log.deleteOldSegments();
+    await log.flush();
+    expect(disk.take(SYNCS)).to.include('sync 1.index');
+  });
+
+  it('end before an unclean close does', async () => {
+    const { disk, log } = await synced();
+    const resume = disk.pause();
+    log.roll();
+    const closed = log.close({ clean: false }).then(() => 'closed');
+    expect(await Promise.race([closed, turn()])).to.equal(undefined);
+    resume();
+    await closed;
+  });
+
+  for (const leaderEpoch of [-1, 0]) {
+    it(`cover the directory once with the first records, of leader epoch ${leaderEpoch}, after a clean restart`, async () => {
+      const disk = watchDisk();
+      await (await openLog({}, { files: disk.files })).log.close({ clean: true });
+      const { log } = await openLog({}, { files: disk.files, cleanShutdown: true });
+      disk.take();
+      for (const count of [1, 0]) {
+        put(log, batch(), leaderEpoch);
+        await log.flush();
+        expect(disk.take(/^sync topic-0/)).to.have.length(count);
+      }
+    });
+  }
+
   it('do not advance the recovery point after a failure', async () => {
     const { log } = await synced();
     put(log, batch());
@@ -297,6 +354,13 @@ describe('LogWriter: its queue', () => {
       use(bench);
       expect(bench.writer.isUnused).to.equal(false);
     }
+  });
+
+  it('is not idle during a sync', () => {
+    const bench = new Bench();
+    bench.enqueue('a');
+    void bench.writer.flush();
+    expect(bench.writer.isIdle).to.equal(false);
   });
 
   it('does not take a bug for a failure of the disk', () => {
