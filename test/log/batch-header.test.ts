@@ -11,7 +11,7 @@ describe('The header of a batch', () => {
   });
 
   it('has the last offset and the greatest timestamp in each format', () => {
-    const formats = [shortestAt(7), legacyBatch([7], 'none', 500n), storedAt(7, batch({ count: 2, timestamp: 600 }))];
+    const formats = [shortestAt(7).fill(0, 18), legacyBatch([7], 'none', 500n), storedAt(7, batch({ count: 2, timestamp: 600 }))];
     expect(formats.map((bytes) => lastOffsetAt(bytes, 0))).to.deep.equal([7, 7, 8]);
     expect(formats.map((bytes) => maxTimestampAt(bytes, 0))).to.deep.equal([-1, 500, 601]);
   });

@@ -5,6 +5,7 @@ import {
   endOfRisingBatches,
   endOfWhole,
   findBatch,
+  holdsOffset,
   isBatchFor,
   leadsToBatch,
   mustBeCutOff,
@@ -151,6 +152,7 @@ describe('The ends of batches in a file', () => {
     [[10, 50, 10], 0, 51, 2],
     [[10, 50, 12, 11], 0, 12, 4],
     [[50, 10], 0, 11, 2],
+    [[10, 50, 12], 0, 13, 3],
     [[10, 50, 11], 1, 51, 2],
     [[10, 11, 50, 12], 1, 13, 4],
     [[10, 2 ** 31 + 9], 0, 2 ** 31 + 10, 2],
@@ -171,6 +173,13 @@ describe('The ends of batches in a file', () => {
     expect([4, 5, 6].filter((below) => isBatchFor(file, 0, BATCH_BYTES, 0, below))).to.deep.equal([6]);
     expect(() => findBatch(file, 0, BATCH_BYTES, 4, 5)).to.throw(CorruptBatch);
     expect(findBatch(file, 0, BATCH_BYTES, 5, 5)).to.equal(BATCH_BYTES);
+  });
+
+  it('are found inside the batch after a misplaced one, and after a repeated one', () => {
+    const find = (bytes: Buffer, offset: number): number => findBatch(fileWith(bytes), 0, bytes.length, offset, 10) / BATCH_BYTES;
+    expect(find(Buffer.concat([batchesAt(50), storedAt(2, batch({ count: 2 }))]), 3)).to.equal(1);
+    expect([find(batchesAt(1, 1, 5), 3), find(batchesAt(50), 11)]).to.deep.equal([2, 1]);
+    expect([9, 10].map((offset) => holdsOffset(10, offset))).to.deep.equal([false, true]);
   });
 
   it('are not taken from an index entry for a torn batch, an unknown magic or an earlier segment', () => {

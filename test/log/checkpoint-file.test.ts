@@ -31,3 +31,11 @@ describe('Checkpoint files', () => {
     expect(readCheckpoint(holding(''), '/d/other')).to.equal(undefined);
   });
 });
+
+describe('A checkpoint of offsets', () => {
+  it('skips lines without a valid offset', () => {
+    const files = new FakeFiles();
+    files.writeFile('/file', formatCheckpoint(['a', 'b 0', 'c 0 x', 'd 0 7']));
+    expect([...readOffsetCheckpoint(files, '/file')]).to.deep.equal([['d-0', 7]]);
+  });
+});

@@ -15,6 +15,7 @@ import {
   put,
   segmentPath,
   TOPIC_ID,
+  watchDisk,
 } from './log-fixture.ts';
 
 const COPY = '/data/copy-0';
@@ -46,6 +47,21 @@ describe('The copy of a log', () => {
 
     await copyAgain(files, COPY, '/data/again-0');
     expect(filesIn(files, '/data/again-0')).to.equal(expected.replace('2.log', '2.log*'));
+  });
+
+  it('links all rolled segments if all records are committed', async () => {
+    const { log, files } = await original();
+    log.setHighWatermark(5);
+    await log.copyTo(COPY).shared;
+    expect(filesIn(files, COPY).match(/\S+\*/g)).to.deep.equal(['0.log*', '2.log*']);
+  });
+
+  it('syncs a copied part only on request', async () => {
+    for (const isSynced of [false, true]) {
+      const disk = watchDisk();
+      await copyPart(disk.files, fileWith(Buffer.alloc(9)), 0, 9, '/copy', isSynced);
+      expect(disk.take()).to.deep.equal(['open copy', 'write copy', ...(isSynced ? ['sync copy'] : [])]);
+    }
   });
 
   it('has the same bytes on a disk without links, and no topic id if the log has none', async () => {

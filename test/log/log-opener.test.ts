@@ -1,11 +1,14 @@
 import { expect } from 'chai';
+import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
+import { HIGH_WATERMARK_FILE } from '../../src/log/checkpoints.ts';
 import { takeCleanShutdown } from '../../src/log/clean-shutdown.ts';
 import { isInUse } from '../../src/log/directory-lock.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
-import { futureNameFits } from '../../src/log/partition-directory-name.ts';
+import { futureNameFits, partitionFolders } from '../../src/log/partition-directory-name.ts';
+import { settleTopicId } from '../../src/log/partition-metadata.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -144,5 +147,39 @@ describe('A directory whose logs were not opened', () => {
     expect(await offline.create('topic', 0, TOPIC_ID, COMPACTED).catch((error: unknown) => error)).to.equal(failure);
     await offline.stop(CLEAN);
     expect(files.operations).to.equal(operations);
+  });
+});
+
+describe('The offsets and names that a log directory has stored', () => {
+  it('give a log a high watermark below its end', async () => {
+    const files = await stopped();
+    files.writeFile(`/data/${HIGH_WATERMARK_FILE}`, formatCheckpoint(['topic 0 2']));
+    expect(logIn((await started(files)).directory).highWatermark).to.equal(2);
+  });
+
+  it('give a future log no cleaner offset', async () => {
+    const files = await stopped();
+    files.rename(DIRECTORY, `${DIRECTORY}.${'0'.repeat(32)}-future`);
+    const { directory } = await started(files);
+    expect(Array.from(directory.futures(), (log) => directory.cleanedOffset(log))).to.deep.equal([undefined]);
+  });
+
+  it('are synced for a metadata log only if an earlier process has created it', async () => {
+    const disk = watchDisk();
+    for (const count of [0, 1]) {
+      const { directory } = await openDirectory(disk.files);
+      disk.take();
+      await directory.openMetadataLog(DEFAULT_LOG_CONFIG);
+      expect(disk.take(/^sync data/)).to.have.length(count);
+      expect(partitionFolders(disk.files, '/data')).to.deep.equal([]);
+      await directory.stop({ ...CLEAN, clean: false });
+    }
+  });
+
+  it('are not written again for a known or a missing topic id', async () => {
+    const disk = watchDisk(await stopped());
+    await settleTopicId(disk.files, DIRECTORY, TOPIC_ID);
+    await settleTopicId(disk.files, '/data', null);
+    expect(disk.take(/^write/)).to.deep.equal([]);
   });
 });

@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import type { ReadOptions } from '../../src/log/log-contract.ts';
+import type { Log } from '../../src/log/log.ts';
 import { TailMemory } from '../../src/log/tail-memory.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { StorageFailure } from '../../src/world/files.ts';
+import { FakeFiles } from '../sim/fake-files.ts';
 import { contentOf } from '../support/chunks.ts';
 import {
   baseOffsets,
@@ -17,6 +19,7 @@ import {
   put,
   segmentPath,
   storedAt,
+  turn,
   watchDisk,
 } from './log-fixture.ts';
 import { produced, record } from './validator-fixture.ts';
@@ -165,6 +168,28 @@ describe('A search among timestamps', () => {
     });
   }
 
+  it('starts again if the segment is deleted during the search for the greatest timestamp', async () => {
+    const { log, files } = await logWith([stamped(9), stamped(5)]);
+    files.writeFile(segmentPath(0), batch({ timestamp: 8 }));
+    const found = log.offsetOfMaxTimestamp();
+    log.advanceLogStartOffset(1);
+    log.deleteOldSegments();
+    files.remove(segmentPath(0, '.log.deleted'));
+    expect(await found).to.include({ offset: 1 });
+  });
+
+  it('is not disturbed by damage in older segments, older batches or deleted records', async () => {
+    const { log, files } = await logWith([stamped(1), stamped(9, 2, 10)]);
+    const bytes = files.readFile(segmentPath(1));
+    for (const position of [0, BATCH_BYTES]) bytes.fill(0, position + 48, position + BATCH_BYTES);
+    files.writeFile(segmentPath(1), bytes);
+    files.writeFile(segmentPath(0), Buffer.alloc(BATCH_BYTES));
+    log.segmentList()[1]?.indexes.active.offsets.truncateTo(0);
+    log.advanceLogStartOffset(2);
+    expect(await log.offsetForTimestamp(5)).to.include({ offset: 3 });
+    expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 3 });
+  });
+
   it('begins at a log start offset inside a batch', async () => {
     const { log } = await logWith([
       [produced({ records: [9, 5, 5].map((timestamp) => record('key', 'value', timestamp)) }), ...stamped(7)],
@@ -206,5 +231,88 @@ describe('An iteration over the batches of a log', () => {
       log.deleteOldSegments();
     }
     expect(offsets).to.deep.equal([0, 2]);
+  });
+});
+
+describe('A read that waits for the disk', () => {
+  /** Nothing is in the page cache, and the system cannot load files. `duringWait` runs in each asynchronous operation. */
+  async function coldLog(duringWait: (log: Log) => unknown): Promise<Fixture> {
+    const files = new FakeFiles();
+    const openFile = files.open.bind(files);
+    files.open = (path, mode) => {
+      const file = openFile(path, mode);
+      const wait = async <T>(result: T): Promise<T> => {
+        await turn();
+        await duringWait(fixture.log);
+        return result;
+      };
+      return {
+        ...file,
+        isInMemory: () => false,
+        cacheLater: () => wait(false),
+        readLater: (target, position) => wait(file.read(target, position)),
+      };
+    };
+    const fixture = await logWith([stamped(1, 2, 3), stamped(4)], { files, tailMemory: new TailMemory(0) });
+    return fixture;
+  }
+
+  const RANGE = { ...ALL, upTo: 'highWatermark', unreadFromBytes: 1 } as const;
+
+  for (const [index, what] of ['index', 'first header', 'range', 'headers', 'last header', 'scan'].entries()) {
+    it(`for the ${what} returns no records that are truncated meanwhile`, async () => {
+      let waits = 0;
+      const { log } = await coldLog((waiting) => waits++ === index && waiting.truncateTo(1));
+      log.setHighWatermark(2);
+      expect(await log.read(0, RANGE)).to.include({ nextOffset: 1, sizeInBytes: BATCH_BYTES });
+    });
+
+    if (what === 'scan') continue;
+    it(`for the ${what} fails without opening a file if the log is closed meanwhile`, async () => {
+      let waits = 0;
+      const { log, files } = await coldLog((waiting) => waits++ === index && waiting.close({ clean: false }));
+      expect(await Promise.resolve(log.read(0, RANGE)).catch(String)).to.include('closed');
+      expect(files.openFiles.size).to.equal(0);
+    });
+  }
+
+  it('finds nothing if all its records are truncated meanwhile', async () => {
+    const { log } = await coldLog((waiting) => waiting.truncateTo(1));
+    expect(await log.read(2, ALL)).to.include({ nextOffset: 2, sizeInBytes: 0 });
+  });
+});
+
+describe('A read of a rolled segment', () => {
+  it('returns no unchecked range with a misplaced batch', async () => {
+    const { log, files } = await logWith([stamped(1, 2, 3), stamped(4)]);
+    await log.close({ clean: true });
+    files.writeFile(segmentPath(0), batchesAt(0, 0, 2));
+    const reopened = (await openLog({}, { files, cleanShutdown: true })).log;
+    expect(await reopened.read(0, { ...ALL, unreadFromBytes: 1 })).to.include({ sizeInBytes: BATCH_BYTES });
+  });
+
+  it('returns a checked range at once, and takes the log offline only for a failure of the disk', async () => {
+    const { log, files } = await logWith([stamped(1), stamped(2)], { tailMemory: new TailMemory(0) });
+    expect(log.read(0, { ...ALL, unreadFromBytes: 1 })).to.have.property('unread');
+    files.writeFile(segmentPath(0), Buffer.alloc(BATCH_BYTES));
+    expect(() => log.read(0, ALL)).to.throw(CorruptBatch);
+    expect(log.failure).to.equal(undefined);
+    files.failAfter(1, 'EIO');
+    expect(() => log.read(0, ALL)).to.throw(StorageFailure);
+    expect(log.failure?.code).to.equal('EIO');
+  });
+
+  it('finds aborted transactions whose markers are in a later segment, and no committed ones', async () => {
+    const { log } = await logWith([
+      [1, 2].map((producerId) => batch({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true })),
+      [],
+    ]);
+    for (const bytes of [marker(1, 0, 'commit'), marker(2, 0, 'abort')])
+      log.append(bytes, { leaderEpoch: 0, origin: 'coordinator' });
+    await log.flush();
+    log.setHighWatermark(4);
+    expect((await log.read(0, { ...ALL, upTo: 'lastStable' })).abortedTransactions).to.deep.equal([
+      { producerId: 2, firstOffset: 1 },
+    ]);
   });
 });

@@ -1,6 +1,7 @@
 /** Tests that `meta.properties` is written and read like java.util.Properties. */
 import { expect } from 'chai';
-import { formatMetaProperties, readMetaProperties, settleIdentity } from '../../src/log/meta-properties.ts';
+import { formatMetaProperties, type MetaProperties, readMetaProperties, settleIdentity } from '../../src/log/meta-properties.ts';
+import { FakeFiles } from '../sim/fake-files.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
 const IDENTITY = { clusterId: '4L6g3nShT-eMCtK--X86sw', nodeId: 1, directoryId: 'U0NSzs5MRFCWG_YBqsIJvA' };
@@ -55,4 +56,32 @@ describe('meta.properties', () => {
       expect(() => read(formatMetaProperties(IDENTITY, 0).replace(from, to))).to.throw(sentence);
     });
   }
+});
+
+describe('The identity of a log directory', () => {
+  function formatted(identity: MetaProperties): FakeFiles {
+    const files = new FakeFiles();
+    files.makeDirectory('/data');
+    files.writeFile('/data/meta.properties', formatMetaProperties(identity, 0));
+    return files;
+  }
+
+  it('keeps node id 0, escaped characters and the stored directory id', async () => {
+    const identity = { ...IDENTITY, nodeId: 0, clusterId: 'a=ü' };
+    expect(await settleIdentity(formatted(identity), '/data', { ...identity, directoryId: 'new' }, 0)).to.deep.equal(identity);
+  });
+
+  it('has no negative node id and no empty cluster id', () => {
+    expect(() => readMetaProperties(formatted({ ...IDENTITY, nodeId: -1 }), '/data')).to.throw('not a valid node id');
+    expect(() => readMetaProperties(formatted({ ...IDENTITY, clusterId: '' }), '/data')).to.throw('has no cluster.id');
+  });
+
+  it('is created only if there is no folder of a partition', async () => {
+    const files = new FakeFiles();
+    files.makeDirectory('/data/lost+found');
+    files.writeFile('/data/notes-1', '');
+    expect(await settleIdentity(files.copy(), '/data', IDENTITY, 0)).to.deep.equal(IDENTITY);
+    files.makeDirectory('/data/orders-0');
+    expect(await settleIdentity(files, '/data', IDENTITY, 0).catch(String)).to.include('holds orders-0 but no meta.properties');
+  });
 });

@@ -29,6 +29,7 @@ describe('OffsetIndex', () => {
 
   it('accepts only rising offsets', () => {
     expect(() => indexOf(0, [[5, 10]]).append(5, 20)).to.throw('offset 5 after 5');
+    expect(() => indexOf(0, [[5, 10]]).append(4, 20)).to.throw('offset 4 after 5');
   });
 
   it('keeps the entries below an offset when truncated', () => {

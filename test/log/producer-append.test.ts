@@ -86,6 +86,15 @@ describe('The append of a producer', () => {
     expect(errorOf(appendTo(producer(MAX_EPOCH, 7, 0)), marker(0, MAX_EPOCH, 'abort', 3), 2)).to.equal(NONE);
   });
 
+  it('tells a wrong first sequence of a new epoch from a gap', () => {
+    expect(add(appendTo(producer(5, 7)), data(6, 8)))
+      .to.have.property('message')
+      .that.includes('for new epoch');
+    expect(add(appendTo(producer(5, 7)), data(5, 9)))
+      .to.have.property('message')
+      .that.includes('7 (current end sequence number)');
+  });
+
   it('names the rule of the transaction version when it refuses a marker', () => {
     const refusalIn = (version: number) => add(appendTo(producer(5, 7)), marker(0, 4, 'abort', 3), version);
     expect(refusalIn(1)).to.have.property('message').that.includes('is < the last seen epoch 5');

@@ -31,3 +31,13 @@ describe('A producer snapshot', () => {
     expect(parseProducerSnapshot(bytes)).to.equal(undefined);
   });
 });
+
+describe('The entries of a producer snapshot', () => {
+  it('have no batch for a producer that is known only from markers', () => {
+    expect(parseProducerSnapshot(formatProducerSnapshot([new ProducerEntry(1, 0)]))?.[0]?.batches).to.deep.equal([]);
+  });
+
+  it('are required, even if the checksum is valid', () => {
+    expect(parseProducerSnapshot(Buffer.from('000100000000', 'hex'))).to.equal(undefined);
+  });
+});

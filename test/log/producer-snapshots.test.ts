@@ -84,3 +84,32 @@ describe('Producer snapshots', () => {
     expect(snapshots.latestOffset).to.equal(undefined);
   });
 });
+
+describe('Producer snapshots around an offset', () => {
+  it('are removed below the log start offset, and in the last segment except for the newest', () => {
+    const { files, snapshots } = written(1, 3, 4, 5);
+    snapshots.removeOutside(2, 9);
+    snapshots.removeStrays([1, 3]);
+    expect(offsetsIn(files)).to.deep.equal([3, 5]);
+  });
+
+  it('are doubted only above it, each until it is written again', () => {
+    const { files, snapshots } = written(1, 2, 3, 4);
+    snapshots.doubtBehind(2);
+    expect([3, 4, 5].filter((offset) => snapshots.reachBehind(offset))).to.deep.equal([3]);
+    snapshots.write(4, []);
+    expect([snapshots.removeDoubted(), snapshots.removeDoubted(), offsetsIn(files)]).to.deep.equal([true, false, [1, 2, 4]]);
+  });
+
+  it('are independent of the one in memory', () => {
+    const { snapshots } = written(1, 5);
+    snapshots.hold(3, []);
+    expect(snapshots.readLatest()?.offset).to.equal(5);
+    for (const offset of [1, 5]) snapshots.remove(offset);
+    expect(snapshots.readLatest()).to.deep.equal({ offset: 3, entries: [] });
+    snapshots.dropHeld();
+    expect(snapshots.readLatest()).to.equal(undefined);
+    snapshots.write(3, [new ProducerEntry(1, 0)]);
+    expect(snapshots.readLatest()?.entries).to.have.length(1);
+  });
+});

@@ -278,7 +278,12 @@ describe('Producer state: repeated batches', () => {
     const f = new Fixture();
     f.send({ baseSequence: 0 });
     f.state.allowGap(new Map());
-    expect([5, 9, 6].map((baseSequence) => f.send({ baseSequence }))).to.deep.equal([1, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 2]);
+    expect([5, 9, 6, 9].map((baseSequence) => f.send({ baseSequence }))).to.deep.equal([
+      1,
+      'OUT_OF_ORDER_SEQUENCE_NUMBER',
+      2,
+      'OUT_OF_ORDER_SEQUENCE_NUMBER',
+    ]);
   });
 
   it('allows a gap before the first batch of a producer only in the given epoch', () => {
@@ -368,5 +373,28 @@ describe('Producer state: membership in a transaction', () => {
       [1, 1, 2],
     ]);
     expect([state.count, state.firstUnstableOffset]).to.deep.equal([3, 0]);
+  });
+});
+
+describe('Producer state at the offset of its last snapshot', () => {
+  it('keeps that snapshot, and writes no older one', () => {
+    const f = new Fixture();
+    f.send({ baseSequence: 0, count: 2 });
+    f.state.takeSnapshot();
+    for (const endOffset of [2, 1]) {
+      f.state.endOffset = endOffset;
+      f.state.holdSnapshot();
+      f.state.dropHeldSnapshot(0);
+      expect([f.state.takeSnapshot(), f.state.snapshots.latestOffset]).to.deep.equal([undefined, 2]);
+    }
+  });
+
+  it('is not reloaded if the log ends there, and has no entry for batches without a producer', () => {
+    const f = new Fixture();
+    f.send({ producerId: -1 });
+    for (const baseSequence of [0, 1]) f.send({ baseSequence });
+    f.state.takeSnapshot();
+    f.state.truncateAndReload(0, 3, 0);
+    expect(Array.from(f.state.entries(), ({ batches }) => batches.length)).to.deep.equal([2]);
   });
 });

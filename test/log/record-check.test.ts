@@ -1,10 +1,11 @@
 import { expect } from 'chai';
-import type { MessageTimestampType } from '../../src/log/log-config.ts';
-import { validateRecords } from '../../src/log/record-validator.ts';
+import type { LogConfig, MessageTimestampType } from '../../src/log/log-config.ts';
+import { refusalByCheck, validateRecords } from '../../src/log/record-validator.ts';
 import type { ValidationOptions } from '../../src/log/validator-contract.ts';
-import { CODEC_NAMES } from '../../src/wire/compression/codec.ts';
+import { CODEC_NAMES, ZSTD } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
+import { BASE_TIMESTAMP_AT } from '../../src/wire/record-batch.ts';
 import { accepted, altered, CODECS, NOW, options, produced, record, refused, withError } from './validator-fixture.ts';
 
 describe('Validating records', () => {
@@ -161,5 +162,47 @@ describe('Validating a single record', () => {
     );
     expect(invalid.recordErrors.length).to.equal(10_000);
     expect(invalid.message).to.include('10001 record errors');
+  });
+});
+
+describe('Validating extreme records', () => {
+  it('refuses a timestamp beyond 2^53 even without bounds', () => {
+    const unbounded = options({ messageTimestampAfterMaxMs: Number.MAX_SAFE_INTEGER });
+    const bytes = altered(produced({ records: [record('a', '1', 0), record('b', '2', 1)] }), (batch) =>
+      batch.writeBigInt64BE(2n ** 53n - 1n, BASE_TIMESTAMP_AT),
+    );
+    expect(refused(bytes, unbounded).recordErrors.map(({ batchIndex }) => batchIndex)).to.deep.equal([1]);
+  });
+
+  it('tells the producer about a batch that expands beyond the limit of the broker', () => {
+    const header = {
+      baseOffset: 0,
+      partitionLeaderEpoch: -1,
+      codec: ZSTD,
+      count: 1,
+      lastOffsetDelta: 0,
+      baseTimestamp: NOW,
+      maxTimestamp: NOW,
+    } as const;
+    // The frame declares one byte more than 256 MiB.
+    const invalid = refused(assembleBatch(Buffer.concat([Buffer.from('28b52ffd800001000010', 'hex')], 10_000), header));
+    expect(invalid).to.include({ error: ErrorCode.MESSAGE_TOO_LARGE, isOverOwnLimit: true, message: invalid.reason });
+  });
+
+  it('does not take a bug for an invalid record', () => {
+    const recordCheck = { keyIds: new Set<number>(), valueIds: undefined, refusal: () => expect.fail('bug') };
+    expect(() => validateRecords(produced(), options({}, { recordCheck }))).to.throw('bug');
+  });
+
+  it('asks the record check only about batches that are not ordinary', () => {
+    const recordCheck = { keyIds: undefined, valueIds: undefined, refusal: () => 'asked' };
+    const isAsked = (timestamp: number, config: Partial<LogConfig>): boolean =>
+      refusalByCheck(produced({ records: [record('a', '1', timestamp)] }), options(config, { recordCheck })) !== undefined;
+    const strict = { messageTimestampBeforeMaxMs: 0, messageTimestampAfterMaxMs: 0 };
+    expect([
+      isAsked(NOW, strict),
+      isAsked(0, { ...strict, messageTimestampType: 'LogAppendTime' }),
+      isAsked(-1, strict),
+    ]).to.deep.equal([false, false, true]);
   });
 });

@@ -3,8 +3,11 @@ import { expect } from 'chai';
 import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { checkInvariants } from '../../src/log/invariants.ts';
 import { OFFSET_ENTRY_SIZE } from '../../src/log/offset-index.ts';
+import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import { formatProducerSnapshot } from '../../src/log/producer-snapshot.ts';
-import { fileNamesIn } from '../../src/log/recovery.ts';
+import { ProducerState } from '../../src/log/producer-state.ts';
+import { fileNamesIn, rebuildProducerState } from '../../src/log/recovery.ts';
+import { Segments } from '../../src/log/segments.ts';
 import { TimeIndex } from '../../src/log/time-index.ts';
 import { formatTransactionIndex } from '../../src/log/transaction-index.ts';
 import { batchesOf, MAGIC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
@@ -20,6 +23,7 @@ import {
   offsetsIn,
   openLog,
   put,
+  segmentWith,
   storedAt,
   turn,
   watchDisk,
@@ -708,15 +712,65 @@ describe('Recovery of single files', () => {
     const entries = [
       [0, 1],
       [1, 2],
-      [2, 3],
+      [0, 3],
+      [2, 4],
+      [3, 5],
     ].map(([firstOffset = 0, lastOffset = 0]) => ({ producerId: 1, firstOffset, lastOffset, lastStableOffset: 0 }));
     const contents = { '0.log': batchesAt(0, 1), '0.txnindex': formatTransactionIndex(entries) };
-    const rolled = await recover({ ...contents, '4.log': '' }, { cleanShutdown: true });
-    expect(rolled.log.abortedTransactions(0, 9)).to.deep.equal(entries.slice(1, 2));
+    const rolled = await recover({ ...contents, '6.log': '' }, { cleanShutdown: true });
+    expect(rolled.log.abortedTransactions(0, 9)).to.deep.equal(entries.slice(1, 3));
     expect(
       (await recover(contents, { cleanShutdown: true })).log.abortedTransactions(0, 9),
       'in the active segment',
     ).to.deep.equal([]);
+  });
+
+  it('drops .swap files from the first .cleaned file on, and the old indexes of a replaced segment', async () => {
+    const old = { '0.log': batchesAt(0, 1), '0.txnindex': '', '2.log': batchesAt(2), '3.log': batchesAt(3, 4), ...indexesAt(0) };
+    const { log, names } = await recover(
+      { ...old, '0.log.swap': batchesAt(1), '3.log.swap': batchesAt(4), '3.index.cleaned': '' },
+      { cleanShutdown: true },
+    );
+    expect([await baseOffsets(log), names(/txnindex/)]).to.deep.equal([[1, 2, 3, 4], []]);
+    expect(log.segmentList()[0]?.indexes.greatestTimestamp().offset).to.equal(1);
+  });
+
+  it('trusts no record above the recovery point to be synced, and sees no loss between adjacent segments', async () => {
+    const { log, disk } = await recover({ '0.log': batchesAt(0, 1), '2.log': batchesAt(2) }, { recoveryPoint: 1 });
+    expect([log.recoveryPoint, disk.take(/^sync.*snapshot/)]).to.deep.equal([1, []]);
+  });
+
+  it('begins a log without segments at its log start offset', async () => {
+    expect((await recover({ '3.snapshot': NO_PRODUCERS }, { logStartOffset: 7 })).log.logEndOffset).to.equal(7);
+  });
+
+  for (const snapshot of ['1.snapshot', '2.snapshot']) {
+    it(`rebuilds an index with the open transactions of ${snapshot}`, async () => {
+      const contents = {
+        '1.log': batchesAt(1),
+        ...indexesAt(1),
+        '2.log': storedAt(2, marker(7, 0, 'abort')),
+        [snapshot]: formatProducerSnapshot([new ProducerEntry(7, 0, 0, LATER, 0)]),
+      };
+      const { log } = await recover(contents, { cleanShutdown: true });
+      expect(log.abortedTransactions(0, 9)[0]).to.include({ producerId: 7, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });
+    });
+  }
+
+  it('replays no producer at or above the requested end', async () => {
+    for (const logEndOffset of [1, 2]) {
+      const segments = new Segments();
+      segments.add(
+        segmentWith(
+          Buffer.concat(
+            [0, 2].map((offset) => storedAt(offset, batch({ producerId: offset, producerEpoch: 0, baseSequence: 0 }))),
+          ),
+        ),
+      );
+      const state = new ProducerState({ files: segments.first.files, directory: DIRECTORY, where: 'topic-0', expirationMs: 1 });
+      await rebuildProducerState(state, segments, { logStartOffset: 0, logEndOffset, nowMs: 0 });
+      expect(state.count).to.equal(1);
+    }
   });
 
   it('indexes only aborted transactions', async () => {

@@ -60,3 +60,9 @@ describe('Retention', () => {
     expect(bases(segmentsBeforeLogStart(view([5, 5, 5], [], { logStartOffset: 20, highWatermark: 9 })))).to.deep.equal([]);
   });
 });
+
+describe('Retention of a segment that compaction has emptied', () => {
+  it('deletes it once the log has reached retention.bytes', () => {
+    expect([5, 6].map((bytes) => bases(segmentsBeyondSize(view([0, 5], [], withSize(bytes)))))).to.deep.equal([[0], []]);
+  });
+});

@@ -64,6 +64,7 @@ describe('Indexes of a segment', () => {
     indexes.deactivate();
     const found = again();
     expect([found.areSane(400), found.pass(107), found.pass(108)]).to.deep.equal([true, true, false]);
+    expect(found.pass(106)).to.equal(true);
     expect(again().areSane(300), 'an entry points past the end').to.equal(false);
     files.writeFile('/d/segment.txnindex', Buffer.alloc(34, 1));
     expect(again().areSane(400), 'no transactions of this segment').to.equal(false);
@@ -164,5 +165,32 @@ describe('The index files of a segment', () => {
     indexes.truncateTo(107);
     indexes.deactivate();
     expect([again().areSane(400), again().abortedTransactions()]).to.deep.equal([true, [ABORTED]]);
+  });
+});
+
+describe('Truncated indexes', () => {
+  it('lose aborted transactions above the new end, and are then empty', async () => {
+    const { indexes, again } = filled(8);
+    indexes.noteAborted(ABORTED);
+    await indexes.syncAborted();
+    indexes.truncateTo(BASE);
+    await indexes.syncAborted();
+    expect(again().lookup(105), 'without a file').to.deep.equal({ offset: BASE, position: 0 });
+    indexes.deactivate();
+
+    const reopened = again();
+    expect([reopened.areSane(0), reopened.pass(BASE), reopened.abortedTransactions()]).to.deep.equal([true, false, []]);
+  });
+
+  it('are not written again after a restart without changes', () => {
+    const { indexes, again } = filled(8);
+    indexes.noteAborted(ABORTED);
+    indexes.truncateTo(107);
+    indexes.deactivate();
+    const reopened = again();
+    reopened.areFull(100);
+    reopened.greatestTimestamp();
+    for (let i = 0; i < 2; i++) reopened.deactivate();
+    expect([reopened.areUnsynced, again().abortedTransactions()]).to.deep.equal([false, [ABORTED]]);
   });
 });

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import { fileNamesIn } from '../../src/log/recovery.ts';
 import { INDEX_SUFFIXES } from '../../src/log/segment-indexes.ts';
 import { paddedOffset } from '../../src/log/segment-names.ts';
@@ -6,7 +7,7 @@ import type { Segment } from '../../src/log/segment.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
-import { batch, batchesAt, DIRECTORY, segmentPath, segmentWith, shortestAt, storedAt } from './log-fixture.ts';
+import { batch, BATCH_BYTES, batchesAt, DIRECTORY, segmentPath, segmentWith, shortestAt, storedAt } from './log-fixture.ts';
 
 const stamped = (...timestamps: readonly number[]): Buffer =>
   Buffer.concat(timestamps.map((timestamp, offset) => storedAt(offset, batch({ timestamp }))));
@@ -84,5 +85,43 @@ describe('A segment', () => {
     const names = segment.discard();
     await copying;
     expect(fileNamesIn(segment.files, DIRECTORY)).to.deep.equal(names);
+  });
+});
+
+describe('A segment with an index', () => {
+  /** Each batch after the first has an index entry. The lengths of the `damaged` ones exceed the file. */
+  function indexed(count: number, damaged: readonly number[] = []): Segment {
+    const bytes = batchesAt(...Array.from({ length: count }, (_, i) => 2 * i));
+    const segment = segmentWith(Buffer.alloc(0));
+    segment.noteAppended(bytes, 1);
+    for (const index of damaged) bytes.writeInt32BE(1_000_000, index * BATCH_BYTES + 8);
+    segment.files.writeFile(segment.path, bytes);
+    return segment;
+  }
+
+  it('finds the batches and the end after a damaged batch', () => {
+    const segment = indexed(3, [0]);
+    expect([segment.startBefore(3), segment.nextOffset()]).to.deep.equal([BATCH_BYTES, 5]);
+    expect(() => segment.positionOf(1, segment.size)).to.throw(CorruptBatch);
+  });
+
+  it('ends before a last batch that is torn or has an impossible offset', () => {
+    const segment = indexed(3, [2]);
+    expect(segment.positionOf(3, segment.size)).to.equal(segment.size);
+    segment.files.writeFile(segment.path, Buffer.concat([batchesAt(0, 2), storedAt(4).fill(0x80, 23, 24)]));
+    expect(segment.nextOffset()).to.equal(3);
+  });
+
+  it('ignores the index entries of batches that are not written yet', () => {
+    const segment = indexed(3);
+    expect(segment.positionOf(1, BATCH_BYTES)).to.equal(BATCH_BYTES);
+  });
+
+  it('syncs its aborted transactions even without its other indexes', async () => {
+    const segment = indexed(2);
+    segment.indexes.noteAborted({ producerId: 1, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });
+    await segment.sync(false);
+    expect(fileNamesIn(segment.files, DIRECTORY).map((name) => name.slice(20))).to.deep.equal(['.log', '.txnindex']);
+    expect(segment.isShared).to.equal(false);
   });
 });

@@ -50,3 +50,9 @@ describe('Segments', () => {
     expect(() => segments.active).to.throw('a log without segments');
   });
 });
+
+describe('The active segment', () => {
+  it('is replaced by a segment with the same base offset', () => {
+    expect(bases(of(0, 10, 10).values())).to.deep.equal([0, 10]);
+  });
+});

@@ -136,3 +136,13 @@ describe('The blocks of the tail memory', () => {
     expect(tail.read(0, 10_000, true, 5)?.chunks).to.deep.equal(batches.slice(0, 1));
   });
 });
+
+describe('A read of the tail memory', () => {
+  it('skips no batch that exceeds the limit, and knows nothing below the first block', () => {
+    const tail = new LogTail(new TailMemory());
+    for (const [offset, size] of [10, 800, 10].entries()) tail.append(storedAt(offset, batch({ size })), offset, offset + 1);
+    expect(offsetsIn(tail.read(0, 500, true, 3)?.chunks ?? [])).to.deep.equal([0]);
+    tail.dropBelow(1);
+    expect([1, 2].map((offset) => tail.read(offset, 500, true, 3)?.nextOffset)).to.deep.equal([undefined, 3]);
+  });
+});

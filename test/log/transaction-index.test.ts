@@ -36,6 +36,7 @@ describe('Transaction index', () => {
       const complete = collectAborted(entries, from, to, found);
       return [found.map((each) => each.producerId), complete];
     };
+    expect(collect(0, 3)).to.deep.equal([[], true]);
     expect(collect(0, 4)).to.deep.equal([[], true]);
     expect(collect(0, 5)).to.deep.equal([[6], true]);
     expect(collect(8, 17)).to.deep.equal([[9], true]);

@@ -8,6 +8,7 @@ describe('Unstable transactions', () => {
     transactions.begin({ producerId: 1, firstOffset: 10 });
     transactions.begin({ producerId: 2, firstOffset: 12 });
     transactions.end({ producerId: 1, firstOffset: 10, lastOffset: 20, aborted: false });
+    transactions.onHighWatermark(19);
     transactions.onHighWatermark(20);
     expect(transactions.firstOffset).to.equal(10);
     transactions.onHighWatermark(21);

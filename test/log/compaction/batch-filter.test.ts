@@ -100,6 +100,18 @@ describe('The batch filter', () => {
     expect(recordsOf(less)).to.deep.equal(recordsOf(built()).slice(1, 2));
   });
 
+  it('does not compress an unchanged batch again, and gives no delete horizon to values', () => {
+    const stored = built({ codec: 1, level: 0, records: [{ key: null, value: Buffer.alloc(100), timestamp: 1 }] });
+    expect(filtered(stored, {}).bytes).to.deep.equal(stored.bytes);
+    expect(filtered(built(), { retains: keyed('a') }).deleteHorizonMs).to.equal(undefined);
+  });
+
+  it('keeps the timestamp type of a message of magic 1', () => {
+    const typeWith = (attributes: number): string =>
+      filtered(new RecordBatch(legacyBatch([0]).fill(attributes, 17, 18)), {}).timestampType;
+    expect([0, 8].map(typeWith)).to.deep.equal(['CreateTime', 'LogAppendTime']);
+  });
+
   it('sets no delete horizon beyond 2^53', () => {
     expect(filtered(built(), { horizonMs: undefined }).bytes).to.deep.equal(built().bytes);
   });
@@ -204,6 +216,14 @@ describe('The batch filter', () => {
         expect(timesOf(late)).to.deep.equal({ base: 3n, greatest: LAST, records: [3n, FAR, LAST] });
       });
     }
+
+    it('keeps a small timestamp exactly if its base or its delta is beyond 2^53', () => {
+      const timestamp = 2n ** 52n + 1n;
+      for (const base of [2n ** 53n + 1n, -(2n ** 52n)]) {
+        const left = filtered(distant([base, 0n, timestamp]), { retains: keyed('c') });
+        expect(exactMaxTimestampOf(left)).to.equal(timestamp);
+      }
+    });
 
     it('sets a delete horizon on tombstones, and keeps an existing horizon beyond 2^53', () => {
       const left = filtered(distant([FAR, FAR + 1n, LAST]), {});

@@ -36,6 +36,7 @@ describe('The cleanable range', () => {
     const fixture = await fourSegments();
     fixture.log.advanceLogStartOffset(3);
     expect(bounds(fixture, 2)).to.deep.equal([3, 6, true]);
+    expect(bounds(fixture, 3)).to.deep.equal([3, 6, false]);
     expect(bounds(fixture, 9)).to.deep.equal([3, 6, true]);
     expect(bounds(fixture, 8)).to.deep.equal([8, 6, false]);
   });
@@ -64,6 +65,16 @@ describe('The cleanable range', () => {
     expect(cleanableRange(log, undefined, NOW + 11_000).isOverdue).to.equal(false);
     expect(cleanableRange(log, undefined, NOW + 11_001).isOverdue).to.equal(true);
     expect(cleanableRange(log, 2, NOW + 11_001).isOverdue).to.equal(false);
+  });
+
+  it('is not dirty in an empty log, and not overdue without a positive timestamp', async () => {
+    const { log } = await openCompacted({ maxCompactionLagMs: 1 });
+    expect(cleanableRange(log, undefined, NOW).dirtyRatio).to.equal(0);
+    for (const timestamp of [-1, 0, 1]) {
+      await put(log, [{ key: 'a', value: '1', timestamp }]);
+      log.roll();
+      expect(cleanableRange(log, undefined, NOW).isOverdue).to.equal(timestamp > 0);
+    }
   });
 
   it('includes the segment that contains its first offset', async () => {
@@ -95,6 +106,15 @@ describe('Grouping segments for compaction', () => {
   it('keeps each index within segment.index.bytes', () => {
     expect(grouped([segment(0, 1), segment(10, 1), segment(20, 1)], 16)).to.deep.equal([[0], [10], [20]]);
     expect(grouped([segment(0, 1), segment(10, 1), segment(20, 1)], 24)).to.deep.equal([[0, 10], [20]]);
+  });
+
+  it('fills the offset index up to exactly segment.index.bytes', () => {
+    expect(
+      grouped(
+        [0, 10, 20].map((offset) => segment(offset, 1, 8, 0)),
+        16,
+      ),
+    ).to.deep.equal([[0, 10], [20]]);
   });
 
   it('keeps offsets within 2^31 of the base offset, except for empty segments', () => {

@@ -103,3 +103,32 @@ describe('CompactionThread', () => {
     await cleaner.end();
   });
 });
+
+describe('CompactionThread after an abort or its end', () => {
+  it('no longer throttles the job', async () => {
+    const { clock, posted, cleaner, say } = scripted(1);
+    void cleaner.mapDirtyPart(JOB);
+    await clock.advance(1000);
+    cleaner.abort();
+    say({ kind: 'worked', bytes: 1_000_000 });
+    expect(posted).to.deep.equal(['map', 'abort', 'goOn']);
+  });
+
+  it('ignores late events of the old thread', async () => {
+    const listeners: ((event: Error) => void)[] = [];
+    const listen = (listener: (event: Error) => void): void => void listeners.push(listener);
+    const threads = {
+      start: (): Thread => ({ post: () => undefined, onMessage: listen, onEnd: listen, end: async () => undefined }),
+    };
+    const clock = new VirtualClock();
+    const cleaner = new CompactionThread({ threads, clock, throttle: new Throttle(clock, 1) });
+    void fateOf(cleaner.mapDirtyPart(JOB));
+    await cleaner.end();
+    const oldListeners = listeners.splice(0);
+
+    const fate = fateOf(cleaner.mapDirtyPart(JOB));
+    for (const listener of oldListeners) listener(Object.assign(new Error('late'), { kind: 'failed' }));
+    await cleaner.end();
+    expect(await fate).to.be.instanceOf(CompactionAborted);
+  });
+});

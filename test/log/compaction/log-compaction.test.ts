@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { checkInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { exactMaxTimestampOf } from '../../../src/wire/exact-timestamps.ts';
-import { BASE_TIMESTAMP_AT, batchesOf, CRC_AT, MAX_TIMESTAMP_AT } from '../../../src/wire/record-batch.ts';
+import { BASE_TIMESTAMP_AT, batchesOf, CRC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import {
@@ -17,7 +17,7 @@ import {
   put,
   turns,
 } from './compacted-log.ts';
-import { marker, offsetsIn } from '../log-fixture.ts';
+import { marker, offsetsIn, shortestAt } from '../log-fixture.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -282,4 +282,26 @@ describe('A compaction', () => {
     expect(left).to.deep.equal([2n ** 61n + 1n, 2n ** 63n - 1n]);
     checkInvariants(fixture.log);
   });
+});
+
+describe('A tombstone in a message set', () => {
+  for (const [ageMs, count] of [
+    [99, 1],
+    [100, 0],
+  ] as const) {
+    it(`${count > 0 ? 'stays' : 'goes'} if its segment is ${ageMs} ms older than the last clean one`, async () => {
+      const fixture = await openCompacted({ deleteRetentionMs: 100 });
+      const tombstone = shortestAt(0).fill(0, 18, 22);
+      tombstone.writeUInt32BE(new RecordBatch(tombstone).computeCrc(), 12);
+      await append(fixture.log, tombstone, 'replication');
+      fixture.log.roll();
+      await fixture.clock.advance(ageMs);
+      for (const entry of ['a=1', 'b=1']) {
+        await put(fixture.log, entries(entry));
+        fixture.log.roll();
+      }
+      await clean(fixture, 2);
+      expect(await contents(fixture.log)).to.have.length(2 + count);
+    });
+  }
 });

@@ -89,6 +89,20 @@ describe('The compaction of a segment', () => {
     });
   });
 
+  it('removes tombstones exactly at their delete horizon, but no values', async () => {
+    const { bytes } = await compact([
+      keyed(0, 'a', null),
+      produced({ baseOffset: 1, records: [record('b', null), record('c', 'value')] }),
+    ]);
+    expect((await compact(bytes, { nowMs: NOW_MS + 99 })).left).to.equal('0 1');
+    expect((await compact(bytes, { nowMs: NOW_MS + 100 })).left).to.equal('1');
+    expect((await compact([legacy(0, 'a')], {}, false)).left).to.equal('0');
+  });
+
+  it('counts markers as mapped', async () => {
+    expect((await compact([storedAt(3, marker(0, 0, 'commit')), keyed(4, 'a')], { maxKeys: 0 })).latestOffset).to.equal(3);
+  });
+
   it('removes records without a key only within the mapped offsets', async () => {
     const batches = [produced({ records: [record(null, 'value')] }), keyed(1, 'a'), legacy(2, null)];
     expect(await compact(batches, { maxKeys: 0 })).to.include({ left: '1 2', latestOffset: 0 });

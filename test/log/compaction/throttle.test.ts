@@ -17,6 +17,16 @@ describe('Throttle', () => {
     expect(throttle.delayAfter(400)).to.equal(0);
   });
 
+  it('ends an interval only after more than 300 ms with some work', () => {
+    const clock = new VirtualClock();
+    const busy = new Throttle(clock, 1000);
+    const idle = new Throttle(clock, 1000);
+    clock.advanceNow(300);
+    expect(busy.delayAfter(1000)).to.equal(0);
+    clock.advanceNow(1);
+    expect([idle.delayAfter(0), idle.delayAfter(1000)]).to.deep.equal([0, 699]);
+  });
+
   it('keeps the average rate for pieces of work of any size', async () => {
     const clock = new VirtualClock();
     const throttle = new Throttle(clock, 4000);
