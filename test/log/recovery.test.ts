@@ -694,6 +694,7 @@ describe('Recovery of single files', () => {
   it('reports the gap after a later segment, but none after a clean shutdown', async () => {
     const contents = { '0.log': batchesAt(0), '1.log': batchesAt(1), '5.log': batchesAt(5) };
     expect((await recover(contents)).log.gapOffset).to.equal(2);
+    expect((await recover({ ...contents, '0.log': '' })).log.gapOffset).to.equal(0);
     expect((await recover(contents, { cleanShutdown: true })).log.gapOffset).to.equal(undefined);
   });
 

@@ -305,3 +305,20 @@ describe('A tombstone in a message set', () => {
     });
   }
 });
+
+describe('A reader of segments that a compaction merges', () => {
+  it('continues in the merged segment', async () => {
+    const fixture = await openCompacted();
+    for (const entry of ['a=1', 'b=1', 'c=1']) {
+      await put(fixture.log, entries(entry));
+      fixture.log.roll();
+    }
+
+    const offsets: number[] = [];
+    for await (const { baseOffset } of fixture.log.batches()) {
+      offsets.push(baseOffset);
+      if (baseOffset === 0) await clean(fixture);
+    }
+    expect([offsets, fixture.log.segmentCount]).to.deep.equal([[0, 1, 2], 2]);
+  });
+});

@@ -20,7 +20,7 @@ function legacy(offset: number, key: string | null, value: string | null = 'valu
   return bytes;
 }
 
-/** Compacts one segment with the offsets 0 to 9. `left` has the offsets of the remaining batches, in brackets if they are empty. */
+/** Compacts one segment with the offsets 0 to 9. `left` lists the remaining batches, in brackets if they are empty. */
 async function compact(
   batches: readonly Buffer[],
   job: Partial<MappingJob & CompactionJob> = {},
