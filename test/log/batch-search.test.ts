@@ -158,7 +158,7 @@ describe('The ends of batches in a file', () => {
     [[10, 2 ** 31 + 9], 0, 2 ** 31 + 10, 2],
     [[10, 2 ** 31 + 10], 0, 11, 1],
   ] as const) {
-    it(`give the next offset ${nextOffset} for the offsets ${offsets}, read from batch ${firstIndex}`, () => {
+    it(`give the next offset ${nextOffset} for the offsets ${offsets.join()}, read from batch ${firstIndex}`, () => {
       const file = fileWith(batchesAt(...offsets));
       expect(endOfFile(file, firstIndex * BATCH_BYTES, file.size(), 10)).to.deep.equal({
         nextOffset,

@@ -4,7 +4,7 @@ import type { Log } from '../../src/log/log.ts';
 import { batch, BATCH_BYTES, batchesAt, type Fixture, openLog, put, segmentPath, storedAt, turn } from './log-fixture.ts';
 
 describe('The check of the invariants', () => {
-  const broken = (log: Log, values: object): Log => Object.create(log, Object.getOwnPropertyDescriptors(values));
+  const broken = (log: Log, values: object): Log => Object.create(log, Object.getOwnPropertyDescriptors(values)) as Log;
   const withEpochs = (...pairs: readonly (readonly number[])[]) => ({
     leaderEpochs: { entries: () => pairs.map(([epoch, startOffset]) => ({ epoch, startOffset })) },
   });

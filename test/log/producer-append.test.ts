@@ -75,7 +75,7 @@ describe('The append of a producer', () => {
     [2, 0, [6]],
     [2, -1, [5, 6]],
   ] as const) {
-    it(`accepts markers of epochs ${epochs} at epoch 5, in version ${transactionVersion} with first offset ${firstOffset}`, () => {
+    it(`accepts markers of epochs ${epochs.join()} at epoch 5, in version ${transactionVersion} with first offset ${firstOffset}`, () => {
       const isAccepted = (epoch: number): boolean =>
         errorOf(appendTo(producer(5, 7, firstOffset)), marker(0, epoch, 'commit', 3), transactionVersion) === NONE;
       expect([4, 5, 6].filter(isAccepted)).to.deep.equal(epochs);

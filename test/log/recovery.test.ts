@@ -682,7 +682,8 @@ describe('Recovery of single files', () => {
   it('syncs no snapshot if nothing is lost, and writes one at the end only after a clean shutdown', async () => {
     for (const cleanShutdown of [false, true]) {
       const contents = { '0.log': batchesAt(0), '1.log': batchesAt(1), '2.log': batchesAt(2), '3.log': batchesAt(3) };
-      const { disk, names } = await recover(Object.assign(contents, ...[0, 1, 2, 3].map(indexesAt)), {
+      for (const offset of [0, 1, 2, 3]) Object.assign(contents, indexesAt(offset));
+      const { disk, names } = await recover(contents, {
         cleanShutdown,
         recoveryPoint: 3,
       });
