@@ -29,6 +29,7 @@ describe('The placement of recovered batches', () => {
     ['applies no batch that exceeds the free offsets', [10, 3, 13], LAST, '10 13', 3],
     ['applies a batch far beyond the next segment at the free offsets', [10, 90], 14, '10 (12)', 2],
     ['applies no batch without any free offset', [10, 3, 12], LAST, '10 12', 3],
+    ['trusts the first of two equal batches without a gap', [10, 11, 11], LAST, '10 11', 2],
     ['distrusts the first of two equal batches after a gap', [10, 14, 14], LAST, '10 (12) 14', 3],
     ['repairs an erased offset that fills the gap', [10, 0, 14], LAST, '10 repaired 12 14', 3],
     ['repairs an erased offset at the end of a rolled segment', [10, 0], 14, '10 repaired 12', 2],

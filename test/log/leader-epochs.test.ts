@@ -115,6 +115,14 @@ describe('LeaderEpochs at the boundaries of an epoch', () => {
     });
   }
 
+  it('does not take a bug during a save for a failure of the disk', async () => {
+    const { epochs, files } = await epochsOf([1, 10]);
+    files.replaceFile = () => Promise.reject(new TypeError('bug'));
+    epochs.clear();
+    epochs.save();
+    expect(await epochs.saved().catch(String)).to.equal('TypeError: bug');
+  });
+
   it('reports a failed save to an owner that arrives later', async () => {
     const { epochs, files } = await epochsOf([1, 10]);
     files.failAfter(1, 'EIO');
