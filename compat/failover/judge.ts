@@ -4,6 +4,13 @@
  */
 import { type Commit, isAcknowledged, isCommitted, type Line, type Log, type Read } from './history.ts';
 
+/** Checks that the client has given up on no record. */
+export function faultsOfSends(lines: readonly Line[]): string[] {
+  return lines.flatMap((line) =>
+    line.op === 'write' && line.error !== undefined ? [`record ${line.value} has failed: ${line.error}`] : [],
+  );
+}
+
 /**
  * Checks that every acknowledged record exists once, at its acknowledged offset, and that the numbers of the records increase
  * within each partition.

@@ -5,7 +5,7 @@
  *   node build/compat/failover/main.js PROGRAMS [JARS]
  *
  * PROGRAMS is the output of `compat/failover/programs`. With JARS, the cluster runs Apache Kafka. Prints the longest pauses and
- * the errors of each client. There are three checks for each client. The last line is `N passed, N failed`.
+ * the errors of each client. There are four checks for each client. The last line is `N passed, N failed`.
  */
 import { join } from 'node:path';
 import { THREE_BROKERS } from '../brokers.ts';
@@ -14,7 +14,7 @@ import { allOf, type Cluster, CommandCluster, Nodes } from '../nodes.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Client, commandsIn } from './client.ts';
 import { isAcknowledged } from './history.ts';
-import { faultsOfReads, faultsOfWrites, longestGapMs } from './judge.ts';
+import { faultsOfReads, faultsOfSends, faultsOfWrites, longestGapMs } from './judge.ts';
 import { allInSync, BROKER_IDS, committedOf, coordinatorOf, createTopics, logsOf, placesOf, SESSION } from './questions.ts';
 import { lastAnswer, until } from '../until.ts';
 
@@ -127,6 +127,7 @@ async function run(commands: ReadonlyMap<string, readonly string[]>, jars: strin
       );
       const found = {
         'recovers from every failure': [...stuck, ...(end === undefined ? [] : [end])],
+        'fails no send': faultsOfSends(lines),
         'has every acknowledged record once, in order': faultsOfWrites(lines, logs),
         'reads all in order, and loses no commit': [...faultsOfReads(lines, logs), ...behind],
       };

@@ -1,9 +1,10 @@
 /**
  * Restarts three nodes with both roles, while idempotent and transactional producers have five requests in flight.
  *
- *   node build/compat/failover/restarts.js PROGRAMS RESTARTS
+ *   node build/compat/failover/restarts.js PROGRAMS RESTARTS [JARS]
  *
- * PROGRAMS is the output of `compat/failover/programs`. The last line is `N passed, N failed`.
+ * PROGRAMS is the output of `compat/failover/programs`. With JARS, the nodes run Apache Kafka. KIND selects the kinds of restart
+ * whose names contain it. The last line is `N passed, N failed`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import { Nodes } from '../nodes.ts';
 import { pause, until } from '../until.ts';
 import { Client, commandsIn } from './client.ts';
 import { isAcknowledged, isCommitted } from './history.ts';
-import { faultsOfTransactions, faultsOfWrites } from './judge.ts';
+import { faultsOfSends, faultsOfTransactions, faultsOfWrites } from './judge.ts';
 import { allInSync, createTopics, logsOf, placesOf, SESSION } from './questions.ts';
 
 const IN_FLIGHT = 5;
@@ -21,9 +22,18 @@ const IN_FLIGHT = 5;
 const SETTINGS = [...THREE_BROKERS, ...SESSION, 'log.roll.ms=5000'];
 /** The producers send more than five batches in this time, and the session of the dead node lasts longer. */
 const DEAD_FOLLOWER_MS = 500;
+/** Each client tries the first node several times in this time, and the node reports that it has no majority. */
+const HEAD_START_MS = 6000;
 const KEPT = join('build', 'failover', 'restarts');
 
-const PRODUCERS = [
+interface Workload {
+  readonly program: string;
+  readonly role: 'write' | 'transact';
+  readonly partitions: number;
+  readonly awaitsEachRecord?: boolean;
+}
+
+const WORKLOADS: readonly Workload[] = [
   { program: 'java', role: 'write', partitions: 3 },
   { program: 'franz-go', role: 'write', partitions: 3 },
   // With several partitions, librdkafka can double records by itself: see FINDINGS.md.
@@ -31,13 +41,24 @@ const PRODUCERS = [
   { program: 'java', role: 'transact', partitions: 3 },
   { program: 'franz-go', role: 'transact', partitions: 3 },
   { program: 'librdkafka', role: 'transact', partitions: 3 },
-] as const;
+  { program: 'java-year-old', role: 'write', partitions: 3 },
+  { program: 'franz-go-year-old', role: 'write', partitions: 3 },
+  // After a failed send, this producer reuses the sequence number, so its next record counts as a repeat.
+  { program: 'franz-go-year-old', role: 'write', partitions: 3, awaitsEachRecord: true },
+  { program: 'librdkafka-year-old', role: 'write', partitions: 1 },
+];
 
-type Producer = (typeof PRODUCERS)[number] & { readonly client: Client };
+type Producer = Workload & { readonly client: Client };
 
 async function together(nodes: Nodes, end: End): Promise<void> {
   await Promise.all(nodes.ids.map((id) => nodes[end](id)));
   await nodes.startAll();
+}
+
+/** The first node waits for a majority, while it is the only one that the clients can reach. */
+async function staggered(nodes: Nodes, end: End): Promise<void> {
+  await Promise.all(nodes.ids.map((id) => nodes[end](id)));
+  await Promise.all(nodes.ids.map((id, index) => pause(index === 0 ? 0 : HEAD_START_MS).then(() => nodes.start(id))));
 }
 
 async function rolling(nodes: Nodes, end: End): Promise<void> {
@@ -60,6 +81,8 @@ async function withDeadFollower(nodes: Nodes): Promise<void> {
 const RESTARTS: Readonly<Record<string, (nodes: Nodes) => Promise<void>>> = {
   'together by SIGTERM': (nodes) => together(nodes, 'stop'),
   'together by SIGKILL': (nodes) => together(nodes, 'kill'),
+  'staggered by SIGTERM': (nodes) => staggered(nodes, 'stop'),
+  'staggered by SIGKILL': (nodes) => staggered(nodes, 'kill'),
   'together by SIGTERM, with a dead follower': withDeadFollower,
   'rolling by SIGTERM': (nodes) => rolling(nodes, 'stop'),
   'rolling by SIGKILL': (nodes) => rolling(nodes, 'kill'),
@@ -88,8 +111,12 @@ async function recovery(nodes: Nodes, producers: readonly Producer[]): Promise<v
 }
 
 async function restartOften(nodes: Nodes, producers: readonly Producer[], count: number): Promise<void> {
+  const wanted = process.env['KIND'] ?? '';
+  const kinds = Object.entries(RESTARTS).filter(([what]) => what.includes(wanted));
+  if (kinds.length === 0) throw new Error(`KIND is "${wanted}"; set it to a part of: ${Object.keys(RESTARTS).join('; ')}`);
+
   for (let done = 0; done < count; ) {
-    for (const [what, restart] of Object.entries(RESTARTS).slice(0, count - done)) {
+    for (const [what, restart] of kinds.slice(0, count - done)) {
       const atMs = Date.now();
       await restart(nodes);
       await recovery(nodes, producers);
@@ -102,21 +129,25 @@ async function judge(checks: Checks, nodes: Nodes, { client, role }: Producer): 
   const { name, lines } = client;
   await until(`${name} closes`, () => client.hasWritten);
   checks.check(`${name} recovers from every restart, and closes`, await client.end());
-  const faults = (role === 'write' ? faultsOfWrites : faultsOfTransactions)(lines, await logsOf(nodes, name));
   console.log(
     `-- ${name}: ${lines.filter(isAcknowledged).length} records acknowledged, ${lines.filter(isCommitted).length} transactions committed`,
   );
   client.printErrors();
-  checks.check(
-    `${name} has no record lost, doubled or out of order`,
-    faults.length === 0 ? undefined : `${faults.length} faults\n${faults.join('\n')}`,
-  );
+
+  const faultsOfRecords = role === 'write' ? faultsOfWrites : faultsOfTransactions;
+  const found = {
+    'fails no send': faultsOfSends(lines),
+    'has no record lost, doubled or out of order': faultsOfRecords(lines, await logsOf(nodes, name)),
+  };
+  for (const [what, faults] of Object.entries(found))
+    checks.check(`${name} ${what}`, faults.length === 0 ? undefined : `${faults.length} faults\n${faults.join('\n')}`);
 }
 
-async function run(checks: Checks, folder: string, programs: string, count: number): Promise<void> {
+async function run(checks: Checks, folder: string, programs: string, count: number, jars: string): Promise<void> {
   const commands = commandsIn(programs);
-  const nodes = await new Nodes('', folder, {
-    controllers: ['Blumfeld', 'Blumfeld', 'Blumfeld'],
+  const software = jars === '' ? 'Blumfeld' : 'Apache Kafka';
+  const nodes = await new Nodes(jars, folder, {
+    controllers: [software, software, software],
     brokers: [],
     firstControllerId: 1,
     isCombined: true,
@@ -125,15 +156,15 @@ async function run(checks: Checks, folder: string, programs: string, count: numb
   }).open();
   const producers: Producer[] = [];
   try {
-    for (const producer of PRODUCERS) {
-      const { program, role, partitions } = producer;
+    for (const producer of WORKLOADS) {
+      const { program, role, partitions, awaitsEachRecord } = producer;
       const command = commands.get(program);
       if (command === undefined) continue;
-      const name = `${program}-${role}`;
+      const name = `${program}-${role}${awaitsEachRecord ? '-awaiting' : ''}`;
       await createTopics(nodes, [name], partitions);
       producers.push({
         ...producer,
-        client: new Client(name, command, nodes.bootstrap, IN_FLIGHT, { roles: [role], partitions }),
+        client: new Client(name, command, nodes.bootstrap, awaitsEachRecord ? 1 : IN_FLIGHT, { roles: [role], partitions }),
       });
     }
     await recovery(nodes, producers);
@@ -149,8 +180,8 @@ async function run(checks: Checks, folder: string, programs: string, count: numb
   }
 }
 
-const [programs = '', restarts = ''] = process.argv.slice(2);
+const [programs = '', restarts = '', jars = ''] = process.argv.slice(2);
 if (!/^[1-9]\d*$/.test(restarts)) throw new Error(`RESTARTS is "${restarts}"; set it to a positive integer`);
 const checks = new Checks();
-await checks.inFolder('the run', (folder) => run(checks, folder, programs, Number(restarts)));
+await checks.inFolder('the run', (folder) => run(checks, folder, programs, Number(restarts), jars));
 checks.end();

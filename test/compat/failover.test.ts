@@ -1,7 +1,7 @@
 /** Tests the checks of `compat/failover`: they must accept valid histories of clients, and reject invalid ones. */
 import { expect } from 'chai';
 import type { Commit, Line, Log, Read, Transaction, Write } from '../../compat/failover/history.ts';
-import { faultsOfReads, faultsOfTransactions, faultsOfWrites, longestGapMs } from '../../compat/failover/judge.ts';
+import { faultsOfReads, faultsOfSends, faultsOfTransactions, faultsOfWrites, longestGapMs } from '../../compat/failover/judge.ts';
 
 const LOGS: readonly Log[] = [['0', '2', '5'], ['1']];
 
@@ -32,6 +32,10 @@ const commit = (ms: number, offset: number, error?: string): Commit => ({
 
 describe('the history of a client during a failover', () => {
   const written = [write('0', 0, 0), write('1', 1, 0), failed('2'), failed('3'), write('5', 0, -1)];
+
+  it('has a fault for each failed send', () => {
+    expect(faultsOfSends(written)).to.deep.equal(['record 2 has failed: timed out', 'record 3 has failed: timed out']);
+  });
 
   it('is valid if each record that the client reported as failed exists at most once', () => {
     expect(faultsOfWrites(written, LOGS)).to.deep.equal([]);
