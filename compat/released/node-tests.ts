@@ -28,6 +28,8 @@ const ROOMS = ['src', 'test', 'compat', 'protocol', 'packaging'];
 const REPLACED = {
   'src/broker/broker.js': "export { Broker } from '../../bin/broker.js';\n",
   'src/broker/cluster.js': "export { Cluster } from '../../bin/broker.js';\n",
+  // Suites run side by side, so all of them have to reserve their ports in the same way.
+  'compat/free-port.js': readFileSync('build/compat/free-port.js', 'utf8'),
   // The tests of this command call it in their own process.
   'src/cli/explain.js': `import { runCommand } from '../../test/support/child-broker.js';
     export const EXPLAIN = {
