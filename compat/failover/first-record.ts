@@ -84,7 +84,7 @@ try {
     }
   }
 } finally {
-  await Promise.all(waitingNodes.map((node) => node.kill() && once(node, 'close')));
+  await Promise.all(waitingNodes.flatMap((node) => (node.kill() ? once(node, 'close') : [])));
   await healthy.stop();
 }
 checks.end();

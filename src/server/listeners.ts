@@ -242,7 +242,8 @@ export class Listeners {
     this.#stopping = true;
     this.#delay?.cancel();
     // The ports close first, so that a client whose connection ends is refused when it reconnects.
-    await Promise.all(this.#ports.splice(0).flatMap(({ socket, notice }) => [socket?.close(), notice?.close()]));
+    const sockets = this.#ports.splice(0).flatMap(({ socket, notice }) => [socket, notice]);
+    await Promise.all(sockets.flatMap((socket) => socket?.close() ?? []));
     for (const { connection } of this.#waiting.splice(0)) connection.destroy();
     for (const close of this.#refused) close();
     // Read what clients have sent so far, before any client counts as silent.

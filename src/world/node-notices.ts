@@ -33,7 +33,9 @@ async function answerOn(address: string, port: number, text: () => string): Prom
   });
 
   try {
-    await Promise.all([once(socket, 'listening'), socket.bind({ address, port, exclusive: true })]);
+    const listening = once(socket, 'listening');
+    socket.bind({ address, port, exclusive: true });
+    await listening;
   } catch (error) {
     socket.close();
     throw error;
