@@ -74,6 +74,8 @@ export interface ConnectionInfo {
   readonly loopWork?: LoopWork | undefined;
   /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
   startNextProduce?(isIdempotent?: boolean): void;
+  /** Tells the connection that a fault keeps this request's response back, so that a shutdown sends no timeout in its place. */
+  withholdResponse?(correlationId: number): void;
   /** Set only during SASL authentication. */
   readonly authentication?: Authentication | undefined;
 }

@@ -77,6 +77,7 @@ interface ReceivedRequest {
   /** `appended`: a Produce request waits only for its write or for replicas. */
   state: 'running' | 'appended' | 'done';
   answer: Answer;
+  isWithheld?: true;
 }
 
 const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.served.name === 'produce';
@@ -256,6 +257,11 @@ export class ClientConnection implements SessionClient {
     return () => void this.#withheldRequests--;
   }
 
+  withholdResponse(correlationId: number): void {
+    const request = this.#inFlight.findLast(({ head }) => head.correlationId === correlationId);
+    if (request !== undefined) request.isWithheld = true;
+  }
+
   startNextProduce(isIdempotent = false): void {
     // The producer may repeat all unanswered batches, and a log recognises only the last few.
     if (isIdempotent) this.#maxOverlapping = BATCHES_KEPT;
@@ -353,8 +359,8 @@ export class ClientConnection implements SessionClient {
    */
   timeOut(): void {
     if (this.closed) return;
-    for (const { head, state, answer } of this.#inFlight) {
-      if (state === 'running') break;
+    for (const { head, state, answer, isWithheld } of this.#inFlight) {
+      if (state === 'running' || isWithheld === true) break;
       const response = state === 'done' ? answer : timeOutProduce(readHead(head.body.buffer, this.#o.apis));
       if (response !== undefined) this.#add(response);
     }

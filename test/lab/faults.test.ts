@@ -547,6 +547,26 @@ describe('faults', () => {
     });
   });
 
+  const withholdings = {
+    'a lost request': () => broker.faults.on('Produce').silence().once(),
+    'a delayed response': () => broker.faults.on('Produce').after().delay(60_000).once(),
+  };
+  for (const [name, withhold] of Object.entries(withholdings)) {
+    it(`send no timeout for ${name} when the broker stops`, async () => {
+      await broker.stop();
+      broker = await Broker.start({ port: 0, topics: { orders: 1 } });
+      const fault = withhold();
+      const isUnanswered = ask('produce', 9, produced([['orders', 0]])).then(
+        () => false,
+        (error: unknown) => error instanceof NoAnswer,
+      );
+      while (fault.hits.length === 0) await new Promise((resolve) => void setImmediate(resolve));
+
+      await broker.stop();
+      expect(await isUnanswered).to.equal(true);
+    });
+  }
+
   it('leave a request unanswered, and the broker still stops, even if its clock stands still', async () => {
     await broker.stop();
     broker = await Broker.start({ port: 0, clock: 'virtual', topics: { orders: 1 } });

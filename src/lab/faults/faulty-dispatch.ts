@@ -103,6 +103,7 @@ export class FaultyDispatch {
     if (effect.kind === 'pretend') return pretend(call, this.#services);
     if (effect.kind === 'delay' || effect.kind === 'hold') {
       if (!isAfter) return this.#heldBack(fault, head, connection, go);
+      connection.withholdResponse?.(head.correlationId);
       return Promise.resolve(go()).then(
         (answer) => new Promise((resolve) => this.#wait(fault, connection, () => resolve(answer))),
       );
@@ -112,6 +113,7 @@ export class FaultyDispatch {
       else connection.closeWithClient?.();
       return unanswered();
     };
+    connection.withholdResponse?.(head.correlationId);
     if (isAfter) return Promise.resolve(go()).then(drop);
     // Only this request is lost.
     connection.startNextProduce?.();
