@@ -23,16 +23,16 @@ import { SecurityProtocol } from '../wire/security-protocol.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import { ClientTelemetry } from './laboratory/client-telemetry.ts';
 import { checkCompaction, startCompaction } from './storage/compaction.ts';
-import { limitsConnections } from '../server/connection-limits.ts';
+import { isConnectionLimitConfig } from '../server/connection-limits.ts';
 import { checkCordons } from './storage/cordons.ts';
-import { endpointLookup } from '../server/endpoints.ts';
+import { createEndpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './clusters/controller-listener.ts';
-import { type Listener, type ListenerAddress, type ListenerConfigs, listenerConfigs } from '../server/listener-config.ts';
+import { type Listener, type ListenerAddress, type ListenerConfigs, parseListenerConfigs } from '../server/listener-config.ts';
 import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { nodeServices } from './node-services.ts';
 import { producerIdsFrom } from './producer-ids.ts';
-import { mutationsOfBroker } from '../server/quotas.ts';
+import { createBrokerMutationQuota } from '../server/quotas.ts';
 import { checkRequirements } from './settings/requirements.ts';
 import { checkRoles, foreignListeners, isBroker, isMember, namesSeveralControllers } from './roles.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
@@ -79,7 +79,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   checkCompaction(settings);
   checkCordons(settings);
   checkRequirements(settings);
-  const configured = listenerConfigs(settings);
+  const configured = parseListenerConfigs(settings);
   for (const warning of foreignListeners(settings, configured)) loggers.of('kafka.network.SocketServer').warn(warning);
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   const authorizers =
@@ -243,7 +243,7 @@ function followConfigs(
   secure();
   if (image.clientQuotas.size > 0) limitRates();
   controller.onChange((changes) => {
-    if (changes.some((change) => change.kind === 'configsChanged' && change.names.some(limitsConnections))) configure();
+    if (changes.some((change) => change.kind === 'configsChanged' && change.names.some(isConnectionLimitConfig))) configure();
     if (changes.some(({ kind }) => kind === 'configsChanged')) secure();
     if (changes.some(({ kind }) => kind === 'clientQuotasChanged')) limitRates();
   });
@@ -263,7 +263,7 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   const createInternal = internalTopics(
     controller,
     loggers.of('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
-    mutationsOfBroker(ofNode.quotas, nodeId, clock),
+    createBrokerMutationQuota(ofNode.quotas, nodeId, clock),
   );
   const createInternalTopic: typeof createInternal = (topic) => partitions.track(createInternal(topic));
   const coordinatorsLog = loggers.of(COORDINATORS);
@@ -321,7 +321,7 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     shareState: shareGroups.state,
     sharePartitions: shareGroups.partitions,
     nextProducerId,
-    endpointOf: endpointLookup({ nodeId, rack, image, advertised: listening.addresses.advertised }),
+    endpointOf: createEndpointLookup({ nodeId, rack, image, advertisedByListener: listening.addresses.advertisedByListener }),
     threadFor: <Work, Result>(kind: string) =>
       getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
     clientMetrics: () => telemetry.load(),

@@ -4,7 +4,7 @@ import { ConfigsInForce } from '../config/in-force.ts';
 import { configLayers } from '../config/sources.ts';
 import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
 import type { StorageOptions } from './clusters/cluster-node.ts';
-import { clientQuotasBy } from '../server/quotas.ts';
+import { createClientQuotas } from '../server/quotas.ts';
 
 export function nodeServices(
   { world, settings, loggers, olderRelease }: StorageOptions,
@@ -22,7 +22,7 @@ export function nodeServices(
     image,
     controller,
     authorizer,
-    quotas: clientQuotasBy(controller, settings),
+    quotas: createClientQuotas(controller, settings),
     supportedFeatures: olderRelease?.features ?? SUPPORTED_FEATURES,
     finalizedFeatures: () => {
       const stored = reliableFeatures(image, controller.kraftVersion);

@@ -4,7 +4,7 @@ import type { HandlerTable, Services } from '../api/context.ts';
 import type { Dispatch, Layer } from '../api/dispatching.ts';
 import { HANDLERS } from '../api/table.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
-import { dispatchTo, type Forward } from '../server/dispatch.ts';
+import { createDispatch, type ForwardToController } from '../server/dispatch.ts';
 import type { Interceptor } from '../server/interceptor.ts';
 import type { Listeners } from '../server/listeners.ts';
 import type { TurnMeter } from '../world/turn-meter.ts';
@@ -64,13 +64,13 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
     // Finds the slowest request of a long turn of the event loop.
     turnMeter && { aroundDispatch: (next) => watchTurns(turnMeter, options, parts).around(next) },
     // Runs what tests add: faults, the recording of requests, and the wait for a reset.
-    { aroundDispatch: (next) => interception.aroundDispatch(next) },
+    { aroundDispatch: (next) => interception.wrapDispatch(next) },
     { aroundDispatch: (next) => loggers.logRequests(next, world.clock) },
     worstCase && { aroundDecoding: (next) => (given) => worstCase.forClients(given, next) },
-    // Here `dispatchTo` forwards the request to the controller, or decodes it and applies the quotas.
+    // Here `createDispatch` forwards the request to the controller, or decodes it and applies the quotas.
     acls && { aroundHandlers: acls.guardedHandlers },
     // Notes what the client has asked, for explanations.
-    { aroundHandlers: (next) => interception.aroundHandlers(next) },
+    { aroundHandlers: (next) => interception.wrapHandlers(next) },
     olderCluster && { aroundHandlers: (next) => olderCluster.advertisingToPeers(next, HANDLERS) },
     olderRelease && { aroundHandlers: (next) => olderRelease.handlers(next) },
     keyStores,
@@ -90,9 +90,9 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
 }
 
 /** Applies `aroundHandlers` and `aroundDecoding`. */
-function innerDispatch(layers: RequestLayers, services: Services, forward: Forward | undefined): Dispatch {
+function innerDispatch(layers: RequestLayers, services: Services, forward: ForwardToController | undefined): Dispatch {
   const handlers = layers.reduceRight<HandlerTable>((next, layer) => layer?.aroundHandlers?.(next) ?? next, HANDLERS);
-  const decoding: Decoding = (given) => dispatchTo(handlers, given, forward);
+  const decoding: Decoding = (given) => createDispatch(handlers, given, forward);
   return layers.reduceRight((next, layer) => layer?.aroundDecoding?.(next) ?? next, decoding)(services);
 }
 
@@ -100,7 +100,7 @@ function watchTurns(meter: TurnMeter, { loggers }: StorageOptions, { listeners, 
   const turns = new LongTurns({
     meter,
     log: loggers.of('kafka.server.BrokerServer'),
-    activeApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.activeApi(withinMs) ?? []),
+    activeApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
   });
   undo.push(turns.stop);
   return turns;

@@ -7,7 +7,7 @@
  * The generated encoders mark a response that has an error code, so the broker examines no other responses.
  */
 import type { ConnectionInfo } from '../api/context.ts';
-import type { Closing, Peer } from '../server/interceptor.ts';
+import type { ConnectionCloseReason, Peer } from '../server/interceptor.ts';
 import type { Denial } from '../wire/acl.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -59,7 +59,7 @@ interface Place {
 interface Facts extends Place {
   readonly api?: ApiName | undefined;
   readonly errorCode?: number;
-  readonly refusal?: Closing;
+  readonly refusal?: ConnectionCloseReason;
   /** The broker's message, or its reason if the response has no place for it. */
   readonly reason?: string | undefined;
   /** The producer has acks=0, so the broker closed the connection instead of sending the error. */
@@ -153,7 +153,7 @@ export class ClientErrors {
     keepLatest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
   }
 
-  refused(peer: Peer, clientId: string, refusal: Closing, reason: string): void {
+  refused(peer: Peer, clientId: string, refusal: ConnectionCloseReason, reason: string): void {
     this.#add({ refusal, reason: keptText(reason) }, clientOf(peer, clientId));
   }
 

@@ -1,7 +1,7 @@
 /** Takes notes about clients, and runs the layers that tests add and remove while the broker runs. */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
 import type { Dispatch, Layer } from '../api/dispatching.ts';
-import type { Closing, Interceptor, Peer } from '../server/interceptor.ts';
+import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interceptor.ts';
 import type { RequestHead } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
 import { ClientErrors } from './client-errors.ts';
@@ -33,7 +33,7 @@ export class Interception implements Interceptor {
     };
   }
 
-  aroundDispatch(dispatch: Dispatch): Dispatch {
+  wrapDispatch(dispatch: Dispatch): Dispatch {
     let outermost = dispatch;
     this.#wrap = () => {
       outermost = [...this.#layers]
@@ -46,19 +46,19 @@ export class Interception implements Interceptor {
     };
   }
 
-  aroundHandlers(handlers: HandlerTable): HandlerTable {
+  wrapHandlers(handlers: HandlerTable): HandlerTable {
     return takingNotes(handlers);
   }
 
-  failed(head: RequestHead, connection: ConnectionInfo, response: object, isUnanswered: boolean): void {
+  onErrorResponse(head: RequestHead, connection: ConnectionInfo, response: object, isUnanswered: boolean): void {
     this.clientErrors.answered(head, connection, response as Struct, isUnanswered);
   }
 
-  refused(peer: Peer, clientId: string, refusal: Closing, reason: string): void {
+  onConnectionRejected(peer: Peer, clientId: string, refusal: ConnectionCloseReason, reason: string): void {
     this.clientErrors.refused(peer, clientId, refusal, reason);
   }
 
-  closed(connection: ConnectionInfo, clientId: string, hasLeft: boolean): void {
+  onConnectionClosed(connection: ConnectionInfo, clientId: string, hasLeft: boolean): void {
     this.clientErrors.closed(connection, clientId);
     if (!hasLeft) return;
     for (const memberId of notesOf(connection).memberIds ?? []) {

@@ -20,96 +20,102 @@ export interface AuthenticatorOptions {
   readonly dispatch: Dispatch;
   readonly apis: ServedApis | undefined;
   /** The previous identity if the client reauthenticates. */
-  readonly before?: Identity | undefined;
+  readonly previousIdentity?: Identity | undefined;
 }
 
 /** The response, and what happens after it. A `failure` closes the connection, immediately or after the delay for failures. */
-export interface Outcome {
-  readonly answer: Answer;
+export interface AuthenticationStepResult {
+  readonly response: Answer;
   readonly failure?: { readonly reason: string; readonly isDelayed: boolean };
 }
 
 const SASL_AUTHENTICATE_KEY = 36;
 /** Size, correlation id, error code and message: the fields before the token in a SaslAuthenticate response of version 0. */
-const BEFORE_TOKEN_BYTES = 12;
+const TOKEN_POSITION_IN_RESPONSE = 12;
 
 export class Authenticator {
   readonly authentication: Authentication;
-  readonly #o: AuthenticatorOptions;
-  #mayAskVersions: boolean;
+  readonly #options: AuthenticatorOptions;
+  #isApiVersionsAllowed: boolean;
 
   constructor(options: AuthenticatorOptions) {
-    this.#o = options;
-    this.authentication = options.sasl.authenticate(options.before);
-    this.#mayAskVersions = options.before === undefined;
+    this.#options = options;
+    this.authentication = options.sasl.authenticate(options.previousIdentity);
+    this.#isApiVersionsAllowed = options.previousIdentity === undefined;
   }
 
   /** Processes one frame. Throws DecodeError or ProtocolViolation if the connection has to close immediately. */
-  take(frame: Buffer): Outcome | Promise<Outcome> {
-    if (!this.authentication.isAgreed) return this.#takeRequest(frame);
-    return this.authentication.hasHeaders ? this.#takeToken(frame) : this.#takeRawToken(frame);
+  handleFrame(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+    if (!this.authentication.isAgreed) return this.#handleHandshakeRequest(frame);
+    return this.authentication.hasHeaders ? this.#handleTokenRequest(frame) : this.#handleRawToken(frame);
   }
 
-  #takeRequest(frame: Buffer): Outcome | Promise<Outcome> {
-    const head = readHead(frame, this.#o.apis);
-    this.#o.connection.clientId = head.clientId;
+  #handleHandshakeRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+    const head = readHead(frame, this.#options.apis);
+    this.#options.connection.clientId = head.clientId;
     const { name, api } = head.served;
-    if (name === 'saslHandshake') return this.#ask(head);
+    if (name === 'saslHandshake') return this.#dispatchSaslRequest(head);
     if (name !== 'apiVersions')
       throw new ProtocolViolation(
         `${api.name} arrived before SaslHandshake; does the client's security.protocol match the listener?`,
       );
-    if (!this.#mayAskVersions) throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
-    const answered = (answer: Answer): Outcome => {
-      this.#mayAskVersions = errorIn(answer) !== ErrorCode.NONE;
-      return { answer };
+    if (!this.#isApiVersionsAllowed) throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
+    const onResponse = (response: Answer): AuthenticationStepResult => {
+      this.#isApiVersionsAllowed = readErrorCode(response) !== ErrorCode.NONE;
+      return { response };
     };
-    const answer = this.#o.dispatch(head, this.#o.connection);
-    return answer instanceof Promise ? answer.then(answered) : answered(answer);
+    const response = this.#options.dispatch(head, this.#options.connection);
+    return response instanceof Promise ? response.then(onResponse) : onResponse(response);
   }
 
-  #takeToken(frame: Buffer): Outcome | Promise<Outcome> {
-    const head = readHead(frame, this.#o.apis);
-    if (head.served.name === 'saslAuthenticate') return this.#ask(head);
-    return failed(`it sent ${head.served.api.name} before it was authenticated`, outOfTurn(head));
+  #handleTokenRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+    const head = readHead(frame, this.#options.apis);
+    if (head.served.name === 'saslAuthenticate') return this.#dispatchSaslRequest(head);
+    return buildDelayedFailure(`it sent ${head.served.api.name} before it was authenticated`, buildIllegalStateResponse(head));
   }
 
   /** Raw tokens correspond to requests and responses of version 0 without headers. */
-  async #takeRawToken(token: Buffer): Promise<Outcome> {
-    const served = servedApi(SASL_AUTHENTICATE_KEY);
-    if (served === undefined) throw new Error('SaslAuthenticate is not served');
-    const size = Buffer.alloc(4);
-    size.writeInt32BE(token.length);
-    const body = new Reader(Buffer.concat([size, token]));
-    const outcome = await this.#ask({ served, apiVersion: 0, correlationId: 0, clientId: '', body });
-    const { answer = [] } = outcome;
+  async #handleRawToken(token: Buffer): Promise<AuthenticationStepResult> {
+    const apiEntry = servedApi(SASL_AUTHENTICATE_KEY);
+    if (apiEntry === undefined) throw new Error('SaslAuthenticate is not served');
+    const sizePrefix = Buffer.alloc(4);
+    sizePrefix.writeInt32BE(token.length);
+    const body = new Reader(Buffer.concat([sizePrefix, token]));
+    const outcome = await this.#dispatchSaslRequest({ served: apiEntry, apiVersion: 0, correlationId: 0, clientId: '', body });
+    const { response = [] } = outcome;
     return outcome.failure !== undefined
       ? outcome
-      : { answer: [Buffer.concat(answer as readonly Buffer[]).subarray(BEFORE_TOKEN_BYTES)] };
+      : { response: [Buffer.concat(response as readonly Buffer[]).subarray(TOKEN_POSITION_IN_RESPONSE)] };
   }
 
-  #ask(head: RequestHead): Outcome | Promise<Outcome> {
-    const answer = this.#o.dispatch(head, this.#o.connection);
-    return answer instanceof Promise ? answer.then((late) => this.#outcome(head, late)) : this.#outcome(head, answer);
+  #dispatchSaslRequest(head: RequestHead): AuthenticationStepResult | Promise<AuthenticationStepResult> {
+    const response = this.#options.dispatch(head, this.#options.connection);
+    return response instanceof Promise
+      ? response.then((delayedResponse) => this.#buildStepResult(head, delayedResponse))
+      : this.#buildStepResult(head, response);
   }
 
-  #outcome({ served, apiVersion }: RequestHead, answer: Answer): Outcome {
+  #buildStepResult({ served: apiEntry, apiVersion }: RequestHead, response: Answer): AuthenticationStepResult {
     const { failure, reason } = this.authentication;
     // A layer, such as an injected fault, may have replaced the response by an error.
-    if (failure === undefined && errorIn(answer, apiVersion >= served.api.flexibleFrom) !== ErrorCode.NONE)
-      return failed('the response was an error', answer);
-    if (failure === undefined) return { answer };
-    return { answer: failure === 'reported' ? answer : undefined, failure: { reason, isDelayed: failure !== 'abrupt' } };
+    if (failure === undefined && readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE)
+      return buildDelayedFailure('the response was an error', response);
+    if (failure === undefined) return { response };
+    return { response: failure === 'reported' ? response : undefined, failure: { reason, isDelayed: failure !== 'abrupt' } };
   }
 }
 
-function outOfTurn({ served, apiVersion, correlationId, body }: RequestHead): Answer {
-  const request = served.api.readRequest(body, apiVersion);
-  const refusal = refusalOf(served.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
-  return responseFrame(served.api, apiVersion, correlationId, refusal);
+function buildIllegalStateResponse({ served: apiEntry, apiVersion, correlationId, body }: RequestHead): Answer {
+  const request = apiEntry.api.readRequest(body, apiVersion);
+  const errorResponse = refusalOf(apiEntry.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
+  return responseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
 }
 
-const failed = (reason: string, answer?: Answer): Outcome => ({ answer, failure: { reason, isDelayed: true } });
+const buildDelayedFailure = (reason: string, response?: Answer): AuthenticationStepResult => ({
+  response,
+  failure: { reason, isDelayed: true },
+});
 
 /** The error code follows the size, the correlation id, and the tagged fields of a flexible header. */
-const errorIn = (answer: Answer = [], isFlexible = false): number => (answer[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);
+const readErrorCode = (response: Answer = [], isFlexible = false): number =>
+  (response[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);

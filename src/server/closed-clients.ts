@@ -11,47 +11,48 @@ import type { Facts, Logger } from './logger.ts';
 import type { RequestHead } from '../wire/header.ts';
 
 /** After a warning, the same client, API and reason cause no further warning for this long. */
-const WARNED_EVERY_MS = 10 * 60 * 1000;
-const REMEMBERED = 1000;
+const WARNING_INTERVAL_MS = 10 * 60 * 1000;
+const MAX_TRACKED_WARNINGS = 1000;
 /** Client ids may have thousands of characters. */
-const REMEMBERED_CHARACTERS = 200;
+const MAX_KEY_PART_LENGTH = 200;
 /** No Kafka client's first request is this large, but the first bytes of other protocols decode to such sizes. */
-const FOREIGN_FROM_BYTES = 200_000_000;
+const MAX_PLAUSIBLE_FIRST_REQUEST_BYTES = 200_000_000;
 
 /** The first three bytes of a handshake: its type, and the version from SSL 3.0 to TLS 1.3. */
-const TLS_HANDSHAKES = [0x16_03_00, 0x16_03_01, 0x16_03_02, 0x16_03_03, 0x16_03_04];
+const TLS_HANDSHAKE_PREFIXES = [0x16_03_00, 0x16_03_01, 0x16_03_02, 0x16_03_03, 0x16_03_04];
 /** The first four bytes of each HTTP method. A request's size field has the same length. */
-const HTTP_METHODS = new Set(['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'TRAC', 'PRI ']);
+const HTTP_METHOD_PREFIXES = new Set(['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'TRAC', 'PRI ']);
 
 /** The first bytes of a PROXY protocol header, versions 1 and 2. */
-const INTRODUCTIONS = new Set(['PROX', '\r\n\r\n']);
+const PROXY_PROTOCOL_PREFIXES = new Set(['PROX', '\r\n\r\n']);
 
 /** Returns the kind of peer whose first four bytes decode to `sizeInBytes`; undefined if the peer may be a Kafka client. */
-export function foreignPeerOf(sizeInBytes: number): string | undefined {
-  const first = Buffer.alloc(4);
-  first.writeInt32BE(sizeInBytes);
-  if (TLS_HANDSHAKES.includes(sizeInBytes >> 8))
+export function describeNonKafkaPeer(sizeInBytes: number): string | undefined {
+  const firstBytes = Buffer.alloc(4);
+  firstBytes.writeInt32BE(sizeInBytes);
+  if (TLS_HANDSHAKE_PREFIXES.includes(sizeInBytes >> 8))
     return 'a TLS client: this listener is plain text; set security.protocol=PLAINTEXT in the client';
-  const start = first.toString('latin1');
-  if (HTTP_METHODS.has(start)) {
+  const prefix = firstBytes.toString('latin1');
+  if (HTTP_METHOD_PREFIXES.has(prefix)) {
     return "a web browser or another HTTP client: this port speaks Kafka's protocol; use a Kafka client, with this address in bootstrap.servers";
   }
-  if (INTRODUCTIONS.has(start)) {
+  if (PROXY_PROTOCOL_PREFIXES.has(prefix)) {
     return 'a load balancer with the PROXY protocol: no Kafka broker reads that; have it pass connections on as they are (plain TCP)';
   }
-  if (start === 'SSH-') return "an SSH client: this port speaks Kafka's protocol; give the SSH client the port of the SSH server";
+  if (prefix === 'SSH-')
+    return "an SSH client: this port speaks Kafka's protocol; give the SSH client the port of the SSH server";
   return undefined;
 }
 
 /** Whether to close the connection at once, even if the limit allows requests of this size. */
-export const isForeign = (sizeInBytes: number): boolean =>
-  sizeInBytes > FOREIGN_FROM_BYTES && foreignPeerOf(sizeInBytes) !== undefined;
+export const isNonKafkaProtocol = (sizeInBytes: number): boolean =>
+  sizeInBytes > MAX_PLAUSIBLE_FIRST_REQUEST_BYTES && describeNonKafkaPeer(sizeInBytes) !== undefined;
 
-export class ClosedClients {
+export class ClosedConnectionLogger {
   readonly #log: Logger;
   readonly #clock: Clock;
   /** Times of the last warnings by client, API and reason, the oldest first. */
-  readonly #warned = new Map<string, number>();
+  readonly #lastWarningMsByKey = new Map<string, number>();
 
   constructor(log: Logger, clock: Clock) {
     this.#log = log;
@@ -59,41 +60,41 @@ export class ClosedClients {
   }
 
   /** `error` is the reason why the request could not be answered. `head` is undefined if the header could not be read. */
-  log(error: unknown, head: RequestHead | undefined, remoteHost: string, facts: Facts & { readonly clientId: string }): void {
+  log(error: unknown, head: RequestHead | undefined, remoteHost: string, logFields: Facts & { readonly clientId: string }): void {
     const request = head === undefined ? 'a request' : `${head.served.api.name} version ${head.apiVersion}`;
     const reason = isError(error) ? error.name : '';
     // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely a client id.
-    const what = head?.served.api.name ?? (facts.clientId === '' ? '' : messageOf(error));
-    const parts = [remoteHost, facts.clientId, what, reason].map((part) => part.slice(0, REMEMBERED_CHARACTERS));
-    const isFirstWarning = this.#shouldWarn(JSON.stringify(parts));
+    const apiLabel = head?.served.api.name ?? (logFields.clientId === '' ? '' : messageOf(error));
+    const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) => part.slice(0, MAX_KEY_PART_LENGTH));
+    const isFirstWarning = this.#shouldWarn(JSON.stringify(keyParts));
     if (error instanceof ProtocolViolation || error instanceof DecodeError) {
-      const why = error instanceof ProtocolViolation ? error.message : `${request} cannot be read: ${error.message}`;
-      this.#log[isFirstWarning ? 'warn' : 'info'](`closing a connection: ${why}`, facts);
+      const explanation = error instanceof ProtocolViolation ? error.message : `${request} cannot be read: ${error.message}`;
+      this.#log[isFirstWarning ? 'warn' : 'info'](`closing a connection: ${explanation}`, logFields);
     } else {
-      this.#log[isFirstWarning ? 'error' : 'info'](`closing a connection: ${request} failed`, { ...facts, error });
+      this.#log[isFirstWarning ? 'error' : 'info'](`closing a connection: ${request} failed`, { ...logFields, error });
     }
   }
 
-  /** `isFirst`: this is the connection's first request. */
-  logSize({ sizeInBytes, message }: ImpossibleSize, isFirst: boolean, remoteHost: string, facts: Facts): void {
-    const peer = isFirst ? foreignPeerOf(sizeInBytes) : undefined;
-    const sentence =
+  /** `isFirstRequest`: this is the connection's first request. */
+  logInvalidSize({ sizeInBytes, message }: ImpossibleSize, isFirstRequest: boolean, remoteHost: string, logFields: Facts): void {
+    const peer = isFirstRequest ? describeNonKafkaPeer(sizeInBytes) : undefined;
+    const logMessage =
       peer === undefined
         ? `closing a connection: ${message}${sizeInBytes < 0 ? '' : '; raise that, or lower max.request.size in the producer'}`
         : `closing a connection of what looks like ${peer}`;
     const isWarning = peer !== undefined || sizeInBytes > 0;
-    if (isWarning && this.#shouldWarn(`${remoteHost} ${peer ?? ''}`)) this.#log.warn(sentence, facts);
-    else this.#log.info(sentence, facts);
+    if (isWarning && this.#shouldWarn(`${remoteHost} ${peer ?? ''}`)) this.#log.warn(logMessage, logFields);
+    else this.#log.info(logMessage, logFields);
   }
 
-  #shouldWarn(what: string): boolean {
+  #shouldWarn(warningKey: string): boolean {
     const now = this.#clock.monotonic();
-    const last = this.#warned.get(what);
-    if (last !== undefined && now - last < WARNED_EVERY_MS) return false;
-    this.#warned.delete(what);
-    this.#warned.set(what, now);
-    const [oldest] = this.#warned.size > REMEMBERED ? this.#warned.keys() : [];
-    if (oldest !== undefined) this.#warned.delete(oldest);
+    const lastWarningMs = this.#lastWarningMsByKey.get(warningKey);
+    if (lastWarningMs !== undefined && now - lastWarningMs < WARNING_INTERVAL_MS) return false;
+    this.#lastWarningMsByKey.delete(warningKey);
+    this.#lastWarningMsByKey.set(warningKey, now);
+    const [oldestKey] = this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS ? this.#lastWarningMsByKey.keys() : [];
+    if (oldestKey !== undefined) this.#lastWarningMsByKey.delete(oldestKey);
     return true;
   }
 }

@@ -11,32 +11,32 @@ import { connectionOverrides } from '../config/connection-overrides.ts';
 import type { Network } from '../world/network.ts';
 import { SettingsError } from '../config/settings-error.ts';
 
-export interface Limits {
-  readonly max: number;
+export interface ConnectionLimitSettings {
+  readonly maxConnections: number;
   readonly maxPerSecond: number;
   readonly maxPerAddress: number;
   /** Limits for individual addresses. The keys come from `addressKey`. */
   readonly overrides: ReadonlyMap<string, number>;
 }
 
-export const limitsConnections = (name: string): boolean => name.startsWith('max.connection');
+export const isConnectionLimitConfig = (name: string): boolean => name.startsWith('max.connection');
 
 /** The configured limits. Throws SettingsError for overrides that are not host:count, and for host names that do not resolve. */
-export async function limitsOf(inForce: ConfigReader, network: Network): Promise<Limits> {
+export async function loadConnectionLimits(effectiveConfigs: ConfigReader, network: Network): Promise<ConnectionLimitSettings> {
   return {
-    max: inForce.int('max.connections'),
-    maxPerSecond: inForce.int('max.connection.creation.rate'),
-    maxPerAddress: inForce.int('max.connections.per.ip'),
-    overrides: await overridesOf(inForce.string('max.connections.per.ip.overrides'), network),
+    maxConnections: effectiveConfigs.int('max.connections'),
+    maxPerSecond: effectiveConfigs.int('max.connection.creation.rate'),
+    maxPerAddress: effectiveConfigs.int('max.connections.per.ip'),
+    overrides: await resolveOverrides(effectiveConfigs.string('max.connections.per.ip.overrides'), network),
   };
 }
 
-async function overridesOf(text: string, network: Network): Promise<Map<string, number>> {
+async function resolveOverrides(text: string, network: Network): Promise<Map<string, number>> {
   const name = 'max.connections.per.ip.overrides';
-  const read = connectionOverrides(text);
-  if (!read.ok) throw new SettingsError(`${name}=${text}: ${read.problem}; write host:count, such as 10.0.0.1:5`);
+  const parseResult = connectionOverrides(text);
+  if (!parseResult.ok) throw new SettingsError(`${name}=${text}: ${parseResult.problem}; write host:count, such as 10.0.0.1:5`);
   const overrides = new Map<string, number>();
-  for (const [host, count] of read.byHost) {
+  for (const [host, count] of parseResult.byHost) {
     const address = await network.addressOf(host).catch(() => undefined);
     if (address === undefined)
       throw new SettingsError(`${name}=${text} names ${host}, which cannot be resolved; write its address`);
@@ -46,41 +46,41 @@ async function overridesOf(text: string, network: Network): Promise<Map<string, 
 }
 
 export class ConnectionLimits {
-  private limits: Omit<Limits, 'maxPerSecond'> = {
-    max: Number.POSITIVE_INFINITY,
+  private limits: Omit<ConnectionLimitSettings, 'maxPerSecond'> = {
+    maxConnections: Number.POSITIVE_INFINITY,
     maxPerAddress: Number.POSITIVE_INFINITY,
     overrides: new Map(),
   };
-  private readonly perAddress = new Map<string, number>();
-  private total = 0;
+  private readonly countsByAddress = new Map<string, number>();
+  private totalCount = 0;
 
-  configure(limits: Limits): void {
+  configure(limits: ConnectionLimitSettings): void {
     this.limits = limits;
   }
 
   get isFull(): boolean {
-    return this.total >= this.limits.max;
+    return this.totalCount >= this.limits.maxConnections;
   }
 
-  allowedFrom(address: string): number {
+  getAddressLimit(address: string): number {
     return this.limits.overrides.get(addressKey(address)) ?? this.limits.maxPerAddress;
   }
 
-  /** Returns false if the address is at its limit. Otherwise counts the connection until `leave` is called. */
-  enter(address: string): boolean {
+  /** Returns false if the address is at its limit. Otherwise counts the connection until `release` is called. */
+  tryAcquire(address: string): boolean {
     const key = addressKey(address);
-    const count = this.perAddress.get(key) ?? 0;
-    if (count >= this.allowedFrom(address)) return false;
-    this.perAddress.set(key, count + 1);
-    this.total++;
+    const count = this.countsByAddress.get(key) ?? 0;
+    if (count >= this.getAddressLimit(address)) return false;
+    this.countsByAddress.set(key, count + 1);
+    this.totalCount++;
     return true;
   }
 
-  leave(address: string): void {
+  release(address: string): void {
     const key = addressKey(address);
-    const count = (this.perAddress.get(key) ?? 0) - 1;
-    if (count > 0) this.perAddress.set(key, count);
-    else this.perAddress.delete(key);
-    this.total--;
+    const count = (this.countsByAddress.get(key) ?? 0) - 1;
+    if (count > 0) this.countsByAddress.set(key, count);
+    else this.countsByAddress.delete(key);
+    this.totalCount--;
   }
 }

@@ -13,53 +13,53 @@ import { RateQuota } from '../machine/quota/rate-quota.ts';
 import { type QuotaWindows, WindowedRate } from '../machine/quota/windowed-rate.ts';
 import type { Network } from '../world/network.ts';
 
-const KIND = 'connection_creation_rate';
+const QUOTA_KEY = 'connection_creation_rate';
 
 export class ConnectionRates {
   maxPerSecond = Number.POSITIVE_INFINITY;
   private readonly network: Network;
   private readonly windows: QuotaWindows;
-  private readonly all: WindowedRate;
-  private readonly quota: RateQuota;
-  private configured = 0;
+  private readonly totalRate: WindowedRate;
+  private readonly addressQuota: RateQuota;
+  private configGeneration = 0;
 
   constructor(network: Network, windows: QuotaWindows) {
     this.network = network;
     this.windows = windows;
-    this.all = new WindowedRate(windows);
-    this.quota = new RateQuota(new QuotaLimits([], KIND), windows, windows.sizeMs);
+    this.totalRate = new WindowedRate(windows);
+    this.addressQuota = new RateQuota(new QuotaLimits([], QUOTA_KEY), windows, windows.sizeMs);
   }
 
   /** Applies these quotas once their host names are resolved. Returns the host names that do not resolve. */
   async configure(quotas: Iterable<ClientQuotaImage>): Promise<readonly string[]> {
-    const turn = ++this.configured;
-    const unknown: string[] = [];
+    const generation = ++this.configGeneration;
+    const unresolvedHosts: string[] = [];
     const limits: ClientQuotaImage[] = [];
     for (const { entity, values } of quotas) {
       const host = entity.find(({ entityType }) => entityType === 'ip')?.entityName;
       if (host === undefined) continue;
       const address = host === null ? null : await this.network.addressOf(host).then(addressKey, () => undefined);
-      if (address === undefined) unknown.push(host ?? '');
+      if (address === undefined) unresolvedHosts.push(host ?? '');
       // The quota code expects an address in the place of the client id.
       else limits.push({ entity: [{ entityType: 'client-id', entityName: address }], values });
     }
-    if (turn === this.configured) this.quota.limits = new QuotaLimits(limits, KIND);
-    return unknown;
+    if (generation === this.configGeneration) this.addressQuota.limits = new QuotaLimits(limits, QUOTA_KEY);
+    return unresolvedHosts;
   }
 
   /** Counts one connection in the total rate. Returns the delay before the connection may be accepted; 0 for no delay. */
-  delayMs(nowMs: number): number {
-    this.all.record(1, nowMs);
-    return Math.min(this.all.throttleTimeMs(this.maxPerSecond, nowMs), this.windows.sizeMs);
+  recordAndGetAcceptDelayMs(nowMs: number): number {
+    this.totalRate.record(1, nowMs);
+    return Math.min(this.totalRate.throttleTimeMs(this.maxPerSecond, nowMs), this.windows.sizeMs);
   }
 
   /** Counts one connection in the rate of its address. Returns the connection's throttle time; 0 if it may be accepted now. */
-  throttleTimeMs(address: string, nowMs: number): number {
+  recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
     const client = { user: '', clientId: addressKey(address) };
-    const throttleTimeMs = this.quota.record(client, 1, nowMs);
+    const throttleTimeMs = this.addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
-      this.quota.adjust(client, -1, nowMs);
-      this.all.record(-1, nowMs);
+      this.addressQuota.adjust(client, -1, nowMs);
+      this.totalRate.record(-1, nowMs);
     }
     return throttleTimeMs;
   }

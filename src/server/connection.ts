@@ -30,13 +30,13 @@ import { messageOf } from '../basics/thrown.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { Chunk, StorageFailure } from '../world/files.ts';
 import type { Connection } from '../world/network.ts';
-import { ANSWERED_WHILE_STOPPING, timeOutProduce } from './stopping.ts';
+import { APIS_SERVED_DURING_SHUTDOWN, buildProduceTimeoutResponse } from './stopping.ts';
 import type { Answer, Dispatch } from './dispatch.ts';
-import { type ClosedClients, foreignPeerOf, isForeign } from './closed-clients.ts';
+import { type ClosedConnectionLogger, describeNonKafkaPeer, isNonKafkaProtocol } from './closed-clients.ts';
 import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
 import type { SaslSession, SessionClient, SessionOptions } from './sasl-session.ts';
-import type { Closing, Interceptor } from './interceptor.ts';
+import type { ConnectionCloseReason, Interceptor } from './interceptor.ts';
 
 export interface ListenerSecurity {
   readonly tls: ListenerTls | undefined;
@@ -47,55 +47,55 @@ export interface ListenerSecurity {
 /** This is enough to notice a closed connection, and to have the next small requests ready. */
 const READ_AHEAD_BYTES = 64 * 1024;
 const PRODUCE_KEY = 0;
-const MAX_OVERLAPPING = 64;
-const MAX_OVERLAPPING_BYTES = 8 * 1024 * 1024;
+const MAX_PIPELINED_PRODUCE_REQUESTS = 64;
+const MAX_PIPELINED_PRODUCE_BYTES = 8 * 1024 * 1024;
 
 /** `NOW.then` schedules a microtask, like `queueMicrotask`, but without an async resource for each call. */
-const NOW = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 
 /** A client that has been silent for this long has no request in flight. */
-const SILENT_MS = 500;
+const SILENCE_THRESHOLD_MS = 500;
 
 /** Shutdown does not wait for these requests, since they may wait for other clients. */
-const MAY_PARK: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
+const LONG_POLLING_APIS: ReadonlySet<string> = new Set(['fetch', 'joinGroup', 'syncGroup']);
 
 /** Shared by all connections without pending responses; stays empty. */
-const NOTHING: Chunk[] = [];
+const NO_CHUNKS: Chunk[] = [];
 
-const isLent = (chunk: Chunk): chunk is Buffer => chunk.length >= LENT_FROM_BYTES && Buffer.isBuffer(chunk);
+const isPooledBuffer = (chunk: Chunk): chunk is Buffer => chunk.length >= LENT_FROM_BYTES && Buffer.isBuffer(chunk);
 
 const ANONYMOUS = { type: 'User', name: 'ANONYMOUS' } as const;
 
 /** Placeholder timer that mutes a client until the client is authenticated. */
-const UNTIL_KNOWN: Timer = { cancel: () => undefined };
+const MUTED_UNTIL_AUTHENTICATED: Timer = { cancel: () => undefined };
 
 interface ReceivedRequest {
   readonly head: RequestHead;
   readonly frameBytes: number;
   /** The request arrived during shutdown. */
-  readonly isLate: boolean;
+  readonly isDuringShutdown: boolean;
   /** `appended`: a Produce request waits only for its write or for replicas. */
   state: 'running' | 'appended' | 'done';
-  answer: Answer;
-  isWithheld?: true;
+  responseChunks: Answer;
+  isResponseWithheld?: true;
 }
 
 const isProduce = (request: ReceivedRequest | undefined): boolean => request?.head.served.name === 'produce';
 
 /** What remains to do for a client that has closed its side of the connection. */
-interface Departure {
+interface ClientCloseState {
   /** The number of frames in the reader, up to the last Produce request. */
-  frames: number;
+  remainingFrames: number;
   /** False once responses cannot reach the client. */
-  mayRead: boolean;
+  canClientRead: boolean;
 }
 
 /** The progress of a connection through the broker's shutdown. */
-interface Shutdown {
+interface ShutdownState {
   /** The number of bytes that have arrived since shutdown began. */
-  lateBytes: number;
+  bytesSinceShutdown: number;
   /** Called once every request that arrived before shutdown is answered. */
-  answered: (() => void) | undefined;
+  onDrained: (() => void) | undefined;
   /** True when the client has stopped sending, or has not stopped in time. */
   isQuiet: boolean;
 }
@@ -112,11 +112,11 @@ export interface ClientConnectionOptions {
   readonly maxRequestBytes: number;
   readonly memory: RequestMemory;
   readonly log: Logger;
-  readonly closed: ClosedClients;
+  readonly closedConnectionLogger: ClosedConnectionLogger;
   readonly interceptor: Interceptor | undefined;
   readonly clock: Clock;
   /** Called when the client stops keeping up with its responses. */
-  readonly onSlow: () => void;
+  readonly onSlowClient: () => void;
   /** While quotas are set, Produce requests do not overlap, since the previous request may cause the next one to be throttled. */
   readonly quotas: { readonly areSet: boolean };
 }
@@ -138,45 +138,45 @@ export class ClientConnection implements SessionClient {
   /** The name of the most recent request, in the spelling of the codecs. */
   api: ApiName | undefined;
   /** Time of the last read or write, by the monotonic clock. */
-  activeAtMs: number;
+  lastActiveMs: number;
   readonly openedAtMs: number;
-  readonly #o: ClientConnectionOptions;
-  readonly #requests: FrameReader;
-  /** Receives the client's bytes. This is `#requests`, or the reader of SASL tokens during authentication. */
-  #reader: FrameReader;
+  readonly #options: ClientConnectionOptions;
+  readonly #requestReader: FrameReader;
+  /** Receives the client's bytes. This is `#requestReader`, or the reader of SASL tokens during authentication. */
+  #activeReader: FrameReader;
   #dispatch: Dispatch;
   /** Set only on listeners with SASL. */
-  readonly #session: SaslSession | undefined;
-  readonly #inFlight: ReceivedRequest[] = [];
-  readonly #closers = new Set<() => void>();
-  readonly #retry = (): void => this.#work();
-  readonly #workOn = (): void => {
-    this.#flushing = false;
-    this.#work();
+  readonly #saslSession: SaslSession | undefined;
+  readonly #inFlightRequests: ReceivedRequest[] = [];
+  readonly #closeListeners = new Set<() => void>();
+  readonly #onMemoryAvailable = (): void => this.#processRequests();
+  readonly #runScheduledProcessing = (): void => {
+    this.#isProcessingScheduled = false;
+    this.#processRequests();
   };
   #inFlightBytes = 0;
-  #next: ReceivedRequest | undefined;
-  #out: Chunk[] = NOTHING;
-  #flushing = false;
-  #working = false;
-  #paused = false;
-  #peerSlow = false;
+  #nextRequest: ReceivedRequest | undefined;
+  #outgoingChunks: Chunk[] = NO_CHUNKS;
+  #isProcessingScheduled = false;
+  #isProcessing = false;
+  #isPaused = false;
+  #isPeerSlow = false;
   /** The connection's `takenBytes` at the last progress check. */
-  #takenBytes: number | undefined;
-  #hasAsked = false;
-  #maxOverlapping = MAX_OVERLAPPING;
-  #departure: Departure | undefined;
+  #sentBytesAtLastCheck: number | undefined;
+  #hasReceivedFrame = false;
+  #maxPipelinedRequests = MAX_PIPELINED_PRODUCE_REQUESTS;
+  #clientCloseState: ClientCloseState | undefined;
   /** See `closeWithClient`. */
-  #withheldRequests = 0;
+  #withheldRequestCount = 0;
   /** Set if a later request has failed. The connection closes after the response to this one. */
-  #lastToAnswer: ReceivedRequest | undefined;
-  #shutdown: Shutdown | undefined;
-  #muted: Timer | undefined;
+  #lastRequestBeforeClose: ReceivedRequest | undefined;
+  #shutdown: ShutdownState | undefined;
+  #muteTimer: Timer | undefined;
   #mutedUntilMs = 0;
 
   constructor(options: ClientConnectionOptions) {
     const { connection } = options;
-    this.#o = options;
+    this.#options = options;
     this.id = options.id;
     this.listenerName = options.listenerName;
     this.localHost = connection.localHost;
@@ -185,127 +185,127 @@ export class ClientConnection implements SessionClient {
     this.remotePort = connection.remotePort;
     const { listenerName, remoteHost: host } = this;
     this.requester = { principal: ANONYMOUS, host, listenerName, securityProtocol: options.securityProtocol };
-    this.activeAtMs = options.clock.monotonic();
-    this.openedAtMs = this.activeAtMs;
-    this.#requests = new FrameReader(options.maxRequestBytes, (bytes) => {
-      if (!this.#hasAsked && isForeign(bytes)) throw new ImpossibleSize(bytes, ' as a first request');
-      return options.memory.take(bytes, this.#retry);
+    this.lastActiveMs = options.clock.monotonic();
+    this.openedAtMs = this.lastActiveMs;
+    this.#requestReader = new FrameReader(options.maxRequestBytes, (bytes) => {
+      if (!this.#hasReceivedFrame && isNonKafkaProtocol(bytes)) throw new ImpossibleSize(bytes, ' as a first request');
+      return options.memory.tryAcquire(bytes, this.#onMemoryAvailable);
     });
-    this.#reader = this.#requests;
+    this.#activeReader = this.#requestReader;
     const { dispatch, apis, clock, security } = options;
     this.#dispatch = dispatch;
-    this.#session = security?.authenticate?.({ client: this, dispatch, apis, clock });
+    this.#saslSession = security?.authenticate?.({ client: this, dispatch, apis, clock });
   }
 
   get authentication(): Authentication | undefined {
-    return this.#session?.authentication;
+    return this.#saslSession?.authentication;
   }
 
   /** Whether the client has closed the connection, and not the broker. */
   get hasLeft(): boolean {
-    return this.#departure !== undefined;
+    return this.#clientCloseState !== undefined;
   }
 
   get isSlow(): boolean {
-    return this.#peerSlow;
+    return this.#isPeerSlow;
   }
 
   get isFetching(): boolean {
-    return this.#inFlight[0]?.head.served.name === 'fetch';
+    return this.#inFlightRequests[0]?.head.served.name === 'fetch';
   }
 
   /** The API of the latest request, if it waits for its response or got it within this time. */
-  activeApi(withinMs: number): string | undefined {
-    const isActive = this.#inFlight.length > 0 || this.#o.clock.monotonic() - this.activeAtMs <= withinMs;
-    return isActive ? this.api?.replace(/^./, (first) => first.toUpperCase()) : undefined;
+  getActiveApi(withinMs: number): string | undefined {
+    const isActive = this.#inFlightRequests.length > 0 || this.#options.clock.monotonic() - this.lastActiveMs <= withinMs;
+    return isActive ? this.api?.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) : undefined;
   }
 
   /** Counts progress as activity: a client that reads a response slowly is not idle. */
-  noteProgress(): void {
-    const { takenBytes } = this.#o.connection;
-    if (takenBytes === this.#takenBytes) return;
-    this.#takenBytes = takenBytes;
-    this.activeAtMs = this.#o.clock.monotonic();
+  recordWriteProgress(): void {
+    const { takenBytes: sentBytes } = this.#options.connection;
+    if (sentBytes === this.#sentBytesAtLastCheck) return;
+    this.#sentBytesAtLastCheck = sentBytes;
+    this.lastActiveMs = this.#options.clock.monotonic();
   }
 
   get serverName(): string | undefined {
-    return this.#o.connection.tlsPeer?.serverName;
+    return this.#options.connection.tlsPeer?.serverName;
   }
 
   start(): void {
-    const { connection, security } = this.#o;
+    const { connection, security } = this.#options;
     const tls = security?.authenticate === undefined ? security?.tls : undefined;
-    const data = (chunk: Buffer): void => this.#data(chunk);
+    const onData = (chunk: Buffer): void => this.#handleData(chunk);
     connection.start({
-      data: tls === undefined ? data : (chunk) => this.#identify(tls) && this.#data(chunk),
-      target: () => (this.closed ? undefined : this.#reader.target()),
-      drain: () => this.#drain(),
-      ended: () => this.#left(true),
-      closed: (failure) => this.#lost(failure),
+      data: tls === undefined ? onData : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
+      target: () => (this.closed ? undefined : this.#activeReader.target()),
+      drain: () => this.#handleDrain(),
+      ended: () => this.#handleClientClose(true),
+      closed: (failure) => this.#handleSocketClosed(failure),
     });
   }
 
-  onClosed(run: () => void): () => void {
-    if (this.closed) run();
-    else this.#closers.add(run);
-    return () => void this.#closers.delete(run);
+  onClosed(listener: () => void): () => void {
+    if (this.closed) listener();
+    else this.#closeListeners.add(listener);
+    return () => void this.#closeListeners.delete(listener);
   }
 
   closeWithClient(): () => void {
-    this.#withheldRequests++;
-    this.#workSoon();
-    return () => void this.#withheldRequests--;
+    this.#withheldRequestCount++;
+    this.#scheduleProcessing();
+    return () => void this.#withheldRequestCount--;
   }
 
   withholdResponse(correlationId: number): void {
-    const request = this.#inFlight.findLast(({ head }) => head.correlationId === correlationId);
-    if (request !== undefined) request.isWithheld = true;
+    const request = this.#inFlightRequests.findLast(({ head }) => head.correlationId === correlationId);
+    if (request !== undefined) request.isResponseWithheld = true;
   }
 
   startNextProduce(isIdempotent = false): void {
     // The producer may repeat all unanswered batches, and a log recognises only the last few.
-    if (isIdempotent) this.#maxOverlapping = BATCHES_KEPT;
-    const latest = this.#inFlight.at(-1);
-    if (latest?.state === 'running') latest.state = 'appended';
-    this.#workSoon();
+    if (isIdempotent) this.#maxPipelinedRequests = BATCHES_KEPT;
+    const latestRequest = this.#inFlightRequests.at(-1);
+    if (latestRequest?.state === 'running') latestRequest.state = 'appended';
+    this.#scheduleProcessing();
   }
 
   authenticate(reader: FrameReader): void {
-    this.#muted = UNTIL_KNOWN;
-    this.#readWith(reader);
+    this.#muteTimer = MUTED_UNTIL_AUTHENTICATED;
+    this.#switchReader(reader);
   }
 
   serve(principal: Principal, dispatch: Dispatch): void {
     this.requester = { ...this.requester, principal };
     this.#dispatch = dispatch;
-    this.#muted = undefined;
-    this.#readWith(this.#requests);
+    this.#muteTimer = undefined;
+    this.#switchReader(this.#requestReader);
   }
 
   /** Passes the client's further bytes to another reader. Call this only between frames. */
-  #readWith(reader: FrameReader): void {
-    reader.push(this.#reader.rest());
-    this.#reader = reader;
+  #switchReader(reader: FrameReader): void {
+    reader.push(this.#activeReader.rest());
+    this.#activeReader = reader;
   }
 
   nextFrame(): Buffer | undefined {
-    if (this.closed || this.#peerSlow) return undefined;
-    const frame = this.#reader.next();
+    if (this.closed || this.#isPeerSlow) return undefined;
+    const frame = this.#activeReader.next();
     if (frame === undefined) return undefined;
-    this.#hasAsked = true;
-    if (this.#departure !== undefined) this.#departure.frames--;
+    this.#hasReceivedFrame = true;
+    if (this.#clientCloseState !== undefined) this.#clientCloseState.remainingFrames--;
     return frame;
   }
 
-  send(answer: Answer): void {
-    if (answer !== undefined) this.#add(answer);
-    this.#workSoon();
+  send(responseChunks: Answer): void {
+    if (responseChunks !== undefined) this.#enqueueResponse(responseChunks);
+    this.#scheduleProcessing();
   }
 
   refuse(reason: string): void {
-    this.#remember(this.#session === undefined ? 'tls' : 'login', reason);
+    this.#reportRejection(this.#saslSession === undefined ? 'tls' : 'login', reason);
     this.#flush();
-    this.#o.log.info(`closing a connection: ${reason}`, {
+    this.#options.log.info(`closing a connection: ${reason}`, {
       client: `${this.remoteHost}:${this.remotePort}`,
       listener: this.listenerName,
     });
@@ -313,8 +313,8 @@ export class ClientConnection implements SessionClient {
   }
 
   expire(): void {
-    this.#remember('login', 'its session has expired, and it did not log in again (connections.max.reauth.ms)');
-    this.#closeAfter(this.#inFlight.at(-2));
+    this.#reportRejection('login', 'its session has expired, and it did not log in again (connections.max.reauth.ms)');
+    this.#closeAfter(this.#inFlightRequests.at(-2));
   }
 
   fail(error: unknown): void {
@@ -323,34 +323,40 @@ export class ClientConnection implements SessionClient {
 
   /** The remaining time for which a quota mutes the client. */
   get throttledMs(): number {
-    const isThrottled = this.#muted !== undefined && this.#muted !== UNTIL_KNOWN;
-    return isThrottled ? Math.max(0, this.#mutedUntilMs - this.#o.clock.monotonic()) : 0;
+    const isThrottled = this.#muteTimer !== undefined && this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED;
+    return isThrottled ? Math.max(0, this.#mutedUntilMs - this.#options.clock.monotonic()) : 0;
   }
 
-  mute(ms: number): void {
-    const { clock } = this.#o;
-    const untilMs = clock.monotonic() + ms;
-    if (ms <= 0 || this.closed || this.#shutdown !== undefined || untilMs <= this.#mutedUntilMs || this.#muted === UNTIL_KNOWN)
+  mute(durationMs: number): void {
+    const { clock } = this.#options;
+    const untilMs = clock.monotonic() + durationMs;
+    if (
+      durationMs <= 0 ||
+      this.closed ||
+      this.#shutdown !== undefined ||
+      untilMs <= this.#mutedUntilMs ||
+      this.#muteTimer === MUTED_UNTIL_AUTHENTICATED
+    )
       return;
     this.#mutedUntilMs = untilMs;
-    this.#muted?.cancel();
-    this.#muted = clock.after(ms, () => {
-      this.#muted = undefined;
+    this.#muteTimer?.cancel();
+    this.#muteTimer = clock.after(durationMs, () => {
+      this.#muteTimer = undefined;
       // Without responses, nothing else shows that the requests of a client that has left make progress.
-      if (this.hasLeft) this.activeAtMs = clock.monotonic();
-      this.#work();
+      if (this.hasLeft) this.lastActiveMs = clock.monotonic();
+      this.#processRequests();
     });
   }
 
-  /** Runs `answered` once all requests that have arrived are answered. The connection closes when the client is quiet. */
-  stop(answered: () => void): void {
-    const { clock, connection } = this.#o;
+  /** Runs `onDrained` once all requests that have arrived are answered. The connection closes when the client is quiet. */
+  stop(onDrained: () => void): void {
+    const { clock, connection } = this.#options;
     // A client that waits for a response does not count as silent, even if this process has stalled.
-    const isSilent = this.#inFlight.length === 0 && clock.monotonic() - this.activeAtMs > SILENT_MS;
-    this.#shutdown = { lateBytes: 0, answered, isQuiet: connection.whenQuiet === undefined || isSilent };
-    this.#muted?.cancel();
-    if (this.#muted !== UNTIL_KNOWN) this.#muted = undefined;
-    this.#work();
+    const isSilent = this.#inFlightRequests.length === 0 && clock.monotonic() - this.lastActiveMs > SILENCE_THRESHOLD_MS;
+    this.#shutdown = { bytesSinceShutdown: 0, onDrained, isQuiet: connection.whenQuiet === undefined || isSilent };
+    this.#muteTimer?.cancel();
+    if (this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED) this.#muteTimer = undefined;
+    this.#processRequests();
   }
 
   /**
@@ -359,10 +365,11 @@ export class ClientConnection implements SessionClient {
    */
   timeOut(): void {
     if (this.closed) return;
-    for (const { head, state, answer, isWithheld } of this.#inFlight) {
-      if (state === 'running' || isWithheld === true) break;
-      const response = state === 'done' ? answer : timeOutProduce(readHead(head.body.buffer, this.#o.apis));
-      if (response !== undefined) this.#add(response);
+    for (const { head, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
+      if (state === 'running' || isResponseWithheld === true) break;
+      const response =
+        state === 'done' ? responseChunks : buildProduceTimeoutResponse(readHead(head.body.buffer, this.#options.apis));
+      if (response !== undefined) this.#enqueueResponse(response);
     }
     this.#flush();
     this.end();
@@ -370,20 +377,20 @@ export class ClientConnection implements SessionClient {
 
   /** Starts no further request, and closes the connection once the pending responses are sent. */
   end(): void {
-    this.#o.connection.end();
-    this.#gone();
+    this.#options.connection.end();
+    this.#markClosed();
   }
 
   destroy(): void {
-    this.#o.connection.destroy();
-    this.#gone();
+    this.#options.connection.destroy();
+    this.#markClosed();
   }
 
   /** The client's certificate is known when its first bytes arrive. Returns false if the client is refused. */
-  #identify(tls: ListenerTls): boolean {
-    if (this.#hasAsked || this.closed) return true;
+  #identifyTlsClient(tls: ListenerTls): boolean {
+    if (this.#hasReceivedFrame || this.closed) return true;
     try {
-      this.requester = { ...this.requester, principal: tls.principalOf(this.#o.connection.tlsPeer) };
+      this.requester = { ...this.requester, principal: tls.principalOf(this.#options.connection.tlsPeer) };
       return true;
     } catch (error) {
       this.refuse(messageOf(error));
@@ -391,179 +398,182 @@ export class ClientConnection implements SessionClient {
     }
   }
 
-  #data(chunk: Buffer): void {
+  #handleData(chunk: Buffer): void {
     if (this.closed) return;
-    this.activeAtMs = this.#o.clock.monotonic();
-    if (this.#shutdown !== undefined) this.#shutdown.lateBytes += chunk.length;
-    this.#reader.push(chunk);
-    this.#work();
-    this.#reader.own();
+    this.lastActiveMs = this.#options.clock.monotonic();
+    if (this.#shutdown !== undefined) this.#shutdown.bytesSinceShutdown += chunk.length;
+    this.#activeReader.push(chunk);
+    this.#processRequests();
+    this.#activeReader.own();
   }
 
-  #drain(): void {
-    this.activeAtMs = this.#o.clock.monotonic();
-    this.#peerSlow = false;
-    this.#work();
+  #handleDrain(): void {
+    this.lastActiveMs = this.#options.clock.monotonic();
+    this.#isPeerSlow = false;
+    this.#processRequests();
   }
 
-  #lost(failure: StorageFailure | undefined): void {
+  #handleSocketClosed(failure: StorageFailure | undefined): void {
     if (this.closed) return;
-    if (failure === undefined) return this.#left(false);
+    if (failure === undefined) return this.#handleClientClose(false);
     const client = `${this.remoteHost}:${this.remotePort}`;
-    this.#o.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
-    this.#gone();
+    this.#options.log.warn(`closing a connection: ${failure.message}`, { client, listener: this.listenerName });
+    this.#markClosed();
   }
 
-  #left(mayRead: boolean): void {
+  #handleClientClose(canClientRead: boolean): void {
     if (this.closed) return;
-    this.#departure = { frames: this.#reader.waitingKeys().lastIndexOf(PRODUCE_KEY) + 1, mayRead };
-    this.#peerSlow &&= mayRead;
-    if (mayRead || this.#outlasts(this.#departure)) this.#work();
-    else this.#gone();
+    this.#clientCloseState = { remainingFrames: this.#activeReader.waitingKeys().lastIndexOf(PRODUCE_KEY) + 1, canClientRead };
+    this.#isPeerSlow &&= canClientRead;
+    if (canClientRead || this.#hasWorkAfterClientClose(this.#clientCloseState)) this.#processRequests();
+    else this.#markClosed();
   }
 
-  #outlasts({ frames, mayRead }: Departure): boolean {
-    if (this.#withheldRequests > 0) return false;
-    if (frames > 0 || isProduce(this.#next)) return true;
-    return mayRead && this.#shutdown === undefined && (this.#peerSlow || isProduce(this.#inFlight[0]));
+  #hasWorkAfterClientClose({ remainingFrames, canClientRead }: ClientCloseState): boolean {
+    if (this.#withheldRequestCount > 0) return false;
+    if (remainingFrames > 0 || isProduce(this.#nextRequest)) return true;
+    return canClientRead && this.#shutdown === undefined && (this.#isPeerSlow || isProduce(this.#inFlightRequests[0]));
   }
 
-  #closeAfterClient({ mayRead }: Departure): void {
-    if (mayRead) this.end();
-    else this.#gone();
+  #finishClientClose({ canClientRead }: ClientCloseState): void {
+    if (canClientRead) this.end();
+    else this.#markClosed();
   }
 
-  #gone(): void {
+  #markClosed(): void {
     if (this.closed) return;
     this.closed = true;
-    this.#shutdown?.answered?.();
-    this.#muted?.cancel();
-    this.#o.memory.forget(this.#retry);
-    this.#o.memory.give(this.#requests.admittedBytes + (this.#next?.frameBytes ?? 0) + this.#inFlightBytes);
+    this.#shutdown?.onDrained?.();
+    this.#muteTimer?.cancel();
+    this.#options.memory.cancelRetry(this.#onMemoryAvailable);
+    this.#options.memory.release(this.#requestReader.admittedBytes + (this.#nextRequest?.frameBytes ?? 0) + this.#inFlightBytes);
     this.#inFlightBytes = 0;
-    this.#next = undefined;
-    this.#out = NOTHING;
-    this.#o.interceptor?.closed(this, this.clientId, this.hasLeft);
-    for (const run of this.#closers) run();
-    this.#closers.clear();
+    this.#nextRequest = undefined;
+    this.#outgoingChunks = NO_CHUNKS;
+    this.#options.interceptor?.onConnectionClosed(this, this.clientId, this.hasLeft);
+    for (const listener of this.#closeListeners) listener();
+    this.#closeListeners.clear();
   }
 
-  #work(): void {
-    if (this.#working || this.closed) return;
-    this.#working = true;
+  #processRequests(): void {
+    if (this.#isProcessing || this.closed) return;
+    this.#isProcessing = true;
     try {
-      while (this.#startNext() || this.#session?.takeNext() === true);
+      while (this.#startNext() || this.#saslSession?.processNextFrame() === true);
     } catch (error) {
       this.#fail(error, undefined);
     } finally {
-      this.#working = false;
+      this.#isProcessing = false;
     }
     if (this.closed) return;
     this.#flush();
     if (this.closed) return;
-    if (this.#lastToAnswer !== undefined && !this.#inFlight.includes(this.#lastToAnswer)) this.destroy();
-    else if (this.#departure === undefined) this.#readOrWait();
-    else if (!this.#outlasts(this.#departure)) this.#closeAfterClient(this.#departure);
+    if (this.#lastRequestBeforeClose !== undefined && !this.#inFlightRequests.includes(this.#lastRequestBeforeClose))
+      this.destroy();
+    else if (this.#clientCloseState === undefined) this.#updateBackpressure();
+    else if (!this.#hasWorkAfterClientClose(this.#clientCloseState)) this.#finishClientClose(this.#clientCloseState);
   }
 
   #startNext(): boolean {
-    if (this.closed || this.#peerSlow || this.#muted !== undefined || this.#lastToAnswer !== undefined) return false;
+    if (this.closed || this.#isPeerSlow || this.#muteTimer !== undefined || this.#lastRequestBeforeClose !== undefined)
+      return false;
     const shutdown = this.#shutdown;
-    if (this.#next === undefined) {
+    if (this.#nextRequest === undefined) {
       const frame = this.nextFrame();
       if (frame === undefined) return false;
-      const isLate =
-        shutdown !== undefined && (shutdown.answered === undefined || this.#reader.waitingBytes < shutdown.lateBytes);
-      const head = readHead(frame, this.#o.apis);
-      this.#next = { head, frameBytes: frame.length, isLate, state: 'running', answer: undefined };
+      const isDuringShutdown =
+        shutdown !== undefined &&
+        (shutdown.onDrained === undefined || this.#activeReader.waitingBytes < shutdown.bytesSinceShutdown);
+      const head = readHead(frame, this.#options.apis);
+      this.#nextRequest = { head, frameBytes: frame.length, isDuringShutdown, state: 'running', responseChunks: undefined };
     }
-    const request = this.#next;
-    if (!this.#mayStart(request.head) || (shutdown !== undefined && !this.#mayStartWhileStopping(request, shutdown)))
+    const request = this.#nextRequest;
+    if (!this.#canStart(request.head) || (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown)))
       return false;
-    this.#next = undefined;
-    this.#inFlight.push(request);
+    this.#nextRequest = undefined;
+    this.#inFlightRequests.push(request);
     this.#inFlightBytes += request.frameBytes;
-    this.#start(request);
+    this.#dispatchRequest(request);
     return true;
   }
 
-  #mayStart(head: RequestHead): boolean {
-    const latest = this.#inFlight.at(-1);
-    if (latest === undefined) return true;
-    if (latest.head.served.name !== 'produce') return false;
-    if (latest.state === 'running' || head.served.name !== 'produce' || this.#o.quotas.areSet) return false;
-    return this.#inFlight.length < this.#maxOverlapping && this.#inFlightBytes < MAX_OVERLAPPING_BYTES;
+  #canStart(head: RequestHead): boolean {
+    const latestRequest = this.#inFlightRequests.at(-1);
+    if (latestRequest === undefined) return true;
+    if (latestRequest.head.served.name !== 'produce') return false;
+    if (latestRequest.state === 'running' || head.served.name !== 'produce' || this.#options.quotas.areSet) return false;
+    return this.#inFlightRequests.length < this.#maxPipelinedRequests && this.#inFlightBytes < MAX_PIPELINED_PRODUCE_BYTES;
   }
 
-  #mayStartWhileStopping({ head, isLate }: ReceivedRequest, { isQuiet }: Shutdown): boolean {
+  #canStartWhileStopping({ head, isDuringShutdown }: ReceivedRequest, { isQuiet }: ShutdownState): boolean {
     const { name } = head.served;
-    return isLate ? !isQuiet && ANSWERED_WHILE_STOPPING.has(name) : !MAY_PARK.has(name);
+    return isDuringShutdown ? !isQuiet && APIS_SERVED_DURING_SHUTDOWN.has(name) : !LONG_POLLING_APIS.has(name);
   }
 
-  #start(request: ReceivedRequest): void {
+  #dispatchRequest(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
     this.api = request.head.served.name;
-    let answer: Answer | Promise<Answer>;
+    let responseChunks: Answer | Promise<Answer>;
     try {
-      answer = this.#dispatch(request.head, this, request.isLate);
+      responseChunks = this.#dispatch(request.head, this, request.isDuringShutdown);
     } catch (error) {
       this.#fail(error, request.head);
       return;
     }
-    if (answer instanceof Promise) {
-      answer.then(
-        (late) => this.#settle(request, late),
+    if (responseChunks instanceof Promise) {
+      responseChunks.then(
+        (delayedResponse) => this.#completeRequest(request, delayedResponse),
         (error: unknown) => this.#fail(error, request.head),
       );
     } else {
-      this.#settle(request, answer);
+      this.#completeRequest(request, responseChunks);
     }
   }
 
-  #settle(request: ReceivedRequest, answer: Answer): void {
+  #completeRequest(request: ReceivedRequest, responseChunks: Answer): void {
     if (this.closed) return;
     request.state = 'done';
-    request.answer = answer;
-    const failed = answer && failedResponseOf(answer);
-    if (failed !== undefined) this.#rememberErrors(request.head, failed, false);
-    let first = this.#inFlight[0];
-    while (first?.state === 'done') {
-      this.#inFlight.shift();
-      this.#inFlightBytes -= first.frameBytes;
-      this.#o.memory.give(first.frameBytes);
+    request.responseChunks = responseChunks;
+    const errorResponse = responseChunks && failedResponseOf(responseChunks);
+    if (errorResponse !== undefined) this.#reportErrorResponse(request.head, errorResponse, false);
+    let oldestRequest = this.#inFlightRequests[0];
+    while (oldestRequest?.state === 'done') {
+      this.#inFlightRequests.shift();
+      this.#inFlightBytes -= oldestRequest.frameBytes;
+      this.#options.memory.release(oldestRequest.frameBytes);
       // Only the Produce handler is known to copy all data that it keeps, so only its request buffer is recycled.
-      if (first.head.served.name === 'produce') releaseFrame(first.head.body.buffer);
-      if (first.answer !== undefined) this.#add(first.answer);
-      first = this.#inFlight[0];
+      if (oldestRequest.head.served.name === 'produce') releaseFrame(oldestRequest.head.body.buffer);
+      if (oldestRequest.responseChunks !== undefined) this.#enqueueResponse(oldestRequest.responseChunks);
+      oldestRequest = this.#inFlightRequests[0];
     }
     // If no other response can follow in this turn, there is nothing to wait for.
-    if (first === undefined && !this.#flushing) this.#work();
-    else this.#workSoon();
+    if (oldestRequest === undefined && !this.#isProcessingScheduled) this.#processRequests();
+    else this.#scheduleProcessing();
   }
 
-  #add(answer: readonly Chunk[]): void {
-    if (this.#out.length === 0) this.#out = [...answer];
-    else for (const chunk of answer) this.#out.push(chunk);
+  #enqueueResponse(responseChunks: readonly Chunk[]): void {
+    if (this.#outgoingChunks.length === 0) this.#outgoingChunks = [...responseChunks];
+    else for (const chunk of responseChunks) this.#outgoingChunks.push(chunk);
   }
 
   /** Responses that complete in the same turn share one write. */
-  #workSoon(): void {
-    if (this.#working || this.#flushing) return;
-    this.#flushing = true;
-    void NOW.then(this.#workOn);
+  #scheduleProcessing(): void {
+    if (this.#isProcessing || this.#isProcessingScheduled) return;
+    this.#isProcessingScheduled = true;
+    void RESOLVED_PROMISE.then(this.#runScheduledProcessing);
   }
 
   #flush(): void {
-    if (this.#departure?.mayRead === false) this.#out = NOTHING;
-    if (this.#out.length > 0) {
-      const chunks = this.#out;
-      this.#out = NOTHING;
-      this.activeAtMs = this.#o.clock.monotonic();
-      const written = chunks.some(isLent) ? (): void => chunks.filter(isLent).forEach(release) : undefined;
-      if (!this.#o.connection.write(chunks, written)) {
-        this.#peerSlow = true;
-        this.#takenBytes = this.#o.connection.takenBytes;
-        this.#o.onSlow();
+    if (this.#clientCloseState?.canClientRead === false) this.#outgoingChunks = NO_CHUNKS;
+    if (this.#outgoingChunks.length > 0) {
+      const chunks = this.#outgoingChunks;
+      this.#outgoingChunks = NO_CHUNKS;
+      this.lastActiveMs = this.#options.clock.monotonic();
+      const onWritten = chunks.some(isPooledBuffer) ? (): void => chunks.filter(isPooledBuffer).forEach(release) : undefined;
+      if (!this.#options.connection.write(chunks, onWritten)) {
+        this.#isPeerSlow = true;
+        this.#sentBytesAtLastCheck = this.#options.connection.takenBytes;
+        this.#options.onSlowClient();
       }
     }
     this.#closeIfDone();
@@ -571,72 +581,73 @@ export class ClientConnection implements SessionClient {
 
   #closeIfDone(): void {
     const shutdown = this.#shutdown;
-    if (shutdown === undefined || this.closed || this.#out.length > 0) return;
-    if (this.#inFlight.some(({ head }) => !MAY_PARK.has(head.served.name))) return;
-    const isOver = shutdown.isQuiet || this.#peerSlow || this.#next !== undefined || this.#inFlight.length > 0;
-    if (isOver) return this.end();
-    if (shutdown.answered === undefined) return;
-    shutdown.answered();
-    shutdown.answered = undefined;
-    this.#o.connection.whenQuiet?.(() => {
+    if (shutdown === undefined || this.closed || this.#outgoingChunks.length > 0) return;
+    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.served.name))) return;
+    const shouldClose =
+      shutdown.isQuiet || this.#isPeerSlow || this.#nextRequest !== undefined || this.#inFlightRequests.length > 0;
+    if (shouldClose) return this.end();
+    if (shutdown.onDrained === undefined) return;
+    shutdown.onDrained();
+    shutdown.onDrained = undefined;
+    this.#options.connection.whenQuiet?.(() => {
       shutdown.isQuiet = true;
       this.#closeIfDone();
     });
   }
 
-  #readOrWait(): void {
-    const enough = this.#reader.waitingBytes > READ_AHEAD_BYTES || this.#peerSlow;
-    if (enough === this.#paused) return;
-    this.#paused = enough;
-    if (enough) this.#o.connection.pause();
-    else this.#o.connection.resume();
+  #updateBackpressure(): void {
+    const shouldPause = this.#activeReader.waitingBytes > READ_AHEAD_BYTES || this.#isPeerSlow;
+    if (shouldPause === this.#isPaused) return;
+    this.#isPaused = shouldPause;
+    if (shouldPause) this.#options.connection.pause();
+    else this.#options.connection.resume();
   }
 
   #fail(error: unknown, head: RequestHead | undefined): void {
     if (this.closed) return;
-    const facts = {
+    const logFields = {
       client: `${this.remoteHost}:${this.remotePort}`,
       listener: this.listenerName,
       clientId: head?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : ''),
     };
     if (error instanceof ImpossibleSize) {
-      this.#o.closed.logSize(error, !this.#hasAsked, this.remoteHost, facts);
+      this.#options.closedConnectionLogger.logInvalidSize(error, !this.#hasReceivedFrame, this.remoteHost, logFields);
     } else {
-      this.#o.closed.log(error, head, this.remoteHost, facts);
+      this.#options.closedConnectionLogger.log(error, head, this.remoteHost, logFields);
     }
-    this.clientId = facts.clientId || this.clientId;
-    this.#rememberFailure(error, head);
-    const failed = this.#inFlight.findIndex((request) => request.head === head);
-    this.#closeAfter(this.#inFlight[(failed < 0 ? this.#inFlight.length : failed) - 1]);
+    this.clientId = logFields.clientId || this.clientId;
+    this.#reportFailure(error, head);
+    const failedIndex = this.#inFlightRequests.findIndex((request) => request.head === head);
+    this.#closeAfter(this.#inFlightRequests[(failedIndex < 0 ? this.#inFlightRequests.length : failedIndex) - 1]);
   }
 
   /** Apache Kafka has answered the earlier Produce requests before it reads a bad one, so the client does not repeat them. */
-  #closeAfter(previous: ReceivedRequest | undefined): void {
-    if (isProduce(previous)) {
-      this.#lastToAnswer = previous;
+  #closeAfter(previousRequest: ReceivedRequest | undefined): void {
+    if (isProduce(previousRequest)) {
+      this.#lastRequestBeforeClose = previousRequest;
       return;
     }
     this.#flush();
     this.destroy();
   }
 
-  #rememberFailure(error: unknown, head: RequestHead | undefined): void {
-    if (error instanceof UnreportedError && head !== undefined) return this.#rememberErrors(head, error.response, true);
-    const peer = error instanceof ImpossibleSize && !this.#hasAsked ? foreignPeerOf(error.sizeInBytes) : undefined;
-    if (peer !== undefined) return this.#remember('protocol', `it looks like ${peer}`);
-    if (this.authentication !== undefined) return this.#remember('login', messageOf(error));
+  #reportFailure(error: unknown, head: RequestHead | undefined): void {
+    if (error instanceof UnreportedError && head !== undefined) return this.#reportErrorResponse(head, error.response, true);
+    const peer = error instanceof ImpossibleSize && !this.#hasReceivedFrame ? describeNonKafkaPeer(error.sizeInBytes) : undefined;
+    if (peer !== undefined) return this.#reportRejection('protocol', `it looks like ${peer}`);
+    if (this.authentication !== undefined) return this.#reportRejection('login', messageOf(error));
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
-    const isNamed = head === undefined || error instanceof ProtocolViolation;
-    const request = isNamed ? '' : `${head.served.api.name} version ${head.apiVersion} failed: `;
-    this.#remember(isTooLarge ? 'size' : 'request', `${request}${messageOf(error)}`);
+    const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
+    const messagePrefix = isMessageComplete ? '' : `${head.served.api.name} version ${head.apiVersion} failed: `;
+    this.#reportRejection(isTooLarge ? 'size' : 'request', `${messagePrefix}${messageOf(error)}`);
   }
 
-  #remember(refusal: Closing, reason: string): void {
-    this.#o.interceptor?.refused(this, this.clientId, refusal, reason);
+  #reportRejection(closeReason: ConnectionCloseReason, reason: string): void {
+    this.#options.interceptor?.onConnectionRejected(this, this.clientId, closeReason, reason);
   }
 
   /** The handler has moved the reader of `head`, so the header is read again. */
-  #rememberErrors(head: RequestHead, response: object, isUnanswered: boolean): void {
-    this.#o.interceptor?.failed(readHead(head.body.buffer, this.#o.apis), this, response, isUnanswered);
+  #reportErrorResponse(head: RequestHead, response: object, isResponseUnsent: boolean): void {
+    this.#options.interceptor?.onErrorResponse(readHead(head.body.buffer, this.#options.apis), this, response, isResponseUnsent);
   }
 }

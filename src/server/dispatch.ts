@@ -19,61 +19,66 @@ import { FORWARDABLE } from '../wire/generated/release.ts';
 import { type RequestHead, responseFrame } from '../wire/header.ts';
 import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import type { Requester } from '../wire/requester.ts';
-import { stoppingHandlers } from './stopping.ts';
+import { createShutdownHandlers } from './stopping.ts';
 
 export type { Answer, Dispatch, MutableConnection } from '../api/dispatching.ts';
 
 type HandlerReply = Awaited<ReturnType<Handler<ApiName>>>;
 
-export type Forward = (head: RequestHead, connection: MutableConnection) => Promise<Answer>;
+export type ForwardToController = (head: RequestHead, connection: MutableConnection) => Promise<Answer>;
 
 /** `forward` is set on brokers whose controller is another node. */
-export function dispatchTo(handlers: HandlerTable, services: Services, forward?: Forward): Dispatch {
-  const contextOf = contextsOver(services);
+export function createDispatch(handlers: HandlerTable, services: Services, forward?: ForwardToController): Dispatch {
+  const createContext = createContextFactory(services);
   const { quotas, clock } = services;
-  const charged = (head: RequestHead, connection: MutableConnection, handler: Handler<ApiName>): Answer | Promise<Answer> => {
+  const dispatchWithQuota = (
+    head: RequestHead,
+    connection: MutableConnection,
+    handler: Handler<ApiName>,
+  ): Answer | Promise<Answer> => {
     const client = { user: connection.requester.principal.name, clientId: head.clientId };
-    const charge = new RequestCharge(quotas, client, () => clock.monotonic());
+    const quotaCharge = new RequestCharge(quotas, client, () => clock.monotonic());
     const request = head.served.api.readRequest(head.body, head.apiVersion);
-    const reply = handler(request, contextOf(head, connection, charge));
-    charge.pause();
-    const answer = (late: HandlerReply): Answer => chargedAnswer(head, late, charge, connection);
-    if (!(reply instanceof Promise)) return answer(reply);
-    return reply.then(answer, (error: unknown) => answer(controllerError(error, head, request)));
+    const reply = handler(request, createContext(head, connection, quotaCharge));
+    quotaCharge.pause();
+    const respond = (resolvedReply: HandlerReply): Answer => throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
+    if (!(reply instanceof Promise)) return respond(reply);
+    return reply.then(respond, (error: unknown) => respond(toControllerErrorResponse(error, head, request)));
   };
-  return (head, connection, isLate = false) => {
-    const { served, apiVersion } = head;
-    if (apiVersion < served.minVersion || apiVersion > served.maxVersion) return unsupportedVersion(head, services.olderRelease);
-    const handler = (isLate ? stoppingHandlers(handlers) : handlers)[served.name] as Handler<ApiName> | null;
-    if (handler === null) throw new ProtocolViolation(`${served.api.name} is not served`);
-    if (forward !== undefined && FORWARDABLE.has(served.api.key)) return services.partitions.track(forward(head, connection));
+  return (head, connection, isDuringShutdown = false) => {
+    const { served: servedApi, apiVersion } = head;
+    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion)
+      return unsupportedVersion(head, services.olderRelease);
+    const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[servedApi.name] as Handler<ApiName> | null;
+    if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
+    if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) return services.partitions.track(forward(head, connection));
     // Clients that are not authenticated yet are not charged.
-    if (quotas.areSet && connection.authentication === undefined) return charged(head, connection, handler);
-    const request = served.api.readRequest(head.body, apiVersion);
-    const reply = handler(request, contextOf(head, connection, undefined));
-    if (!(reply instanceof Promise)) return answerTo(head, reply);
+    if (quotas.areSet && connection.authentication === undefined) return dispatchWithQuota(head, connection, handler);
+    const request = servedApi.api.readRequest(head.body, apiVersion);
+    const reply = handler(request, createContext(head, connection, undefined));
+    if (!(reply instanceof Promise)) return encodeReply(head, reply);
     return reply.then(
-      (late) => answerTo(head, late),
-      (error: unknown) => answerTo(head, controllerError(error, head, request)),
+      (resolvedReply) => encodeReply(head, resolvedReply),
+      (error: unknown) => encodeReply(head, toControllerErrorResponse(error, head, request)),
     );
   };
 }
 
 /** Converts the error of an unavailable controller to a response. Rethrows all other errors, which the connection handles. */
-function controllerError(
+function toControllerErrorResponse(
   error: unknown,
-  { served, apiVersion }: RequestHead,
+  { served: servedApi, apiVersion }: RequestHead,
   request: ApiTypes[ApiName]['request'],
 ): HandlerReply {
-  if (error instanceof ControllerUnavailable) return refusalOf(served.name, request, error.error, apiVersion);
+  if (error instanceof ControllerUnavailable) return refusalOf(servedApi.name, request, error.error, apiVersion);
   throw error;
 }
 
 /** Contexts inherit the services through their prototype, so that a request allocates only a small object. */
-function contextsOver(
+function createContextFactory(
   services: Services,
-): (head: RequestHead, connection: MutableConnection, charge: RequestCharge | undefined) => Context {
-  class RequestContext {
+): (head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => Context {
+  class PerRequestContext {
     readonly apiVersion: number;
     readonly correlationId: number;
     readonly clientId: string;
@@ -81,38 +86,43 @@ function contextsOver(
     readonly requester: Requester;
     readonly charge: RequestCharge | undefined;
 
-    constructor(head: RequestHead, connection: MutableConnection, charge: RequestCharge | undefined) {
+    constructor(head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) {
       this.apiVersion = head.apiVersion;
       this.correlationId = head.correlationId;
       this.clientId = head.clientId;
       this.connection = connection;
       this.requester = connection.requester;
-      this.charge = charge;
+      this.charge = quotaCharge;
     }
 
     get principal(): Requester['principal'] {
       return this.requester.principal;
     }
   }
-  Object.setPrototypeOf(RequestContext.prototype, services);
-  return (head, connection, charge) => new RequestContext(head, connection, charge) as unknown as Context;
+  Object.setPrototypeOf(PerRequestContext.prototype, services);
+  return (head, connection, quotaCharge) => new PerRequestContext(head, connection, quotaCharge) as unknown as Context;
 }
 
-function answerTo(head: RequestHead, reply: HandlerReply): Answer {
+function encodeReply(head: RequestHead, reply: HandlerReply): Answer {
   return reply === NO_REPLY ? undefined : responseFrame(head.served.api, head.apiVersion, head.correlationId, reply);
 }
 
 /** With acks=0, a producer is throttled only for the bytes it sends, not for its request time, as in Apache Kafka. */
-function chargedAnswer(head: RequestHead, reply: HandlerReply, charge: RequestCharge, connection: MutableConnection): Answer {
-  const producedMs = head.served.name === 'produce' ? charge.chargeProduced(head.body.buffer.length) : 0;
+function throttleAndEncodeReply(
+  head: RequestHead,
+  reply: HandlerReply,
+  quotaCharge: RequestCharge,
+  connection: MutableConnection,
+): Answer {
+  const produceThrottleMs = head.served.name === 'produce' ? quotaCharge.chargeProduced(head.body.buffer.length) : 0;
   if (reply === NO_REPLY) {
-    connection.mute(producedMs);
+    connection.mute(produceThrottleMs);
     return undefined;
   }
-  const { throttleTimeMs: ownMs = 0 } = reply as { readonly throttleTimeMs?: number };
-  const throttleTimeMs = Math.max(ownMs, producedMs, charge.chargeTime());
+  const { throttleTimeMs: handlerThrottleMs = 0 } = reply as { readonly throttleTimeMs?: number };
+  const throttleTimeMs = Math.max(handlerThrottleMs, produceThrottleMs, quotaCharge.chargeTime());
   connection.mute(throttleTimeMs);
-  const answer = answerTo(head, { ...reply, throttleTimeMs });
-  charge.end();
-  return answer;
+  const responseChunks = encodeReply(head, { ...reply, throttleTimeMs });
+  quotaCharge.end();
+  return responseChunks;
 }

@@ -11,17 +11,17 @@ import type { ListenerEndpoint } from '../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerAddress } from './listener-config.ts';
 
-/** The concrete addresses that this broker registers for other nodes and tools. `bound` contains the actual ports. */
-export function registeredEndpoints(
-  bound: readonly Listener[],
-  advertised: ReadonlyMap<string, ListenerAddress>,
+/** The concrete addresses that this broker registers for other nodes and tools. `boundListeners` contains the actual ports. */
+export function buildRegistrationEndpoints(
+  boundListeners: readonly Listener[],
+  advertisedByListener: ReadonlyMap<string, ListenerAddress>,
 ): ListenerEndpoint[] {
-  return bound.map(({ name, host, port, securityProtocol }) => {
-    const configured = advertised.get(name);
+  return boundListeners.map(({ name, host, port, securityProtocol }) => {
+    const advertisedAddress = advertisedByListener.get(name);
     return {
       name,
-      host: configured?.host || (isWildcard(host) ? 'localhost' : host),
-      port: configured === undefined || configured.port === 0 ? port : configured.port,
+      host: advertisedAddress?.host || (isWildcard(host) ? 'localhost' : host),
+      port: advertisedAddress === undefined || advertisedAddress.port === 0 ? port : advertisedAddress.port,
       securityProtocol,
     };
   });
@@ -31,25 +31,26 @@ export interface EndpointsOptions {
   readonly nodeId: number;
   readonly rack: string | null;
   readonly image: MetadataImage;
-  readonly advertised: ReadonlyMap<string, ListenerAddress>;
+  readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
 /** See Services.endpointOf. */
-export function endpointLookup({ nodeId, rack, image, advertised }: EndpointsOptions) {
-  return (wanted: number, connection: ConnectionInfo): Endpoint | undefined => {
-    const broker = image.brokers.get(wanted);
-    const registered = broker?.endpoints.find(({ name }) => name === connection.listenerName);
-    if (wanted === nodeId && (image.brokers.size < 2 || !isReachable(registered, connection))) {
-      const configured = advertised.get(connection.listenerName);
-      const host = configured?.host || connection.serverName || unmappedAddress(connection.localHost);
-      const port = configured === undefined || configured.port === 0 ? connection.localPort : configured.port;
+export function createEndpointLookup({ nodeId, rack, image, advertisedByListener }: EndpointsOptions) {
+  return (brokerId: number, connection: ConnectionInfo): Endpoint | undefined => {
+    const broker = image.brokers.get(brokerId);
+    const registeredEndpoint = broker?.endpoints.find(({ name }) => name === connection.listenerName);
+    if (brokerId === nodeId && (image.brokers.size < 2 || !isReachable(registeredEndpoint, connection))) {
+      const advertisedAddress = advertisedByListener.get(connection.listenerName);
+      const host = advertisedAddress?.host || connection.serverName || unmappedAddress(connection.localHost);
+      const port =
+        advertisedAddress === undefined || advertisedAddress.port === 0 ? connection.localPort : advertisedAddress.port;
       return { nodeId, host, port, rack };
     }
-    if (broker === undefined || registered === undefined) return undefined;
-    return { nodeId: wanted, host: registered.host, port: registered.port, rack: broker.rack };
+    if (broker === undefined || registeredEndpoint === undefined) return undefined;
+    return { nodeId: brokerId, host: registeredEndpoint.host, port: registeredEndpoint.port, rack: broker.rack };
   };
 }
 
 /** Returns false for a registered loopback address if the client is on another machine. */
-const isReachable = (registered: ListenerEndpoint | undefined, { localHost }: ConnectionInfo): boolean =>
-  registered !== undefined && (!isLoopback(registered.host) || isLoopback(unmappedAddress(localHost)));
+const isReachable = (registeredEndpoint: ListenerEndpoint | undefined, { localHost }: ConnectionInfo): boolean =>
+  registeredEndpoint !== undefined && (!isLoopback(registeredEndpoint.host) || isLoopback(unmappedAddress(localHost)));

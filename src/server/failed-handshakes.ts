@@ -2,10 +2,10 @@
 import type { TlsListener } from '../world/network.ts';
 import type { Logger } from './logger.ts';
 
-export const logFailedHandshakes =
+export const createHandshakeFailureLogger =
   (log: Logger, listener: string): TlsListener['failed'] =>
   ({ remoteHost, remotePort }, reason) => {
-    const facts = { client: `${remoteHost}:${remotePort}`, listener };
-    if (reason === undefined) log.debug('SSL handshake failed: the client closed the connection', facts);
-    else log.info(`SSL handshake failed: ${reason}`, facts);
+    const logFields = { client: `${remoteHost}:${remotePort}`, listener };
+    if (reason === undefined) log.debug('SSL handshake failed: the client closed the connection', logFields);
+    else log.info(`SSL handshake failed: ${reason}`, logFields);
   };

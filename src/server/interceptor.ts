@@ -5,7 +5,7 @@ import type { RequestHead } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 
 /** Why the broker closed a connection. `request`: the request was unreadable or unsupported. */
-export type Closing = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
+export type ConnectionCloseReason = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
 
 /** What is known of a client. A connection that fails early has only an address. */
 export interface Peer extends Partial<ConnectionInfo> {
@@ -16,12 +16,12 @@ export interface Peer extends Partial<ConnectionInfo> {
 
 export interface Interceptor {
   /** Sees each request first and each response last, and may hold, change or answer it. */
-  aroundDispatch(dispatch: Dispatch): Dispatch;
+  wrapDispatch(dispatch: Dispatch): Dispatch;
   /** Sees the decoded requests, as far as the authorizer allows them. */
-  aroundHandlers(handlers: HandlerTable): HandlerTable;
+  wrapHandlers(handlers: HandlerTable): HandlerTable;
   /** Only for responses with an error. `head` is positioned before the body of the request. */
-  failed(head: RequestHead, connection: ConnectionInfo, response: object, isUnanswered: boolean): void;
-  refused(peer: Peer, clientId: string, refusal: Closing, reason: string): void;
-  /** `hasLeft`: the client has closed the connection, and not the broker. */
-  closed(connection: ConnectionInfo, clientId: string, hasLeft: boolean): void;
+  onErrorResponse(head: RequestHead, connection: ConnectionInfo, response: object, isResponseUnsent: boolean): void;
+  onConnectionRejected(peer: Peer, clientId: string, closeReason: ConnectionCloseReason, reason: string): void;
+  /** `isClosedByClient`: the client has closed the connection, and not the broker. */
+  onConnectionClosed(connection: ConnectionInfo, clientId: string, isClosedByClient: boolean): void;
 }

@@ -25,65 +25,69 @@ export interface ListenerConfigs {
   /** Controller listeners (`controller.listener.names`), where other brokers join. */
   readonly controller: readonly Listener[];
   /** Advertised addresses by listener name. A listener without an entry advertises the address to which each client connected. */
-  readonly advertised: ReadonlyMap<string, ListenerAddress>;
+  readonly advertisedByListener: ReadonlyMap<string, ListenerAddress>;
 }
 
-const ADDRESS = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
-const WILDCARDS = new Set(['', '0.0.0.0', addressKey('::')]);
-const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;
+const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
+const WILDCARD_HOSTS = new Set(['', '0.0.0.0', addressKey('::')]);
+const LOOPBACK_PATTERN = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 
 /** Parses and validates the listener settings. Throws SettingsError. */
-export function listenerConfigs(settings: BrokerConfigs): ListenerConfigs {
-  const addresses = addressesOf(settings, 'listeners');
-  requireDistinct(addresses, settings);
+export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
+  const addresses = parseAddresses(settings, 'listeners');
+  requireDistinctListeners(addresses, settings);
   const controllerNames = new Set(settings.list('controller.listener.names').map((name) => name.toUpperCase()));
-  const protocols = protocolMap(settings, controllerNames);
-  const all = addresses.map((address) => ({ ...address, securityProtocol: protocolOf(address.name, protocols) }));
-  const client = all.filter(({ name }) => !controllerNames.has(name));
-  if (client.length === 0 && settings.list('process.roles').includes('broker'))
+  const protocols = parseProtocolMap(settings, controllerNames);
+  const allListeners = addresses.map((address) => ({ ...address, securityProtocol: requireProtocol(address.name, protocols) }));
+  const clientListeners = allListeners.filter(({ name }) => !controllerNames.has(name));
+  if (clientListeners.length === 0 && settings.list('process.roles').includes('broker'))
     throw new SettingsError(
       `listeners=${settings.string('listeners')} has no listener for clients, only those in controller.listener.names; add one, such as PLAINTEXT://:9092`,
     );
-  const named = advertisedOf(settings, controllerNames);
-  const advertised = new Map([...named].filter(([name]) => !controllerNames.has(name)));
-  for (const name of advertised.keys()) {
-    if (client.some((listener) => listener.name === name)) continue;
+  const allAdvertisedByListener = parseAdvertisedListeners(settings, controllerNames);
+  const advertisedByListener = new Map([...allAdvertisedByListener].filter(([name]) => !controllerNames.has(name)));
+  for (const name of advertisedByListener.keys()) {
+    if (clientListeners.some((listener) => listener.name === name)) continue;
     throw new SettingsError(
       `advertised.listeners names ${name}, which is not in listeners=${settings.string('listeners')}; add it there or leave it out`,
     );
   }
-  requireKnownNames(all, advertised, settings);
-  return { client, controller: all.filter(({ name }) => controllerNames.has(name)), advertised: named };
+  requireKnownNames(allListeners, advertisedByListener, settings);
+  return {
+    client: clientListeners,
+    controller: allListeners.filter(({ name }) => controllerNames.has(name)),
+    advertisedByListener: allAdvertisedByListener,
+  };
 }
 
 export function isWildcard(host: string): boolean {
-  return WILDCARDS.has(addressKey(host));
+  return WILDCARD_HOSTS.has(addressKey(host));
 }
 
-export const isLoopback = (host: string): boolean => LOOPBACK.test(host);
+export const isLoopback = (host: string): boolean => LOOPBACK_PATTERN.test(host);
 
-function addressesOf(settings: BrokerConfigs, setting: 'listeners' | 'advertised.listeners'): ListenerAddress[] {
+function parseAddresses(settings: BrokerConfigs, setting: 'listeners' | 'advertised.listeners'): ListenerAddress[] {
   return settings.list(setting).map((text) => {
-    const [, name, ipv6, host, port] = ADDRESS.exec(text) ?? [];
-    const number = Number(port);
-    if (name === undefined || !(number >= 0 && number <= 65535)) {
+    const [, name, ipv6, host, port] = ADDRESS_PATTERN.exec(text) ?? [];
+    const portNumber = Number(port);
+    if (name === undefined || !(portNumber >= 0 && portNumber <= 65535)) {
       throw new SettingsError(`Invalid value ${text} for configuration ${setting}: Unable to parse it; write NAME://host:port`);
     }
-    return { name: name.toUpperCase(), host: ipv6 ?? host ?? '', port: number };
+    return { name: name.toUpperCase(), host: ipv6 ?? host ?? '', port: portNumber };
   });
 }
 
-function requireDistinct(listeners: readonly ListenerAddress[], settings: BrokerConfigs): void {
+function requireDistinctListeners(listeners: readonly ListenerAddress[], settings: BrokerConfigs): void {
   const text = settings.optional('listeners') ?? '';
   if (listeners.length === 0) throw new SettingsError('listeners is empty; write NAME://host:port');
   if (new Set(listeners.map(({ name }) => name)).size < listeners.length) {
     throw new SettingsError(`Each listener must have a different name, listeners: ${text}`);
   }
-  const ports = new Map<number, ListenerAddress[]>();
-  for (const listener of listeners) if (listener.port !== 0) appendTo(ports, listener.port, listener);
-  for (const sharing of ports.values()) {
-    if (sharing.length > 1 && !areDistinctHosts(sharing)) {
+  const listenersByPort = new Map<number, ListenerAddress[]>();
+  for (const listener of listeners) if (listener.port !== 0) appendTo(listenersByPort, listener.port, listener);
+  for (const listenersOnPort of listenersByPort.values()) {
+    if (listenersOnPort.length > 1 && !areDistinctHosts(listenersOnPort)) {
       throw new SettingsError(`Each listener must have a different port unless their addresses differ, listeners: ${text}`);
     }
   }
@@ -95,29 +99,29 @@ function areDistinctHosts(listeners: readonly ListenerAddress[]): boolean {
 }
 
 /** Returns the security protocol of a listener on other nodes; PLAINTEXT if the map has no entry. Throws SettingsError. */
-export function securityProtocolOf(listenerName: string, settings: BrokerConfigs): SecurityProtocol {
+export function resolveSecurityProtocol(listenerName: string, settings: BrokerConfigs): SecurityProtocol {
   const controllerNames = new Set(settings.list('controller.listener.names').map((name) => name.toUpperCase()));
-  return protocolMap(settings, controllerNames).get(listenerName) ?? SecurityProtocol.PLAINTEXT;
+  return parseProtocolMap(settings, controllerNames).get(listenerName) ?? SecurityProtocol.PLAINTEXT;
 }
 
-function protocolMap(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, SecurityProtocol> {
-  const isMapped = settings.explicit().has('listener.security.protocol.map');
-  const map = new Map<string, SecurityProtocol>();
-  if (!isMapped) for (const name of controllerNames) map.set(name, SecurityProtocol.PLAINTEXT);
+function parseProtocolMap(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, SecurityProtocol> {
+  const hasExplicitMap = settings.explicit().has('listener.security.protocol.map');
+  const protocolsByListener = new Map<string, SecurityProtocol>();
+  if (!hasExplicitMap) for (const name of controllerNames) protocolsByListener.set(name, SecurityProtocol.PLAINTEXT);
   for (const entry of settings.string('listener.security.protocol.map').split(',')) {
     if (entry.trim() === '') continue;
-    const [name = '', protocol = '', ...more] = entry.trim().split(':');
-    if (name === '' || more.length > 0 || !SECURITY_PROTOCOLS.includes(protocol.toUpperCase())) {
+    const [name = '', protocol = '', ...extraParts] = entry.trim().split(':');
+    if (name === '' || extraParts.length > 0 || !SECURITY_PROTOCOLS.includes(protocol.toUpperCase())) {
       throw new SettingsError(
         `Invalid value ${entry} for configuration listener.security.protocol.map: write LISTENER:PROTOCOL, one of ${SECURITY_PROTOCOLS.join(', ')}`,
       );
     }
-    map.set(name.toUpperCase(), SecurityProtocol[protocol.toUpperCase() as SecurityProtocolName]);
+    protocolsByListener.set(name.toUpperCase(), SecurityProtocol[protocol.toUpperCase() as SecurityProtocolName]);
   }
-  return map;
+  return protocolsByListener;
 }
 
-function protocolOf(name: string, protocols: ReadonlyMap<string, SecurityProtocol>): SecurityProtocol {
+function requireProtocol(name: string, protocols: ReadonlyMap<string, SecurityProtocol>): SecurityProtocol {
   const protocol = protocols.get(name);
   if (protocol !== undefined) return protocol;
   throw new SettingsError(
@@ -127,37 +131,40 @@ function protocolOf(name: string, protocols: ReadonlyMap<string, SecurityProtoco
 
 /** Kafka refuses to start if a setting names a missing listener, even if the setting has no effect here. */
 function requireKnownNames(
-  all: readonly ListenerAddress[],
-  advertised: ReadonlyMap<string, ListenerAddress>,
+  allListeners: readonly ListenerAddress[],
+  advertisedByListener: ReadonlyMap<string, ListenerAddress>,
   settings: BrokerConfigs,
 ): void {
   const controllerNames = settings.list('controller.listener.names');
-  const isKnown = (name: string): boolean => controllerNames.includes(name) || all.some((listener) => listener.name === name);
-  const early = listOfText(settings.explicit().get('early.start.listeners') ?? '').find((name) => !isKnown(name));
-  if (early !== undefined) {
+  const isKnown = (name: string): boolean =>
+    controllerNames.includes(name) || allListeners.some((listener) => listener.name === name);
+  const unknownEarlyListener = listOfText(settings.explicit().get('early.start.listeners') ?? '').find((name) => !isKnown(name));
+  if (unknownEarlyListener !== undefined) {
     throw new SettingsError(
-      `early.start.listeners contains listener ${early}, but this is not contained in listeners or controller.listener.names`,
+      `early.start.listeners contains listener ${unknownEarlyListener}, but this is not contained in listeners or controller.listener.names`,
     );
   }
   // A dedicated controller does not use this listener, and Apache Kafka does not check it.
   if (!settings.list('process.roles').includes('broker')) return;
-  const [named, protocol] = ['inter.broker.listener.name', 'security.inter.broker.protocol'] as const;
-  const given = settings.explicit();
-  if (given.has(named) && given.has(protocol)) {
-    throw new SettingsError(`Only one of ${named} and ${protocol} should be set.`);
+  const [listenerNameConfig, protocolConfig] = ['inter.broker.listener.name', 'security.inter.broker.protocol'] as const;
+  const explicitConfigs = settings.explicit();
+  if (explicitConfigs.has(listenerNameConfig) && explicitConfigs.has(protocolConfig)) {
+    throw new SettingsError(`Only one of ${listenerNameConfig} and ${protocolConfig} should be set.`);
   }
-  const [asked, setting] = given.has(named) ? [settings.string(named), named] : [settings.string(protocol), protocol];
-  const offered = advertised.size > 0 ? [...advertised.keys()] : all.map(({ name }) => name);
-  const clientNames = offered.filter((name) => !controllerNames.includes(name));
-  if (!given.has(setting) || clientNames.includes(asked.toUpperCase())) return;
+  const [interBrokerListener, setting] = explicitConfigs.has(listenerNameConfig)
+    ? [settings.string(listenerNameConfig), listenerNameConfig]
+    : [settings.string(protocolConfig), protocolConfig];
+  const availableNames = advertisedByListener.size > 0 ? [...advertisedByListener.keys()] : allListeners.map(({ name }) => name);
+  const clientNames = availableNames.filter((name) => !controllerNames.includes(name));
+  if (!explicitConfigs.has(setting) || clientNames.includes(interBrokerListener.toUpperCase())) return;
   throw new SettingsError(
-    `${setting}=${asked} must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are ${clientNames.join(',')}`,
+    `${setting}=${interBrokerListener} must be a listener name defined in advertised.listeners. The valid options based on currently configured listeners are ${clientNames.join(',')}`,
   );
 }
 
-function advertisedOf(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, ListenerAddress> {
-  const advertised = new Map<string, ListenerAddress>();
-  for (const address of addressesOf(settings, 'advertised.listeners')) {
+function parseAdvertisedListeners(settings: BrokerConfigs, controllerNames: ReadonlySet<string>): Map<string, ListenerAddress> {
+  const advertisedByListener = new Map<string, ListenerAddress>();
+  for (const address of parseAddresses(settings, 'advertised.listeners')) {
     if (address.host !== '' && isWildcard(address.host)) {
       // Brokers get the controller address to which they connected.
       if (controllerNames.has(address.name)) continue;
@@ -165,11 +172,11 @@ function advertisedOf(settings: BrokerConfigs, controllerNames: ReadonlySet<stri
         `advertised.listeners cannot use the nonroutable meta-address ${address.host}. Use a routable IP address.`,
       );
     }
-    if (advertised.has(address.name))
+    if (advertisedByListener.has(address.name))
       throw new SettingsError(
         `Each listener must have a different name, advertised.listeners: ${settings.string('advertised.listeners')}`,
       );
-    advertised.set(address.name, address);
+    advertisedByListener.set(address.name, address);
   }
-  return advertised;
+  return advertisedByListener;
 }

@@ -14,21 +14,21 @@ import type { Clock, Timer } from '../world/clock.ts';
 import type { ListenerTls } from '../security/tls.ts';
 import type { Connection, ListeningSocket, Network, TlsListener } from '../world/network.ts';
 import { ClientConnection, type ListenerSecurity } from './connection.ts';
-import { ConnectionLimits, limitsOf } from './connection-limits.ts';
+import { ConnectionLimits, loadConnectionLimits } from './connection-limits.ts';
 import { ConnectionRates } from './connection-rates.ts';
 import type { Dispatch } from './dispatch.ts';
-import { ClosedClients } from './closed-clients.ts';
-import { logFailedHandshakes } from './failed-handshakes.ts';
+import { ClosedConnectionLogger } from './closed-clients.ts';
+import { createHandshakeFailureLogger } from './failed-handshakes.ts';
 import type { Listener } from './listener-config.ts';
 import type { Logger } from './logger.ts';
-import { quotaWindows } from './quotas.ts';
+import { readQuotaWindows } from './quotas.ts';
 import { RequestMemory } from './request-memory.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { messageOf } from '../basics/thrown.ts';
 import type { Interceptor } from './interceptor.ts';
 
 /** The number of progress checks of slow readers within connections.max.idle.ms. */
-const SLOW_CHECKS = 8;
+const SLOW_READER_CHECKS_PER_IDLE_PERIOD = 8;
 /** How long shutdown waits for requests in progress. */
 const STOP_GRACE_MS = 1000;
 
@@ -46,15 +46,15 @@ export interface ListenersOptions {
 
 const NO_QUOTAS = { areSet: false };
 
-interface Waiting {
+interface PendingConnection {
   readonly listener: Listener;
   readonly security: ListenerSecurity | undefined;
   readonly connection: Connection;
   /** Whether the connection already counts in the total connection rate. */
-  isCounted: boolean;
+  isCountedInRate: boolean;
 }
 
-interface Port {
+interface ListenerPort {
   /** Has the actual port once it is bound. */
   listener: Listener;
   readonly security: ListenerSecurity | undefined;
@@ -63,10 +63,10 @@ interface Port {
   readonly isFixed: boolean;
   /** Undefined while the port refuses connections. */
   socket?: ListeningSocket | undefined;
-  notice?: ListeningSocket | undefined;
+  startupNoticeSocket?: ListeningSocket | undefined;
 }
 
-const REASONS: Readonly<Record<string, string>> = {
+const BIND_FAILURE_MESSAGES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'is in use by another process; stop that one or choose another port',
   EACCES: 'may not be opened by this user; choose a port above 1023',
   EADDRNOTAVAIL: 'is not an address of this machine; see listeners',
@@ -74,51 +74,51 @@ const REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'cannot be resolved, since no name server answers; start again later, or see listeners',
 };
 
-function bindError({ name, host, port }: Listener, error: unknown): SettingsError {
+function createBindError({ name, host, port }: Listener, error: unknown): SettingsError {
   const code = (error as { code?: string }).code ?? String(error);
   if (/^ERR_(?:OS)?SSL_/.test(code))
     return new SettingsError(`Listener ${name} cannot use its certificate and key: ${messageOf(error)}`);
-  const what = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
-  return new SettingsError(`${what} (listener ${name}) ${REASONS[code] ?? `cannot be opened: ${code}`}`);
+  const subject = code === 'EADDRINUSE' || code === 'EACCES' ? `Port ${port}` : `Address ${host}`;
+  return new SettingsError(`${subject} (listener ${name}) ${BIND_FAILURE_MESSAGES[code] ?? `cannot be opened: ${code}`}`);
 }
 
 export class Listeners {
   /** What anybody may read about why the ports refuse connections. */
   waitReason: string | undefined;
-  readonly #o: ListenersOptions;
+  readonly #options: ListenersOptions;
   readonly #limits = new ConnectionLimits();
   readonly #rates: ConnectionRates;
   readonly #memory: RequestMemory;
-  readonly #closed: ClosedClients;
-  readonly #ports: Port[] = [];
+  readonly #closedConnectionLogger: ClosedConnectionLogger;
+  readonly #ports: ListenerPort[] = [];
   readonly #connections = new Set<ClientConnection>();
   /** Accepted but not read yet, because the broker is not ready, or has reached a limit of connections. */
-  readonly #waiting: Waiting[] = [];
+  readonly #pendingConnections: PendingConnection[] = [];
   readonly #maxRequestBytes: number;
   readonly #maxIdleMs: number;
-  #keptUntilMs = 0;
+  #keepOpenUntilMs = 0;
   readonly #backlog: number;
-  #refuses = false;
+  #isRefusingConnections = false;
   #dispatch: Dispatch | undefined;
   #quotas: { readonly areSet: boolean } = NO_QUOTAS;
   /** Close connections that exceeded the rate of their address. Called when the throttle time ends. */
-  readonly #refused = new Set<() => void>();
+  readonly #throttledCloseCallbacks = new Set<() => void>();
   #nextId = 1;
-  #sweep: Timer | undefined;
-  #checksSlow = false;
-  readonly #onSlow = (): void => {
-    if (!this.#checksSlow) this.#planSweep();
+  #idleCheckTimer: Timer | undefined;
+  #isCheckingSlowReaders = false;
+  readonly #onSlowClient = (): void => {
+    if (!this.#isCheckingSlowReaders) this.#scheduleIdleCheck();
   };
   /** While this timer runs, no waiting connection is admitted. */
-  #delay: Timer | undefined;
-  #stopping = false;
-  #configured = 0;
+  #admissionDelayTimer: Timer | undefined;
+  #isStopping = false;
+  #configGeneration = 0;
 
   constructor(options: ListenersOptions) {
     const { network, settings } = options;
-    this.#o = options;
-    this.#rates = new ConnectionRates(network, quotaWindows(settings));
-    this.#closed = new ClosedClients(options.log, options.clock);
+    this.#options = options;
+    this.#rates = new ConnectionRates(network, readQuotaWindows(settings));
+    this.#closedConnectionLogger = new ClosedConnectionLogger(options.log, options.clock);
     this.#memory = new RequestMemory(settings.long('queued.max.request.bytes'));
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
@@ -130,10 +130,10 @@ export class Listeners {
   }
 
   /** Applies the effective limits. If they are invalid, rejects with SettingsError and keeps the old limits. */
-  async configure(inForce: ConfigReader): Promise<void> {
-    const turn = ++this.#configured;
-    const limits = await limitsOf(inForce, this.#o.network);
-    if (turn !== this.#configured) return;
+  async configure(effectiveConfigs: ConfigReader): Promise<void> {
+    const generation = ++this.#configGeneration;
+    const limits = await loadConnectionLimits(effectiveConfigs, this.#options.network);
+    if (generation !== this.#configGeneration) return;
     this.#limits.configure(limits);
     this.#rates.maxPerSecond = limits.maxPerSecond;
     this.#admitWaiting();
@@ -141,59 +141,64 @@ export class Listeners {
 
   /** Binds a listener and returns it with its actual port. Throws SettingsError with the remedy. */
   async bind(listener: Listener, security?: ListenerSecurity): Promise<Listener> {
-    const tls = security?.tls && this.#tlsFor(listener, security.tls);
-    const port: Port = { listener, security, tls, isFixed: listener.port !== 0 };
+    const tls = security?.tls && this.#createTlsListener(listener, security.tls);
+    const port: ListenerPort = { listener, security, tls, isFixed: listener.port !== 0 };
     this.#ports.push(port);
 
     await this.#listen(port);
-    if (this.#refuses) await this.#release(port);
+    if (this.#isRefusingConnections) await this.#releasePort(port);
     return port.listener;
   }
 
-  async #listen(port: Port): Promise<void> {
+  async #listen(port: ListenerPort): Promise<void> {
     const { listener, security, tls } = port;
-    const accept = (connection: Connection): void => this.#accept({ listener, security, connection, isCounted: false });
+    const accept = (connection: Connection): void => this.#accept({ listener, security, connection, isCountedInRate: false });
     try {
-      port.socket = await this.#o.network.listen(listener.host, listener.port, accept, tls);
+      port.socket = await this.#options.network.listen(listener.host, listener.port, accept, tls);
       port.listener = { ...listener, port: port.socket.port };
     } catch (error) {
-      throw bindError(listener, error);
+      throw createBindError(listener, error);
     }
   }
 
-  async #release(port: Port): Promise<void> {
+  async #releasePort(port: ListenerPort): Promise<void> {
     const { socket, listener, isFixed } = port;
     if (socket === undefined || !isFixed) return;
     port.socket = undefined;
     await socket.close();
 
-    const { notices } = this.#o.network;
+    const { notices: startupNotices } = this.#options.network;
     try {
-      port.notice = await notices?.post(listener.host, listener.port, () => this.waitReason ?? '');
+      port.startupNoticeSocket = await startupNotices?.post(listener.host, listener.port, () => this.waitReason ?? '');
     } catch (error) {
       // A node can start without its notice, but not on a port that another starting node is going to open.
-      if ((await notices?.read(listener.host, listener.port)) !== undefined) throw bindError(listener, error);
+      if ((await startupNotices?.read(listener.host, listener.port)) !== undefined) throw createBindError(listener, error);
     }
   }
 
-  #tlsFor({ name }: Listener, tls: ListenerTls): TlsListener {
-    const { log, clock } = this.#o;
-    tls.onProblem = (sentence) => log.error(sentence);
-    const warn = (): void => {
-      const sentence = tls.expiry(clock.now());
-      if (sentence !== undefined) log.warn(sentence);
+  #createTlsListener({ name }: Listener, tls: ListenerTls): TlsListener {
+    const { log, clock } = this.#options;
+    tls.onProblem = (message) => log.error(message);
+    const warnIfExpiring = (): void => {
+      const message = tls.expiry(clock.now());
+      if (message !== undefined) log.warn(message);
     };
-    warn();
-    const logFailure = logFailedHandshakes(log, name);
+    warnIfExpiring();
+    const logFailure = createHandshakeFailureLogger(log, name);
     return {
       get terms() {
-        warn();
+        warnIfExpiring();
         return tls.terms;
       },
       failed: (peer, reason) => {
         logFailure(peer, reason);
-        const why = reason ?? 'the client ended the handshake; it may not trust the certificate';
-        this.#o.interceptor?.refused({ remoteHost: peer.remoteHost, listenerName: name }, '', 'tls', why);
+        const explanation = reason ?? 'the client ended the handshake; it may not trust the certificate';
+        this.#options.interceptor?.onConnectionRejected(
+          { remoteHost: peer.remoteHost, listenerName: name },
+          '',
+          'tls',
+          explanation,
+        );
       },
       weak: (reason) =>
         log.warn(
@@ -204,7 +209,7 @@ export class Listeners {
 
   async limitRates(quotas: Iterable<ClientQuotaImage>): Promise<void> {
     for (const host of await this.#rates.configure(quotas)) {
-      this.#o.log.error(`connection_creation_rate of ${host} has no effect: the host name cannot be resolved`);
+      this.#options.log.error(`connection_creation_rate of ${host} has no effect: the host name cannot be resolved`);
     }
   }
 
@@ -213,18 +218,18 @@ export class Listeners {
    * `bind` only checks its port.
    */
   async refuseConnections(): Promise<void> {
-    this.#refuses = true;
-    for (const port of this.#ports) await this.#release(port);
+    this.#isRefusingConnections = true;
+    for (const port of this.#ports) await this.#releasePort(port);
   }
 
   /** Throws SettingsError if another process has taken a port meanwhile. */
   async reopen(): Promise<void> {
-    this.#refuses = false;
+    this.#isRefusingConnections = false;
     for (const port of this.#ports) {
       if (port.socket !== undefined) continue;
       await this.#listen(port);
-      await port.notice?.close();
-      port.notice = undefined;
+      await port.startupNoticeSocket?.close();
+      port.startupNoticeSocket = undefined;
     }
   }
 
@@ -239,63 +244,63 @@ export class Listeners {
    * Connections then close by themselves. The connections of busy clients may briefly outlive the broker, but no longer use it.
    */
   async stop(): Promise<void> {
-    this.#stopping = true;
-    this.#delay?.cancel();
+    this.#isStopping = true;
+    this.#admissionDelayTimer?.cancel();
     // The ports close first, so that a client whose connection ends is refused when it reconnects.
-    const sockets = this.#ports.splice(0).flatMap(({ socket, notice }) => [socket, notice]);
+    const sockets = this.#ports.splice(0).flatMap(({ socket, startupNoticeSocket }) => [socket, startupNoticeSocket]);
     await Promise.all(sockets.flatMap((socket) => socket?.close() ?? []));
-    for (const { connection } of this.#waiting.splice(0)) connection.destroy();
-    for (const close of this.#refused) close();
+    for (const { connection } of this.#pendingConnections.splice(0)) connection.destroy();
+    for (const close of this.#throttledCloseCallbacks) close();
     // Read what clients have sent so far, before any client counts as silent.
-    for (let turns = 0; turns < 2; turns++) await new Promise<void>((resolve) => this.#o.clock.endOfTurn(resolve));
-    await this.#answerAll();
-    this.#sweep?.cancel();
+    for (let turns = 0; turns < 2; turns++) await new Promise<void>((resolve) => this.#options.clock.endOfTurn(resolve));
+    await this.#drainConnections();
+    this.#idleCheckTimer?.cancel();
   }
 
   /** Waits for the responses to the pending requests, but no longer than the grace period. */
-  async #answerAll(): Promise<void> {
-    const unanswered = new Set(this.#connections);
-    if (unanswered.size === 0) return;
+  async #drainConnections(): Promise<void> {
+    const undrainedConnections = new Set(this.#connections);
+    if (undrainedConnections.size === 0) return;
     await new Promise<void>((resolve) => {
-      const grace = (this.#o.graceClock ?? this.#o.clock).after(STOP_GRACE_MS, resolve);
+      const graceTimer = (this.#options.graceClock ?? this.#options.clock).after(STOP_GRACE_MS, resolve);
       for (const connection of this.#connections) {
         connection.stop(() => {
-          unanswered.delete(connection);
-          if (unanswered.size > 0) return;
-          grace.cancel();
+          undrainedConnections.delete(connection);
+          if (undrainedConnections.size > 0) return;
+          graceTimer.cancel();
           resolve();
         });
       }
     });
-    for (const connection of unanswered) connection.timeOut();
+    for (const connection of undrainedConnections) connection.timeOut();
   }
 
-  #accept(arrived: Waiting): void {
-    const { connection, listener } = arrived;
-    const isOverBacklog = this.#dispatch !== undefined && this.#waiting.length > this.#backlog;
-    if (this.#stopping || isOverBacklog) {
+  #accept(pendingConnection: PendingConnection): void {
+    const { connection, listener } = pendingConnection;
+    const isOverBacklog = this.#dispatch !== undefined && this.#pendingConnections.length > this.#backlog;
+    if (this.#isStopping || isOverBacklog) {
       connection.destroy();
       return;
     }
     if (this.#dispatch !== undefined && this.#limits.isFull) {
-      this.#o.log.warn('max.connections reached: a connection waits until another one closes', {
+      this.#options.log.warn('max.connections reached: a connection waits until another one closes', {
         client: connection.remoteHost,
         listener: listener.name,
       });
     }
-    this.#waiting.push(arrived);
+    this.#pendingConnections.push(pendingConnection);
     this.#admitWaiting();
   }
 
-  #begin({ connection, listener, security }: Waiting, dispatch: Dispatch): void {
-    const { clock, log } = this.#o;
+  #admitConnection({ connection, listener, security }: PendingConnection, dispatch: Dispatch): void {
+    const { clock, log } = this.#options;
     const address = connection.remoteHost;
-    const throttleTimeMs = this.#rates.throttleTimeMs(address, clock.monotonic());
-    if (throttleTimeMs > 0) return this.#refuse(connection, throttleTimeMs);
-    if (!this.#limits.enter(address)) {
-      const reason = `${address} has all ${this.#limits.allowedFrom(address)} it may have (max.connections.per.ip)`;
+    const throttleTimeMs = this.#rates.recordAndGetThrottleTimeMs(address, clock.monotonic());
+    if (throttleTimeMs > 0) return this.#closeAfterDelay(connection, throttleTimeMs);
+    if (!this.#limits.tryAcquire(address)) {
+      const reason = `${address} has all ${this.#limits.getAddressLimit(address)} it may have (max.connections.per.ip)`;
       log.warn(`closing a connection: ${reason}`, { listener: listener.name });
-      this.#o.interceptor?.refused({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
+      this.#options.interceptor?.onConnectionRejected({ remoteHost: address, listenerName: listener.name }, '', 'limit', reason);
       connection.destroy();
       return;
     }
@@ -306,90 +311,94 @@ export class Listeners {
       security,
       connection,
       dispatch,
-      apis: this.#o.apis,
+      apis: this.#options.apis,
       maxRequestBytes: this.#maxRequestBytes,
       memory: this.#memory,
       log,
-      closed: this.#closed,
-      interceptor: this.#o.interceptor,
+      closedConnectionLogger: this.#closedConnectionLogger,
+      interceptor: this.#options.interceptor,
       clock,
-      onSlow: this.#onSlow,
+      onSlowClient: this.#onSlowClient,
       quotas: this.#quotas,
     });
     this.#connections.add(client);
-    client.onClosed(() => this.#end(client));
+    client.onClosed(() => this.#handleConnectionClosed(client));
     client.start();
-    if (this.#sweep === undefined) this.#planSweep();
+    if (this.#idleCheckTimer === undefined) this.#scheduleIdleCheck();
   }
 
   /** Closes the connection after a delay, since a client whose connection closes at once also reconnects at once. */
-  #refuse(connection: Connection, afterMs: number): void {
+  #closeAfterDelay(connection: Connection, afterMs: number): void {
     const close = (): void => {
       timer.cancel();
-      this.#refused.delete(close);
+      this.#throttledCloseCallbacks.delete(close);
       connection.destroy();
     };
-    const timer = this.#o.clock.after(afterMs, close);
-    this.#refused.add(close);
+    const timer = this.#options.clock.after(afterMs, close);
+    this.#throttledCloseCallbacks.add(close);
   }
 
-  #end(client: ClientConnection): void {
+  #handleConnectionClosed(client: ClientConnection): void {
     this.#connections.delete(client);
-    this.#limits.leave(client.remoteHost);
+    this.#limits.release(client.remoteHost);
     this.#admitWaiting();
   }
 
   #admitWaiting(): void {
-    while (this.#dispatch !== undefined && this.#delay === undefined && !this.#limits.isFull) {
-      const [first] = this.#waiting;
-      if (first === undefined || this.#isDelayed(first)) return;
-      this.#waiting.shift();
-      this.#begin(first, this.#dispatch);
+    while (this.#dispatch !== undefined && this.#admissionDelayTimer === undefined && !this.#limits.isFull) {
+      const [nextConnection] = this.#pendingConnections;
+      if (nextConnection === undefined || this.#delayIfOverRate(nextConnection)) return;
+      this.#pendingConnections.shift();
+      this.#admitConnection(nextConnection, this.#dispatch);
     }
   }
 
-  #isDelayed(next: Waiting): boolean {
-    if (next.isCounted) return false;
-    next.isCounted = true;
-    const { clock } = this.#o;
-    const delayMs = this.#rates.delayMs(clock.monotonic());
+  #delayIfOverRate(pendingConnection: PendingConnection): boolean {
+    if (pendingConnection.isCountedInRate) return false;
+    pendingConnection.isCountedInRate = true;
+    const { clock } = this.#options;
+    const delayMs = this.#rates.recordAndGetAcceptDelayMs(clock.monotonic());
     if (delayMs === 0) return false;
-    this.#delay = clock.after(delayMs, () => {
-      this.#delay = undefined;
+    this.#admissionDelayTimer = clock.after(delayMs, () => {
+      this.#admissionDelayTimer = undefined;
       this.#admitWaiting();
     });
     return true;
   }
 
   /** Counts all connections as active while the clock advances by this time. Calls add up. */
-  keepOpen(ms: number): void {
-    this.#keptUntilMs = Math.max(this.#o.clock.monotonic(), this.#keptUntilMs) + ms;
+  keepOpen(durationMs: number): void {
+    this.#keepOpenUntilMs = Math.max(this.#options.clock.monotonic(), this.#keepOpenUntilMs) + durationMs;
   }
 
   /** One timer for all connections: for the longest idle one, and for checks of slow readers. */
-  #planSweep(): void {
-    this.#sweep?.cancel();
-    this.#sweep = undefined;
-    this.#checksSlow = false;
-    if (this.#maxIdleMs < 0 || this.#connections.size === 0 || this.#stopping) return;
-    let oldest = Number.POSITIVE_INFINITY;
-    for (const { activeAtMs, isSlow } of this.#connections) {
-      oldest = Math.min(oldest, activeAtMs);
-      this.#checksSlow ||= isSlow;
+  #scheduleIdleCheck(): void {
+    this.#idleCheckTimer?.cancel();
+    this.#idleCheckTimer = undefined;
+    this.#isCheckingSlowReaders = false;
+    if (this.#maxIdleMs < 0 || this.#connections.size === 0 || this.#isStopping) return;
+    let oldestActivityMs = Number.POSITIVE_INFINITY;
+    for (const { lastActiveMs, isSlow } of this.#connections) {
+      oldestActivityMs = Math.min(oldestActivityMs, lastActiveMs);
+      this.#isCheckingSlowReaders ||= isSlow;
     }
-    const dueInMs = Math.max(oldest, this.#keptUntilMs) + this.#maxIdleMs - this.#o.clock.monotonic();
-    const inMs = this.#checksSlow ? Math.min(dueInMs, this.#maxIdleMs / SLOW_CHECKS) : dueInMs;
-    this.#sweep = this.#o.clock.after(Math.max(1, inMs), () => this.#closeIdle());
+    const dueInMs = Math.max(oldestActivityMs, this.#keepOpenUntilMs) + this.#maxIdleMs - this.#options.clock.monotonic();
+    const delayMs = this.#isCheckingSlowReaders
+      ? Math.min(dueInMs, this.#maxIdleMs / SLOW_READER_CHECKS_PER_IDLE_PERIOD)
+      : dueInMs;
+    this.#idleCheckTimer = this.#options.clock.after(Math.max(1, delayMs), () => this.#closeIdle());
   }
 
   #closeIdle(): void {
-    const limit = this.#o.clock.monotonic() - this.#maxIdleMs;
+    const idleCutoffMs = this.#options.clock.monotonic() - this.#maxIdleMs;
     for (const connection of this.#connections) {
-      if (connection.isSlow) connection.noteProgress();
-      if (Math.max(connection.activeAtMs, this.#keptUntilMs) > limit) continue;
-      this.#o.log.debug('closing a connection that was idle for connections.max.idle.ms', { client: connection.remoteHost });
+      if (connection.isSlow) connection.recordWriteProgress();
+      if (Math.max(connection.lastActiveMs, this.#keepOpenUntilMs) > idleCutoffMs) continue;
+      this.#options.log.debug('closing a connection that was idle for connections.max.idle.ms', {
+        client: connection.remoteHost,
+      });
       connection.destroy();
     }
-    this.#planSweep();
+    this.#scheduleIdleCheck();
   }
 }

@@ -9,34 +9,39 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 export type Facts = Readonly<Record<string, unknown>>;
 
 export interface Logger {
-  error(sentence: string, facts?: Facts): void;
-  warn(sentence: string, facts?: Facts): void;
-  info(sentence: string, facts?: Facts): void;
-  debug(sentence: string, facts?: Facts): void;
+  error(message: string, fields?: Facts): void;
+  warn(message: string, fields?: Facts): void;
+  info(message: string, fields?: Facts): void;
+  debug(message: string, fields?: Facts): void;
 }
 
 /** A failed write loses only its own line. */
 export function createLogger(clock: Clock, write: (line: string) => void): Logger {
-  const at =
+  const createLogMethod =
     (level: LogLevel) =>
-    (sentence: string, facts: Facts = {}): void => {
+    (message: string, fields: Facts = {}): void => {
       try {
-        write(`${new Date(clock.now()).toISOString()} ${level} ${shownText(sentence)}${shown(facts)}\n`);
+        write(`${new Date(clock.now()).toISOString()} ${level} ${shownText(message)}${formatFields(fields)}\n`);
       } catch {
         // The error cannot be reported anywhere, for example if the disk is full.
       }
     };
-  return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug') };
+  return {
+    error: createLogMethod('error'),
+    warn: createLogMethod('warn'),
+    info: createLogMethod('info'),
+    debug: createLogMethod('debug'),
+  };
 }
 
-function shown(facts: Facts): string {
-  return Object.entries(facts)
-    .map(([key, value]) => ` ${key}=${shownJson(fact(value))}`)
+function formatFields(fields: Facts): string {
+  return Object.entries(fields)
+    .map(([key, value]) => ` ${key}=${shownJson(formatFieldValue(value))}`)
     .join('');
 }
 
-function fact(value: unknown): string {
+function formatFieldValue(value: unknown): string {
   if (isError(value)) return JSON.stringify(value.stack ?? value.message);
-  const isWord = typeof value === 'string' && /^[^\s"=]+$/.test(value) && shownText(value) === value;
-  return isWord ? value : (JSON.stringify(value) ?? 'undefined');
+  const needsNoQuotes = typeof value === 'string' && /^[^\s"=]+$/.test(value) && shownText(value) === value;
+  return needsNoQuotes ? value : (JSON.stringify(value) ?? 'undefined');
 }

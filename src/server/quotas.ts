@@ -6,18 +6,18 @@ import { ClientQuotas } from '../machine/quota/client-quotas.ts';
 import type { QuotaWindows } from '../machine/quota/windowed-rate.ts';
 import type { Clock } from '../world/clock.ts';
 
-export const quotaWindows = (settings: BrokerConfigs): QuotaWindows => ({
+export const readQuotaWindows = (settings: BrokerConfigs): QuotaWindows => ({
   count: settings.int('quota.window.num'),
   sizeMs: settings.int('quota.window.size.seconds') * 1000,
 });
 
 /** Returns the client quotas. A changed quota is in force by the time AlterClientQuotas is answered. */
-export function clientQuotasBy(controller: Controller & Metadata, settings: BrokerConfigs): ClientQuotas {
+export function createClientQuotas(controller: Controller & Metadata, settings: BrokerConfigs): ClientQuotas {
   const controllerWindows = {
     count: settings.int('controller.quota.window.num'),
     sizeMs: settings.int('controller.quota.window.size.seconds') * 1000,
   };
-  const quotas = new ClientQuotas({ windows: quotaWindows(settings), controllerWindows });
+  const quotas = new ClientQuotas({ windows: readQuotaWindows(settings), controllerWindows });
   const { clientQuotas } = controller.image;
   if (clientQuotas.size > 0) quotas.configure(clientQuotas);
   controller.onChange((changes) => {
@@ -27,7 +27,7 @@ export function clientQuotasBy(controller: Controller & Metadata, settings: Brok
 }
 
 /** To the controller, a broker is a client with its node id as client id. Its quota also covers internal topics. */
-export function mutationsOfBroker(quotas: ClientQuotas, nodeId: number, clock: Clock): () => PartitionChangeQuota {
-  const self = { user: 'ANONYMOUS', clientId: String(nodeId) };
-  return () => quotas.mutation.forRequest(self, true, () => clock.monotonic()).apply;
+export function createBrokerMutationQuota(quotas: ClientQuotas, nodeId: number, clock: Clock): () => PartitionChangeQuota {
+  const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
+  return () => quotas.mutation.forRequest(brokerAsClient, true, () => clock.monotonic()).apply;
 }

@@ -5,32 +5,32 @@
  * A single request may therefore exceed the limit.
  */
 export class RequestMemory {
-  private free: number;
-  private readonly waiting = new Set<() => void>();
+  private freeBytes: number;
+  private readonly retryCallbacks = new Set<() => void>();
 
   constructor(limitBytes: number) {
-    this.free = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
+    this.freeBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
   }
 
   /** Returns false if no memory is free. In that case, `retry` runs once when memory may be free again. */
-  take(bytes: number, retry: () => void): boolean {
-    if (this.free <= 0) {
-      this.waiting.add(retry);
+  tryAcquire(bytes: number, retry: () => void): boolean {
+    if (this.freeBytes <= 0) {
+      this.retryCallbacks.add(retry);
       return false;
     }
-    this.free -= bytes;
+    this.freeBytes -= bytes;
     return true;
   }
 
-  give(bytes: number): void {
-    this.free += bytes;
-    if (this.free <= 0 || this.waiting.size === 0) return;
-    const retries = [...this.waiting];
-    this.waiting.clear();
+  release(bytes: number): void {
+    this.freeBytes += bytes;
+    if (this.freeBytes <= 0 || this.retryCallbacks.size === 0) return;
+    const retries = [...this.retryCallbacks];
+    this.retryCallbacks.clear();
     for (const retry of retries) retry();
   }
 
-  forget(retry: () => void): void {
-    this.waiting.delete(retry);
+  cancelRetry(retry: () => void): void {
+    this.retryCallbacks.delete(retry);
   }
 }

@@ -1,12 +1,12 @@
 /** Authenticates a connection through SASL, delays failures, and ends sessions that are not renewed in time (KIP-368). */
-import type { Authentication as AnswersTokens } from '../api/context.ts';
+import type { Authentication as SaslAuthentication } from '../api/context.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
 import type { Identity } from '../security/sasl/authentication.ts';
 import { FrameReader } from '../wire/frame.ts';
 import type { ServedApis } from '../wire/header.ts';
 import type { Principal } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
-import { Authenticator, type Outcome } from './authenticator.ts';
+import { Authenticator, type AuthenticationStepResult } from './authenticator.ts';
 import type { Answer, Dispatch, MutableConnection } from './dispatch.ts';
 
 /** The part of a connection that its SASL session uses. */
@@ -18,7 +18,7 @@ export interface SessionClient extends MutableConnection {
   /** Starts to serve requests on behalf of the principal. */
   serve(principal: Principal, dispatch: Dispatch): void;
   nextFrame(): Buffer | undefined;
-  send(answer: Answer): void;
+  send(response: Answer): void;
   /** Closes the connection immediately, and logs the error. */
   fail(error: unknown): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */
@@ -36,12 +36,12 @@ export interface SessionOptions {
 }
 
 /** Larger tokens get memory only as bytes arrive, since the client is not authenticated yet. */
-const GROW_FROM_BYTES = 1024;
+const MAX_PREALLOCATED_TOKEN_BYTES = 1024;
 /** A client that reauthenticates earlier than this is refused, as in Apache Kafka. */
 const MIN_REAUTH_INTERVAL_MS = 1000;
 
 export class SaslSession {
-  readonly #o: SessionOptions;
+  readonly #options: SessionOptions;
   #authenticator: Authenticator | undefined;
   #identity: Identity | undefined;
   /** True while a frame is being processed, or when the connection is about to close. */
@@ -49,93 +49,96 @@ export class SaslSession {
   #renewedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SessionOptions) {
-    this.#o = options;
-    this.#begin(undefined);
+    this.#options = options;
+    this.#beginAuthentication(undefined);
   }
 
-  get authentication(): AnswersTokens | undefined {
+  get authentication(): SaslAuthentication | undefined {
     return this.#authenticator?.authentication;
   }
 
   /** Processes the next frame. Returns whether there may be more frames. */
-  takeNext(): boolean {
+  processNextFrame(): boolean {
     if (this.#authenticator === undefined || this.#isBusy) return false;
     const frame = this.#nextFrame();
     if (frame === undefined) return false;
-    this.#take(this.#authenticator, frame);
+    this.#processFrame(this.#authenticator, frame);
     return true;
   }
 
   #nextFrame(): Buffer | undefined {
-    const { client } = this.#o;
+    const { client } = this.#options;
     try {
       return client.nextFrame();
     } catch (error) {
-      this.#endLater(() => client.fail(error));
+      this.#closeAfterFailureDelay(() => client.fail(error));
       return undefined;
     }
   }
 
-  /** Stops reading, and runs `end` after the delay for failed authentication. */
-  #endLater(end: () => void): void {
-    const { clock, sasl } = this.#o;
+  /** Stops reading, and runs `close` after the delay for failed authentication. */
+  #closeAfterFailureDelay(close: () => void): void {
+    const { clock, sasl } = this.#options;
     this.#isBusy = true;
-    if (sasl.failureDelayMs > 0) clock.after(sasl.failureDelayMs, end);
-    else end();
+    if (sasl.failureDelayMs > 0) clock.after(sasl.failureDelayMs, close);
+    else close();
   }
 
-  #begin(before: Identity | undefined): Authenticator {
-    const { sasl, client: connection, dispatch, apis } = this.#o;
-    const authenticator = new Authenticator({ sasl, connection, dispatch, apis, before });
+  #beginAuthentication(previousIdentity: Identity | undefined): Authenticator {
+    const { sasl, client: connection, dispatch, apis } = this.#options;
+    const authenticator = new Authenticator({ sasl, connection, dispatch, apis, previousIdentity });
     this.#authenticator = authenticator;
-    connection.authenticate(new FrameReader(sasl.maxReceiveBytes, undefined, GROW_FROM_BYTES));
+    connection.authenticate(new FrameReader(sasl.maxReceiveBytes, undefined, MAX_PREALLOCATED_TOKEN_BYTES));
     return authenticator;
   }
 
-  #take(authenticator: Authenticator, frame: Buffer): void {
-    const outcome = authenticator.take(frame);
-    if (!(outcome instanceof Promise)) return this.#conclude(authenticator, outcome);
+  #processFrame(authenticator: Authenticator, frame: Buffer): void {
+    const outcome = authenticator.handleFrame(frame);
+    if (!(outcome instanceof Promise)) return this.#applyOutcome(authenticator, outcome);
     this.#isBusy = true;
     outcome.then(
-      (late) => {
+      (delayedOutcome) => {
         this.#isBusy = false;
-        if (!this.#o.client.closed) this.#conclude(authenticator, late);
+        if (!this.#options.client.closed) this.#applyOutcome(authenticator, delayedOutcome);
       },
-      (error: unknown) => this.#o.client.fail(error),
+      (error: unknown) => this.#options.client.fail(error),
     );
   }
 
-  #conclude({ authentication: { identity } }: Authenticator, { answer, failure }: Outcome): void {
-    const { client } = this.#o;
+  #applyOutcome({ authentication: { identity } }: Authenticator, { response, failure }: AuthenticationStepResult): void {
+    const { client } = this.#options;
     if (failure !== undefined) {
-      const refuse = (): void => {
+      const rejectClient = (): void => {
         if (client.closed) return;
-        client.send(answer);
+        client.send(response);
         client.refuse(failure.reason);
       };
-      if (failure.isDelayed) this.#endLater(refuse);
-      else refuse();
+      if (failure.isDelayed) this.#closeAfterFailureDelay(rejectClient);
+      else rejectClient();
       return;
     }
     if (identity !== undefined) {
       this.#identity = identity;
       this.#authenticator = undefined;
-      client.serve(identity.principal, identity.endsAtMs === undefined ? this.#o.dispatch : this.#limited(identity.endsAtMs));
+      client.serve(
+        identity.principal,
+        identity.endsAtMs === undefined ? this.#options.dispatch : this.#createExpiringDispatch(identity.endsAtMs),
+      );
     }
-    client.send(answer);
+    client.send(response);
   }
 
   /** Returns the dispatch of a session with a limited lifetime. SaslHandshake renews the session. */
-  #limited(endsAtMs: number): Dispatch {
-    const { client, clock, dispatch } = this.#o;
-    return (head, connection, isLate) => {
+  #createExpiringDispatch(endsAtMs: number): Dispatch {
+    const { client, clock, dispatch } = this.#options;
+    return (head, connection, isDuringShutdown) => {
       const nowMs = clock.monotonic();
       if (head.served.name === 'saslHandshake' && nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS) {
         this.#renewedAtMs = nowMs;
-        this.#take(this.#begin(this.#identity), head.body.buffer);
+        this.#processFrame(this.#beginAuthentication(this.#identity), head.body.buffer);
         return undefined;
       }
-      if (nowMs <= endsAtMs) return dispatch(head, connection, isLate);
+      if (nowMs <= endsAtMs) return dispatch(head, connection, isDuringShutdown);
       client.expire();
       return undefined;
     };

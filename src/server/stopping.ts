@@ -16,9 +16,14 @@ import { type RequestHead, responseFrame } from '../wire/header.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
 /** Any other request closes the connection, so that the client looks for another broker. */
-export const ANSWERED_WHILE_STOPPING: ReadonlySet<ApiName> = new Set(['apiVersions', 'initProducerId', 'metadata', 'produce']);
+export const APIS_SERVED_DURING_SHUTDOWN: ReadonlySet<ApiName> = new Set([
+  'apiVersions',
+  'initProducerId',
+  'metadata',
+  'produce',
+]);
 
-export function stoppingHandlers(handlers: HandlerTable): HandlerTable {
+export function createShutdownHandlers(handlers: HandlerTable): HandlerTable {
   return { ...handlers, initProducerId: refuseProducerId, produce: refuseRecords, metadata: withoutLeaders(handlers.metadata) };
 }
 
@@ -31,38 +36,45 @@ const refuseProducerId: Handler<'initProducerId'> = () => ({
 
 const refuseRecords: Handler<'produce'> = (request, { partitions }) => {
   if (request.acks === 0) return NO_REPLY;
-  const errorOf = (name: string, topicId: string, index: number): ErrorCode => {
+  const getErrorCode = (name: string, topicId: string, index: number): ErrorCode => {
     const partition = partitions.find(name, index) ?? partitions.findById(topicId, index);
     return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR ? partition.failure : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   };
-  return failedProduce(request, errorOf);
+  return buildFailedProduceResponse(request, getErrorCode);
 };
 
-function failedProduce({ topicData }: ProduceRequest, errorOf: (name: string, topicId: string, index: number) => ErrorCode) {
+function buildFailedProduceResponse(
+  { topicData }: ProduceRequest,
+  getErrorCode: (name: string, topicId: string, index: number) => ErrorCode,
+) {
   const responses = topicData.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
-    partitionResponses: partitionData.map(({ index }) => ({ index, errorCode: errorOf(name, topicId, index), baseOffset: -1n })),
+    partitionResponses: partitionData.map(({ index }) => ({
+      index,
+      errorCode: getErrorCode(name, topicId, index),
+      baseOffset: -1n,
+    })),
   }));
   return { responses };
 }
 
 /** The response to a Produce request whose batches are appended, but still wait for replicas. Their outcome is unknown. */
-export function timeOutProduce({ served, apiVersion, correlationId, body }: RequestHead): Answer {
-  const request = served.api.readRequest(body, apiVersion) as ProduceRequest;
+export function buildProduceTimeoutResponse({ served: servedApi, apiVersion, correlationId, body }: RequestHead): Answer {
+  const request = servedApi.api.readRequest(body, apiVersion) as ProduceRequest;
   if (request.acks === 0) return undefined;
   return responseFrame(
-    served.api,
+    servedApi.api,
     apiVersion,
     correlationId,
-    failedProduce(request, () => ErrorCode.REQUEST_TIMED_OUT),
+    buildFailedProduceResponse(request, () => ErrorCode.REQUEST_TIMED_OUT),
   );
 }
 
-function withoutLeaders(metadata: Handler<'metadata'> | null): Handler<'metadata'> | null {
-  if (metadata === null) return null;
+function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'metadata'> | null {
+  if (metadataHandler === null) return null;
   return async (request, context) => {
-    const reply = (await metadata({ ...request, allowAutoTopicCreation: false }, context)) as MetadataResponseDraft;
+    const reply = (await metadataHandler({ ...request, allowAutoTopicCreation: false }, context)) as MetadataResponseDraft;
     const errorCode = ErrorCode.LEADER_NOT_AVAILABLE;
     const topics = reply.topics.map((topic) => ({
       ...topic,
@@ -70,7 +82,7 @@ function withoutLeaders(metadata: Handler<'metadata'> | null): Handler<'metadata
     }));
     // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until then. A client that gets no
     // broker at all may forget every address.
-    const self = aliveBrokers(context).length === 0 ? context.endpointOf(context.nodeId, context.connection) : undefined;
-    return { ...reply, topics, ...(self && { brokers: [self], controllerId: self.nodeId }) };
+    const localEndpoint = aliveBrokers(context).length === 0 ? context.endpointOf(context.nodeId, context.connection) : undefined;
+    return { ...reply, topics, ...(localEndpoint && { brokers: [localEndpoint], controllerId: localEndpoint.nodeId }) };
   };
 }

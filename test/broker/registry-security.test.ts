@@ -4,7 +4,7 @@ import { request, type RequestOptions } from 'node:https';
 import { connect } from 'node:net';
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import { type Listener, listenerConfigs } from '../../src/server/listener-config.ts';
+import { type Listener, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { createLogger } from '../../src/server/logger.ts';
 import { registryAccess } from '../../src/broker/registry/registry-access.ts';
 import { certify, type Identity } from '../../src/security/auto/certificates.ts';
@@ -128,7 +128,7 @@ describe('the schema registry of a secured broker', () => {
       { ...topic, host: '10.0.0.1', permissionType: 2 },
     ];
     await broker.services.controller.submit('createAcls', { creations });
-    const access = registryAccess(listenerConfigs(broker.settings).client[0] as Listener, () => broker.registryHost);
+    const access = registryAccess(parseListenerConfigs(broker.settings).client[0] as Listener, () => broker.registryHost);
     // Node.js does not know the address of a closed connection.
     let address = '10.0.0.1';
     const request = {

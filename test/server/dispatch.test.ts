@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { type HandlerTable, NO_REPLY, type Services } from '../../src/api/context.ts';
 import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
-import { dispatchTo, type MutableConnection } from '../../src/server/dispatch.ts';
+import { createDispatch, type MutableConnection } from '../../src/server/dispatch.ts';
 import { ClientQuotas } from '../../src/machine/quota/client-quotas.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
@@ -33,7 +33,7 @@ const connection = (): MutableConnection =>
 const NOTHING = Object.fromEntries(Object.keys(APIS).map((name) => [name, null])) as unknown as HandlerTable;
 
 async function answer(frame: Buffer, handlers: HandlerTable = HANDLERS, info = connection()): Promise<Buffer> {
-  const chunks = await dispatchTo(handlers, services)(readHead(frame.subarray(4)), info);
+  const chunks = await createDispatch(handlers, services)(readHead(frame.subarray(4)), info);
   return bytesOf(chunks ?? []);
 }
 
@@ -87,7 +87,7 @@ describe('The dispatch', () => {
   });
 
   it('refuses unsupported versions and APIs, and bytes that cannot be parsed', () => {
-    const dispatch = dispatchTo(HANDLERS, services);
+    const dispatch = createDispatch(HANDLERS, services);
     const ask = (frame: Buffer) => () => dispatch(readHead(frame.subarray(4)), connection());
     const old = requestFrame('produce', 3, 1, { acks: 1, timeoutMs: 1, topicData: [] });
     old.writeInt16BE(2, 6);
@@ -95,7 +95,7 @@ describe('The dispatch', () => {
     expect(ask(requestFrame('vote', 0, 1, { topics: [] })), 'not for brokers').to.throw(ProtocolViolation, 'unknown API key 52');
     const torn = requestFrame('heartbeat', 0, 1, { groupId: 'g', generationId: 1, memberId: 'm' });
     expect(ask(torn.subarray(0, -2))).to.throw(DecodeError);
-    const none = dispatchTo(NOTHING, services);
+    const none = createDispatch(NOTHING, services);
     const request = readHead(requestFrame('metadata', 0, 1, { topics: [] }).subarray(4));
     expect(() => none(request, connection())).to.throw(ProtocolViolation, 'Metadata is not served');
   });
@@ -131,7 +131,7 @@ describe('The dispatch', () => {
       const clock = { monotonic: () => (nowMs += 10) };
       const ask = async (frame: Buffer, handlers: HandlerTable) => {
         const charged = { ...services, clock, quotas } as unknown as Services;
-        return bytesOf((await dispatchTo(handlers, charged)(readHead(frame.subarray(4)), info)) ?? []);
+        return bytesOf((await createDispatch(handlers, charged)(readHead(frame.subarray(4)), info)) ?? []);
       };
       return { ask, muted };
     }

@@ -4,7 +4,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { expect } from 'chai';
-import { foreignPeerOf } from '../../src/server/closed-clients.ts';
+import { describeNonKafkaPeer } from '../../src/server/closed-clients.ts';
 
 const ignore = (): undefined => undefined;
 
@@ -33,21 +33,21 @@ describe('A client with another protocol', () => {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     it(`is recognised as a TLS client by the first bytes of ${maxVersion}`, async () => {
       const bytes = await firstBytes((port) => connectTls({ port, host: '127.0.0.1', maxVersion }));
-      expect(foreignPeerOf(bytes.readInt32BE(0))).to.match(/^a TLS client: .*security\.protocol=PLAINTEXT/);
+      expect(describeNonKafkaPeer(bytes.readInt32BE(0))).to.match(/^a TLS client: .*security\.protocol=PLAINTEXT/);
     });
   }
 
   for (const method of ['GET', 'HEAD', 'POST', 'PUT', 'DELETE', 'OPTIONS', 'PATCH', 'TRACE', 'CONNECT']) {
     it(`is recognised as an HTTP client by the method ${method}`, async () => {
       const bytes = await firstBytes((port) => request({ port, host: '127.0.0.1', method, path: '/' }).end());
-      expect(foreignPeerOf(bytes.readInt32BE(0))).to.match(/^a web browser or .*HTTP/);
+      expect(describeNonKafkaPeer(bytes.readInt32BE(0))).to.match(/^a web browser or .*HTTP/);
     });
   }
 
   it('is recognised as an HTTP client by the preface of HTTP/2', async () => {
     const bytes = await firstBytes((port) => connectHttp2(`http://127.0.0.1:${port}`));
     expect(bytes.toString('latin1', 0, 14)).to.equal('PRI * HTTP/2.0');
-    expect(foreignPeerOf(bytes.readInt32BE(0))).to.match(/^a web browser or .*HTTP/);
+    expect(describeNonKafkaPeer(bytes.readInt32BE(0))).to.match(/^a web browser or .*HTTP/);
   });
 
   it('is recognised as a load balancer by a PROXY protocol header, or as an SSH client by its version string', async () => {
@@ -57,7 +57,7 @@ describe('A client with another protocol', () => {
         socket.write(text, 'latin1');
         return socket;
       });
-      return foreignPeerOf(bytes.readInt32BE(0));
+      return describeNonKafkaPeer(bytes.readInt32BE(0));
     };
     expect(await said('PROXY TCP4 10.0.0.1 10.0.0.2 5000 9092\r\n')).to.match(/^a load balancer/);
     expect(await said('\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c')).to.match(/^a load balancer/);
@@ -66,7 +66,7 @@ describe('A client with another protocol', () => {
 
   it('is not recognised if the bytes are a valid request size, or merely similar', () => {
     for (const size of [0, 1, 14, 100 * 1024 * 1024, 2 ** 31 - 1, -1, Buffer.from('get ').readInt32BE(0)])
-      expect(foreignPeerOf(size), `${size}`).to.equal(undefined);
-    expect(foreignPeerOf(0x16_03_09_00), 'no version of TLS').to.equal(undefined);
+      expect(describeNonKafkaPeer(size), `${size}`).to.equal(undefined);
+    expect(describeNonKafkaPeer(0x16_03_09_00), 'no version of TLS').to.equal(undefined);
   });
 });

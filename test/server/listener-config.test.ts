@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { ConnectionInfo } from '../../src/api/context.ts';
-import { endpointLookup, registeredEndpoints } from '../../src/server/endpoints.ts';
-import { isWildcard, listenerConfigs } from '../../src/server/listener-config.ts';
+import { createEndpointLookup, buildRegistrationEndpoints } from '../../src/server/endpoints.ts';
+import { isWildcard, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 
 const configsOf = (values: Record<string, string>) =>
-  listenerConfigs(new Settings([{ origin: 'test', values: new Map(Object.entries(values)) }]));
+  parseListenerConfigs(new Settings([{ origin: 'test', values: new Map(Object.entries(values)) }]));
 const reached = (listenerName: string, localHost: string, localPort: number): ConnectionInfo =>
   ({ listenerName, localHost, localPort }) as ConnectionInfo;
 
@@ -28,9 +28,9 @@ describe('Listeners', () => {
   });
 
   it('have the same defaults as in Apache Kafka', () => {
-    const { client, controller, advertised } = configsOf({});
+    const { client, controller, advertisedByListener } = configsOf({});
     expect(client).to.deep.equal([{ name: 'PLAINTEXT', host: '', port: 9092, securityProtocol: 0 }]);
-    expect([controller.length, advertised.size]).to.deep.equal([0, 0]);
+    expect([controller.length, advertisedByListener.size]).to.deep.equal([0, 0]);
   });
 
   it('can be several, can use IPv6, and are separated into client and controller listeners', () => {
@@ -102,7 +102,7 @@ describe('Advertised endpoints', () => {
   const image = new MetadataImage();
 
   it('are the address to which the client connected, if advertised.listeners is not set', () => {
-    const endpointOf = endpointLookup({ nodeId: 1, rack: 'r', image, advertised: new Map() });
+    const endpointOf = createEndpointLookup({ nodeId: 1, rack: 'r', image, advertisedByListener: new Map() });
     expect(endpointOf(1, reached('PLAINTEXT', '127.0.0.1', 9092))).to.deep.equal({
       nodeId: 1,
       host: '127.0.0.1',
@@ -116,25 +116,25 @@ describe('Advertised endpoints', () => {
   });
 
   it("are the advertised address of the client's listener", () => {
-    const { advertised } = configsOf({
+    const { advertisedByListener } = configsOf({
       listeners: 'PLAINTEXT://:9092,HOST://:9093',
       'advertised.listeners': 'PLAINTEXT://broker:19092',
       'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT',
     });
-    const endpointOf = endpointLookup({ nodeId: 1, rack: null, image, advertised });
+    const endpointOf = createEndpointLookup({ nodeId: 1, rack: null, image, advertisedByListener });
     expect(endpointOf(1, reached('PLAINTEXT', '127.0.0.1', 9092))).to.include({ host: 'broker', port: 19092 });
     expect(endpointOf(1, reached('HOST', '127.0.0.1', 9093))).to.include({ host: '127.0.0.1', port: 9093 });
   });
 
   it('can include controller listeners, which do not affect client listeners', () => {
-    const { advertised } = configsOf({
+    const { advertisedByListener } = configsOf({
       'process.roles': 'broker,controller',
       'controller.listener.names': 'CONTROLLER',
       listeners: 'PLAINTEXT://:9092,CONTROLLER://:9093',
       'advertised.listeners': 'CONTROLLER://controller:19093',
       'inter.broker.listener.name': 'PLAINTEXT',
     });
-    expect(advertised.get('CONTROLLER')).to.include({ host: 'controller', port: 19093 });
+    expect(advertisedByListener.get('CONTROLLER')).to.include({ host: 'controller', port: 19093 });
   });
 
   it('are the same on every broker of a cluster', () => {
@@ -145,7 +145,7 @@ describe('Advertised endpoints', () => {
       brokers.set(id, { id, endpoints, rack: null } as unknown as BrokerImage);
     };
     const told = (by: number, of: number, localHost: string) => {
-      const endpointOf = endpointLookup({ nodeId: by, rack: null, image, advertised: new Map() });
+      const endpointOf = createEndpointLookup({ nodeId: by, rack: null, image, advertisedByListener: new Map() });
       return endpointOf(of, reached('PLAINTEXT', localHost, 9091 + by))?.host;
     };
     register(1, 'localhost');
@@ -166,7 +166,7 @@ describe('Advertised endpoints', () => {
       { name: 'C', host: '0.0.0.0', port: 3, securityProtocol: 3 },
     ] as const;
     const advertised = new Map([['C', { name: 'C', host: 'public', port: 4 }]]);
-    expect(registeredEndpoints(bound, advertised)).to.deep.equal([
+    expect(buildRegistrationEndpoints(bound, advertised)).to.deep.equal([
       { name: 'A', host: 'localhost', port: 1, securityProtocol: 0 },
       { name: 'B', host: '10.0.0.1', port: 2, securityProtocol: 1 },
       { name: 'C', host: 'public', port: 4, securityProtocol: 3 },

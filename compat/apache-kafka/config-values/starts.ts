@@ -4,7 +4,7 @@
  */
 import { checkCompaction } from '../../../src/broker/storage/compaction.ts';
 import { checkCordons } from '../../../src/broker/storage/cordons.ts';
-import { listenerConfigs } from '../../../src/server/listener-config.ts';
+import { parseListenerConfigs } from '../../../src/server/listener-config.ts';
 import { checkRequirements } from '../../../src/broker/settings/requirements.ts';
 import { checkRoles } from '../../../src/broker/roles.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
@@ -67,7 +67,7 @@ function refusal(values: Readonly<Record<string, string>>): string | null {
     checkCompaction(settings);
     checkCordons(settings);
     checkRequirements(settings);
-    listenerConfigs(settings);
+    parseListenerConfigs(settings);
     return null;
   } catch (error) {
     if (error instanceof SettingsError) return error.message;

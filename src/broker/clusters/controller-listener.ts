@@ -14,10 +14,10 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
 import { servedApis } from '../../wire/header.ts';
-import { type Dispatch, dispatchTo, type MutableConnection } from '../../server/dispatch.ts';
+import { type Dispatch, createDispatch, type MutableConnection } from '../../server/dispatch.ts';
 import { answerForwarded } from './forwarding.ts';
-import { registeredEndpoints } from '../../server/endpoints.ts';
-import { type Listener, listenerConfigs } from '../../server/listener-config.ts';
+import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
+import { type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
 import { Listeners } from '../../server/listeners.ts';
 import type { Logger } from '../../server/logger.ts';
 import type { NodeServices } from '../node-services.ts';
@@ -83,7 +83,7 @@ export class ControllerListener {
       finalizedFeatures: () => [],
       advertisedApis: () => RANGES,
     };
-    const dispatch = dispatchTo(
+    const dispatch = createDispatch(
       {
         ...CONTROLLER_HANDLERS,
         describeCluster: (request, { apiVersion }) =>
@@ -101,7 +101,9 @@ export class ControllerListener {
 
   /** Lets brokers join the only voter of a quorum. */
   serveAlone(services: NodeServices, metadata: MetadataLog, undo: Undo[]): void {
-    const [endpoint] = registeredEndpoints([this.bound], listenerConfigs(this.#o.settings).advertised) as [ListenerEndpoint];
+    const [endpoint] = buildRegistrationEndpoints([this.bound], parseListenerConfigs(this.#o.settings).advertisedByListener) as [
+      ListenerEndpoint,
+    ];
     this.serve(services, metadata, endpoint);
     this.#log.info(`other brokers may join at ${endpoint.host}:${endpoint.port} (listener ${endpoint.name})`);
     // This fails only if the node stops or its disk fails, which is reported elsewhere.
@@ -127,8 +129,8 @@ export class ControllerListener {
     // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
     const handlers = withDelayedAdministration(guarded, () => metadata.endOfHold());
     const { olderRelease } = services;
-    const older = olderRelease && dispatchTo(olderRelease.handlers(handlers), here);
-    const dispatch: Dispatch = dispatchTo(handlers, {
+    const older = olderRelease && createDispatch(olderRelease.handlers(handlers), here);
+    const dispatch: Dispatch = createDispatch(handlers, {
       ...here,
       answerForwarded: (data, by, connection) =>
         answerForwarded(older ?? dispatch, data, by, olderRelease?.forwardedApis ?? APIS, connection as MutableConnection),
@@ -144,7 +146,7 @@ export class ControllerListener {
 
   #controllers({ image, nodeId, isOnlyVoter }: MetadataLog, endpoint: ListenerEndpoint): Services['controllers'] {
     const { name, port } = endpoint;
-    const named = isOnlyVoter ? listenerConfigs(this.#o.settings).advertised.get(name)?.host : endpoint.host;
+    const named = isOnlyVoter ? parseListenerConfigs(this.#o.settings).advertisedByListener.get(name)?.host : endpoint.host;
     const others = (): Endpoint[] =>
       [...image.controllers].flatMap(([id, { endpoints }]) => {
         const found = id === nodeId ? undefined : endpoints.find((one) => one.name === name);

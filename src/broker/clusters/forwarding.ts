@@ -25,7 +25,7 @@ import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { StoreCheck } from '../security/tls-changes.ts';
-import type { Answer, Dispatch, Forward, MutableConnection } from '../../server/dispatch.ts';
+import type { Answer, Dispatch, ForwardToController, MutableConnection } from '../../server/dispatch.ts';
 
 const PRINCIPAL_VERSION = 0;
 
@@ -37,7 +37,7 @@ const FOR_TOPICS: ReadonlySet<string> = new Set(['createTopics', 'createPartitio
 const NOT_THROTTLED_FIRST: ReadonlySet<string> = new Set([...FOR_TOKENS, 'describeQuorum']);
 
 /** Forwards requests to the controller, and returns its responses unchanged. */
-export function forwardTo(services: Services, settings: BrokerConfigs, stores?: StoreCheck): Forward | undefined {
+export function forwardTo(services: Services, settings: BrokerConfigs, stores?: StoreCheck): ForwardToController | undefined {
   const { controller } = services;
   const forward = controller.forward?.bind(controller);
   if (forward === undefined) return undefined;

@@ -9,7 +9,7 @@ import { knowsCordons } from '../../machine/metadata/record-versions.ts';
 import type { DescribeClusterResponse } from '../../wire/generated/describe-cluster.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
-import { registeredEndpoints } from '../../server/endpoints.ts';
+import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { isLoopback, isWildcard, type Listener, type ListenerConfigs } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { controllerAddresses, isMember, namesSeveralControllers } from '../roles.ts';
@@ -40,7 +40,7 @@ export function lifecycleOf(
     channel: channel.withSeparateConnections(),
     clusterId: directories.clusterId,
     brokerId: metadata.nodeId,
-    endpoints: reachable(registeredEndpoints(bound, configs.advertised), bound, configs, localHost),
+    endpoints: reachable(buildRegistrationEndpoints(bound, configs.advertisedByListener), bound, configs, localHost),
     rack: settings.optional('broker.rack'),
     logDirIds: () => online(directories),
     offlineLogDirIds: () => directories.all.filter(({ failure }) => failure !== undefined).map(({ directoryId }) => directoryId),
@@ -164,12 +164,12 @@ const online = ({ all }: DataDirectories): readonly string[] =>
 function reachable(
   endpoints: readonly ListenerEndpoint[],
   bound: readonly Listener[],
-  { advertised }: ListenerConfigs,
+  { advertisedByListener }: ListenerConfigs,
   localHost: string,
 ): readonly ListenerEndpoint[] {
   if (isLoopback(localHost)) return endpoints;
   return endpoints.map((endpoint, i) => {
-    const isUnnamed = (advertised.get(endpoint.name)?.host ?? '') === '' && isWildcard(bound[i]?.host ?? '');
+    const isUnnamed = (advertisedByListener.get(endpoint.name)?.host ?? '') === '' && isWildcard(bound[i]?.host ?? '');
     return isUnnamed ? { ...endpoint, host: localHost } : endpoint;
   });
 }

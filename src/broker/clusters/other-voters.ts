@@ -4,7 +4,7 @@ import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
 import { pause } from '../../world/pause.ts';
-import { listenerConfigs } from '../../server/listener-config.ts';
+import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { controllerAddresses, listedVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { controllerConnectionOptions, unlessGone } from './peers.ts';
@@ -119,7 +119,7 @@ export async function remindWhile<T>(
 /** Only a hint for a node that waits, since a container may publish its listener on another port. */
 function wrongOwnPort({ settings }: StorageOptions): readonly string[] {
   const listed = listedVoters(settings).find(({ id }) => id === settings.int('node.id'));
-  const [listener] = listenerConfigs(settings).controller;
+  const [listener] = parseListenerConfigs(settings).controller;
   if (listed === undefined || listener === undefined || listed.port === listener.port) return [];
   return [
     `controller.quorum.voters has port ${listed.port} for node.id=${listed.id}, but this node's listener ${listener.name} has port ${listener.port}: check both settings`,

@@ -18,7 +18,7 @@ import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
-import { securityProtocolOf } from '../../server/listener-config.ts';
+import { resolveSecurityProtocol } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
 import { waitingForController, watchReplicas } from './replica-watch.ts';
 import { RACK_AWARE } from '../settings/requirements.ts';
@@ -149,7 +149,7 @@ const connectionOptions = ({ settings, world: { network, clock } }: StorageOptio
 
 /** Security of connections to other nodes, which configure the listener `listenerName` like this one. */
 async function securityTo(listenerName: string, mechanism: NodeMechanism, options: StorageOptions): Promise<PeerSecurity> {
-  const protocol = securityProtocolOf(listenerName, options.settings);
+  const protocol = resolveSecurityProtocol(listenerName, options.settings);
   if (protocol === SecurityProtocol.PLAINTEXT) return {};
   return (await import('../security/peer-security.ts')).peerSecurity(listenerName, protocol, mechanism, options);
 }

@@ -129,8 +129,12 @@ function listenerOf({ settings }: StorageOptions, { controller }: Listening): Co
 }
 
 /** If neither the listener nor `advertised.listeners` has a host, the voters contain the address of this node. */
-function endpointOf({ bound }: ControllerListener, { advertised }: ListenerConfigs, metadata: MetadataLog): ListenerEndpoint {
-  const candidates = [advertised.get(bound.name), bound, votersOf(metadata).find(({ id }) => id === metadata.nodeId)];
+function endpointOf(
+  { bound }: ControllerListener,
+  { advertisedByListener }: ListenerConfigs,
+  metadata: MetadataLog,
+): ListenerEndpoint {
+  const candidates = [advertisedByListener.get(bound.name), bound, votersOf(metadata).find(({ id }) => id === metadata.nodeId)];
   const known = candidates.find((one) => one !== undefined && !isWildcard(one.host));
   return { ...bound, host: known?.host ?? 'localhost', port: known?.port || bound.port };
 }

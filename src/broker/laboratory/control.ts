@@ -6,7 +6,7 @@ import { messageOf } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import { listenHttp } from '../../world/node-http.ts';
-import { listenerConfigs } from '../../server/listener-config.ts';
+import { parseListenerConfigs } from '../../server/listener-config.ts';
 import type { ControlConfig, OpenControl } from './control-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { registryCa } from './registry-config.ts';
@@ -59,12 +59,12 @@ export async function actorsHere(
 }
 
 export function circumstancesOf(settings: Settings): ReturnType<Controlled['circumstances']> {
-  const { client, controller, advertised } = listenerConfigs(settings);
+  const { client, controller, advertisedByListener } = parseListenerConfigs(settings);
   // The clients of a dedicated controller are the brokers.
   const listeners = client.length > 0 ? client : controller;
   const asksClients = listeners.some(({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT);
   return {
     isSecured: asksClients || settings.string('authorizer.class.name') !== '',
-    names: [...advertised.values()].map(({ host }) => host),
+    names: [...advertisedByListener.values()].map(({ host }) => host),
   };
 }

@@ -9,8 +9,8 @@ import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { Threads } from '../../world/threads.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
-import { logFailedHandshakes } from '../../server/failed-handshakes.ts';
-import { isLoopback, type Listener, listenerConfigs } from '../../server/listener-config.ts';
+import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
+import { isLoopback, type Listener, parseListenerConfigs } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker } from '../roles.ts';
 import type { RegistryHost } from './registry-access.ts';
@@ -44,7 +44,7 @@ export async function openOwnRegistry(
   around: Around,
 ): Promise<OwnRegistry | undefined> {
   around.running.catch(() => undefined);
-  const [listener] = listenerConfigs(around.settings).client;
+  const [listener] = parseListenerConfigs(around.settings).client;
   if (!isBroker(around.settings) || listener === undefined) return undefined;
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
   const tls = async (): Promise<TlsListener> => {
@@ -53,7 +53,7 @@ export async function openOwnRegistry(
       get terms() {
         return broker().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
       },
-      failed: logFailedHandshakes(around.log, 'schema-registry'),
+      failed: createHandshakeFailureLogger(around.log, 'schema-registry'),
     };
   };
   const register = schemas && (await import('./start-schemas.ts')).registrationOf(schemas, new NodeFiles());

@@ -8,7 +8,7 @@ import { uncheckedRights } from '../../lab/report/unchecked-rights.ts';
 import { authorizerSettings } from '../../security/authorizer.ts';
 import { jaasModuleOf } from '../../security/jaas.ts';
 import { usersIn } from '../../security/login-modules.ts';
-import { listenerConfigs } from '../../server/listener-config.ts';
+import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { WILDCARD } from '../../wire/acl.ts';
 import { ANONYMOUS } from '../../wire/principal.ts';
 import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
@@ -45,7 +45,7 @@ function* hostWarnings(acls: readonly NamedAcl[], permission: string, outcome: s
 
 /** The users of the first listener. Empty if certificates, tokens or stored credentials determine them. */
 function usersOfClients(settings: BrokerConfigs): readonly string[] {
-  const [listener] = listenerConfigs(settings).client;
+  const [listener] = parseListenerConfigs(settings).client;
   if (listener === undefined) return [];
   const own = (name: string) => settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {

@@ -20,7 +20,7 @@ import { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
 import { applyCordons, concernsCordons } from './cordons.ts';
 import { type DataDirectories, type NewIdentity, openDirectories } from './data-directories.ts';
-import { registeredEndpoints } from '../../server/endpoints.ts';
+import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { emptiedReplicas, missingDirectories } from './known-directories.ts';
 import { missingLogs, returnedLogs } from './missing-logs.ts';
 import { isWildcard } from '../../server/listener-config.ts';
@@ -208,7 +208,7 @@ function openMetadata(
   const { files, clock, random } = world;
   const named = addresses.controller[0];
   const controllerName = named?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
-  const advertised = named && addresses.advertised.get(controllerName);
+  const advertised = named && addresses.advertisedByListener.get(controllerName);
   const host = advertised?.host || (named?.host ?? '');
   const clientPort = bound[0]?.port ?? 0;
   const log = options.loggers.of('org.apache.kafka.raft.KafkaRaftClient');
@@ -239,7 +239,7 @@ function openMetadata(
       options.onFatal(error);
     },
     report: (level, message) => log[level](message),
-    endpoints: registeredEndpoints(bound, addresses.advertised),
+    endpoints: buildRegistrationEndpoints(bound, addresses.advertisedByListener),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,
     lateSteps: options.worstCase?.steps,

@@ -1,5 +1,5 @@
 /** The options of `kafka-storage format` that determine a new cluster: feature levels, users and voters. */
-import { isWildcard, listenerConfigs } from '../../server/listener-config.ts';
+import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
 import { addressOf, listedVoters, namesSeveralControllers } from '../../broker/roles.ts';
 import type { Formatting, InitialVoter } from '../../broker/storage/formatting.ts';
 import { listOfText } from '../../config/list.ts';
@@ -74,11 +74,11 @@ function votersOf(options: ToolOptions, settings: BrokerConfigs, warn: (sentence
 }
 
 function ownVoter(settings: BrokerConfigs): InitialVoter {
-  const { controller, advertised } = listenerConfigs(settings);
+  const { controller, advertisedByListener } = parseListenerConfigs(settings);
   const [listener] = controller;
   if (listener === undefined)
     throw new Error('--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093');
-  const named = advertised.get(listener.name);
+  const named = advertisedByListener.get(listener.name);
   const host = named?.host || listener.host;
   const address = { host: isWildcard(host) ? 'localhost' : host, port: named?.port || listener.port };
   return { id: settings.int('node.id'), ...address, directoryId: randomUuid(new NodeRandom()) };

@@ -2,7 +2,7 @@
  * `blumfeld schema-registry`: a schema registry for any Kafka cluster. It also takes the environment variables of Confluent's
  * image `cp-schema-registry`, so that a Compose file only has to name another image.
  */
-import { logFailedHandshakes } from '../../server/failed-handshakes.ts';
+import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
 import { openRegistryServer } from '../../broker/registry/registry-server.ts';
 import { createLogger } from '../../server/logger.ts';
 import { workerThreads } from '../../broker/storage/worker-threads.ts';
@@ -59,7 +59,7 @@ export const SCHEMA_REGISTRY = clientCommand({
       const terms = usesTls ? await tlsIn(settings, files) : undefined;
       const access = loginIn(settings, files);
       // Health checks open connections without a handshake.
-      const failed = logFailedHandshakes({ ...logger, debug: () => undefined }, 'schema-registry');
+      const failed = createHandshakeFailureLogger({ ...logger, debug: () => undefined }, 'schema-registry');
       const tls = terms && (() => Promise.resolve({ terms, failed }));
       const registry = openRegistry({ kafka: client, topic, access, log, defaultLevel, threads: workerThreads() });
       const server = await openRegistryServer({ ...place, tls }, () => Promise.resolve(registry.handle));

@@ -3,7 +3,7 @@
  * SIGINT and SIGHUP.
  */
 import { Broker } from '../../broker/broker.ts';
-import { isWildcard, listenerConfigs } from '../../server/listener-config.ts';
+import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
 import { withKnownHosts } from '../../broker/settings/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
@@ -90,14 +90,14 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   if (isInContainer) process.stdout.write(kafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())));
   if (tls === undefined && users === undefined) return;
   const { clientSettings } = await import('./client-settings.ts');
-  const [listener] = listenerConfigs(broker.settings).client;
+  const [listener] = parseListenerConfigs(broker.settings).client;
   const { bootstrapServers, caFile } = broker;
   const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
   process.stdout.write(`\n${clientSettings({ bootstrapServers, securityProtocol, caFile, users: Object.keys(users ?? {}) })}`);
 }
 
 function readyFacts(broker: Broker, options: StartOptions): ReadyFacts {
-  const { client } = listenerConfigs(broker.settings);
+  const { client } = parseListenerConfigs(broker.settings);
   return {
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,

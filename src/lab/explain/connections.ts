@@ -5,14 +5,14 @@ import { unmappedAddress } from '../../basics/java-address.ts';
 import type { Cause } from '../../inspect/explain/cause.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Client, type ClientError, clientOf } from '../client-errors.ts';
-import type { Closing } from '../../server/interceptor.ts';
+import type { ConnectionCloseReason } from '../../server/interceptor.ts';
 import { notesOf } from '../client-notes.ts';
 
 type Advice = Pick<Cause, 'cause' | 'remedy'>;
 
 const SAME_PROTOCOL = "Set the client's security.protocol to that of the listener, or connect to another listener";
 
-const REFUSALS: { readonly [R in Closing]: Advice } = {
+const REFUSALS: { readonly [R in ConnectionCloseReason]: Advice } = {
   login: { cause: 'A client fails to log in', remedy: 'Check its user name, password, sasl.mechanism and security.protocol' },
   tls: {
     cause: 'The TLS handshake of a client fails',
@@ -33,7 +33,7 @@ const REFUSALS: { readonly [R in Closing]: Advice } = {
   },
 };
 
-export function adviceOnRefusal(refusal: Closing, { reason = '', listenerName }: ClientError): Advice {
+export function adviceOnRefusal(refusal: ConnectionCloseReason, { reason = '', listenerName }: ClientError): Advice {
   if (!reason.includes('before SaslHandshake')) return REFUSALS[refusal];
   return {
     cause: `A client does not log in, although the listener ${listenerName} requires SASL`,
