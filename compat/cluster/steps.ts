@@ -1,5 +1,5 @@
 /** All steps that `main.ts` runs on each cluster, in order. */
-import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
+import { listAdvertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { SUPPORTED_FEATURES } from '../../src/machine/metadata/features.ts';
 import { controllerApis, refused, toStopped } from './requests.ts';
 import { REPLICAS } from './replicas.ts';
@@ -43,7 +43,7 @@ const sorted = (lines: string[]): string[] => [...lines].sort();
 
 /** Selects one line for each API. Excludes the APIs that Blumfeld does not support. */
 function served(lines: string[]): string[] {
-  const keys = new Set(advertisedApis(HANDLERS).map(({ apiKey }) => String(apiKey)));
+  const keys = new Set(listAdvertisedApis(HANDLERS).map(({ apiKey }) => String(apiKey)));
   return sorted(lines).filter((line) => {
     const key = /^ \w+\((\d+)\)/.exec(line)?.[1];
     return key === undefined || keys.has(key);

@@ -1,9 +1,9 @@
 /** The versions of the clients' requests, if the brokers imitate an older release, such as with BLUMFELD_LIKE=kafka:2.5. */
-import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 
 const LIKE = process.env['BLUMFELD_LIKE'];
-const RELEASE = LIKE === undefined ? undefined : olderReleaseOf(LIKE);
+const RELEASE = LIKE === undefined ? undefined : parseOlderRelease(LIKE);
 /** From this version on, OffsetFetch waits for open transactions (KIP-447). Without that, copiers would copy records twice. */
 export const STABLE_OFFSET_FETCH = 7;
 

@@ -8,8 +8,8 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
-import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { HANDLERS } from '../../src/api/table.ts';
 import { APIS, type Api, type ApiName } from '../../src/wire/generated/apis.ts';
 import { writeRequestHeader } from '../../src/wire/generated/request-header.ts';
@@ -56,11 +56,11 @@ const ENDS_SERVICE: ReadonlySet<ApiName> = new Set(['unregisterBroker', 'alterCl
 
 /** All APIs and versions that the broker serves, or those of an older release that it imitates. */
 function targets(like: string | undefined): Target[] {
-  const older = like === undefined ? undefined : olderReleaseOf(like).apis;
+  const older = like === undefined ? undefined : parseOlderRelease(like).apis;
   const schemas = new Map(apiSchemas().map((schema) => [schema.key, schema]));
   const names = (Object.keys(HANDLERS) as ApiName[]).filter((name) => !ENDS_SERVICE.has(name));
   return names.flatMap((name) => {
-    const api = (older === undefined ? APIS : ALL_VERSIONS)[name] as unknown as Api;
+    const api = (older === undefined ? APIS : APIS_WITH_ALL_VERSIONS)[name] as unknown as Api;
     const served = older === undefined ? servedApi(api.key) : older.get(api.key);
     const schema = schemas.get(api.key)?.request;
     if (HANDLERS[name] === null || served === undefined || schema === undefined) return [];

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -138,7 +138,7 @@ const CASES: Readonly<Record<string, (call: Call, controllerId: number) => Promi
 };
 
 async function resultsOf(brokers: readonly Broker[], saslPort: number): Promise<Map<string, unknown>> {
-  const clients = brokers.map((broker) => new PlainClient(address(broker.address), 2 * TIMEOUT_MS, ALL_VERSIONS));
+  const clients = brokers.map((broker) => new PlainClient(address(broker.address), 2 * TIMEOUT_MS, APIS_WITH_ALL_VERSIONS));
   const call: Call = (brokerId, name, version, request) =>
     (clients[brokerId - 1] as PlainClient).call(name, request, version, 'clusters');
   try {

@@ -1,7 +1,7 @@
 /** Logs in at a SASL listener in each way that a release offers, with right and wrong credentials, and notes the responses. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { type Address, NoAnswer, PlainClient } from '../../test/support/plain-client.ts';
 import { plainToken, ScramClient } from '../../test/support/sasl-tokens.ts';
@@ -47,7 +47,7 @@ interface Login {
 
 /** Runs `talk` on a new connection. Returns what it has noted, and whether the broker has closed the connection. */
 async function heardAt(at: Address, talk: (client: PlainClient, heard: unknown[]) => Promise<unknown>): Promise<unknown[]> {
-  const client = new PlainClient(at, PATIENCE_MS, ALL_VERSIONS);
+  const client = new PlainClient(at, PATIENCE_MS, APIS_WITH_ALL_VERSIONS);
   const heard: unknown[] = [];
   try {
     await talk(client, heard);
@@ -93,10 +93,10 @@ const logIn = (at: Address, { mechanism, version, name, password }: Login): Prom
 
 /** Returns the responses by the name of the case. The user and its topic must exist, or be about to. */
 export async function loginsAt(at: Address): Promise<Map<string, unknown>> {
-  const client = new PlainClient(at, PATIENCE_MS, ALL_VERSIONS);
+  const client = new PlainClient(at, PATIENCE_MS, APIS_WITH_ALL_VERSIONS);
   const { apiKeys } = await client.call('apiVersions', {}, 0, CLIENT_ID).finally(() => client.close());
   const versionsOf = (name: 'saslHandshake' | 'saslAuthenticate'): number[] => {
-    const newest = apiKeys.find(({ apiKey }) => apiKey === ALL_VERSIONS[name].key)?.maxVersion ?? -1;
+    const newest = apiKeys.find(({ apiKey }) => apiKey === APIS_WITH_ALL_VERSIONS[name].key)?.maxVersion ?? -1;
     return Array.from({ length: newest + 1 }, (_unused, version) => version);
   };
   const [handshakes, authentications] = [versionsOf('saslHandshake'), versionsOf('saslAuthenticate')];

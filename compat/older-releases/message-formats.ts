@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { type Address, NoAnswer, PlainClient } from '../../test/support/plain-client.ts';
 import { fetchedBoth, type FetchedRow, producedBoth, type ProducedRow } from '../../test/support/converted-records.ts';
@@ -27,7 +27,7 @@ const CONFIG_NAMES = {
   maxMessageBytes: 'max.message.bytes',
 } as const;
 
-const clientOf = (to: Address): PlainClient => new PlainClient(to, undefined, ALL_VERSIONS);
+const clientOf = (to: Address): PlainClient => new PlainClient(to, undefined, APIS_WITH_ALL_VERSIONS);
 
 async function fetch(client: PlainClient, version: number, topic: string, fetchOffset: number, partitionMaxBytes: number) {
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset: BigInt(fetchOffset), partitionMaxBytes }] }];

@@ -1,7 +1,7 @@
 /** Starts the clusters with which the console consumers and producers are compared. */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { OLDER_RELEASES } from '../../src/wire/generated/older/releases.ts';
 import { address, PlainClient } from '../../test/support/plain-client.ts';
@@ -53,7 +53,7 @@ export async function ask<N extends ApiName>(
   version: number,
   request: ApiTypes[N]['requestDraft'],
 ): Promise<ApiTypes[N]['response']> {
-  const client = new PlainClient(address(broker.address), START_MS, ALL_VERSIONS);
+  const client = new PlainClient(address(broker.address), START_MS, APIS_WITH_ALL_VERSIONS);
   try {
     return await client.call(name, request, version, 'tools');
   } finally {

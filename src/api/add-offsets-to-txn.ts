@@ -6,8 +6,8 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 import type { Handler } from './context.ts';
-import { caughtUp } from './shared/caught-up.ts';
-import { claimOf, fencingError } from './shared/producer-claim.ts';
+import { waitForMetadataCatchUp } from './shared/caught-up.ts';
+import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
 
 const FENCED_FROM_VERSION = 2;
 
@@ -17,9 +17,9 @@ export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, conte
   // committed through another broker would then stay pending.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's reply may precede the topic.
-  if (!groups.topic.exists) await (caughtUp(context) ?? context.controller.published?.());
+  if (!groups.topic.exists) await (waitForMetadataCatchUp(context) ?? context.controller.published?.());
   if (!groups.topic.exists) return { throttleTimeMs: 0, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
   const partitions = new Map([[OFFSETS_TOPIC, new Set([groups.topic.partitionOf(request.groupId)])]]);
-  const error = await transactions.addPartitions(claimOf(request), partitions, 0);
-  return { throttleTimeMs: 0, errorCode: fencingError(error, apiVersion, FENCED_FROM_VERSION) };
+  const error = await transactions.addPartitions(toTransactionalProducer(request), partitions, 0);
+  return { throttleTimeMs: 0, errorCode: adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION) };
 };

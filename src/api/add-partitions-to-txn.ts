@@ -12,12 +12,12 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
-import type { Context, Handler, Request, Response, TopicPartitions } from './context.ts';
-import { claimOf, fencingError } from './shared/producer-claim.ts';
+import type { RequestContext, Handler, Request, Response, TopicPartitions } from './context.ts';
+import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
 
 const BATCHED_FROM_VERSION = 4;
 const FENCED_FROM_VERSION = 2;
-const NONE: ReadonlySet<string> = new Set();
+const NO_DENIED_TOPICS: ReadonlySet<string> = new Set();
 
 type Transaction = Request<'addPartitionsToTxn'>['transactions'][number];
 type Topic = Transaction['topics'][number];
@@ -25,7 +25,7 @@ type TopicResults = Response<'addPartitionsToTxn'>['resultsByTopicV3AndBelow'] &
 
 export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request, context) => {
   if (context.apiVersion < BATCHED_FROM_VERSION) {
-    const resultsByTopicV3AndBelow = await resultsOf(
+    const resultsByTopicV3AndBelow = await addOrVerifyPartitions(
       {
         transactionalId: request.v3AndBelowTransactionalId,
         producerId: request.v3AndBelowProducerId,
@@ -38,96 +38,114 @@ export const addPartitionsToTxn: Handler<'addPartitionsToTxn'> = async (request,
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow };
   }
   const { transactions } = request;
-  const first = new Map(transactions.toReversed().map(({ transactionalId, topics }) => [transactionalId, topics]));
-  const last = new Map(transactions.map(({ transactionalId, topics }) => [transactionalId, topics]));
+  const firstTopicsByTransactionalId = new Map(
+    transactions.toReversed().map(({ transactionalId, topics }) => [transactionalId, topics]),
+  );
+  const lastTopicsByTransactionalId = new Map(transactions.map(({ transactionalId, topics }) => [transactionalId, topics]));
   const resultsByTransaction = await Promise.all(
     transactions.map(async (transaction) => {
       const { transactionalId } = transaction;
-      const topics = last.get(transactionalId) ?? [];
-      return { transactionalId, topicResults: await resultsOf({ ...transaction, topics }, context, first.get(transactionalId)) };
+      const topics = lastTopicsByTransactionalId.get(transactionalId) ?? [];
+      return {
+        transactionalId,
+        topicResults: await addOrVerifyPartitions(
+          { ...transaction, topics },
+          context,
+          firstTopicsByTransactionalId.get(transactionalId),
+        ),
+      };
     }),
   );
   // A transaction.version that is too low fails the whole request, as in Apache Kafka.
-  if (resultsByTransaction.some(({ topicResults }) => isUnsupported(topicResults))) {
+  if (resultsByTransaction.some(({ topicResults }) => hasUnsupportedVersionError(topicResults))) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, resultsByTransaction: [] };
   }
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, resultsByTransaction };
 };
 
-/** `answered`: the topics to list if all partitions get the same error. */
-async function resultsOf(
+/** `responseTopics`: the topics to list if all partitions get the same error. */
+async function addOrVerifyPartitions(
   transaction: Transaction,
-  context: Context,
-  answered: readonly Topic[] = transaction.topics,
+  context: RequestContext,
+  responseTopics: readonly Topic[] = transaction.topics,
 ): Promise<TopicResults> {
   const { topics } = transaction;
-  const exists = (topic: string, index: number): boolean => context.image.partition(topic, index) !== undefined;
-  const isRefused = (topic: string, index: number): boolean => isClosed(topic, context) || !exists(topic, index);
+  const hasPartition = (topic: string, index: number): boolean => context.image.partition(topic, index) !== undefined;
+  const isRefused = (topic: string, index: number): boolean =>
+    isForbiddenInternalTopic(topic, context) || !hasPartition(topic, index);
   if (topics.some(({ name, partitions }) => partitions.some((index) => isRefused(name, index)))) {
-    return unattempted(topics, NONE, context);
+    return buildNotAttemptedResults(topics, NO_DENIED_TOPICS, context);
   }
-  return transaction.verifyOnly ? verify(transaction, context) : add(transaction, context, answered);
+  return transaction.verifyOnly ? verifyPartitions(transaction, context) : addPartitions(transaction, context, responseTopics);
 }
 
 /** Clients may not add internal topics. Brokers may add them on behalf of the group coordinator. */
-function isClosed(topic: string, { apiVersion }: Context): boolean {
+function isForbiddenInternalTopic(topic: string, { apiVersion }: RequestContext): boolean {
   return apiVersion < BATCHED_FROM_VERSION && INTERNAL_TOPICS.has(topic);
 }
 
-/** The errors if a partition cannot be added. `denied` contains the topics to which the client may not write. */
-export function unattempted(topics: readonly Topic[], denied: ReadonlySet<string>, context: Context): TopicResults {
-  return results(topics, (topic, index) => {
-    if (isClosed(topic, context) || denied.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-    const exists = context.image.partition(topic, index) !== undefined;
-    return exists ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+/** The errors if a partition cannot be added. `deniedTopics` contains the topics to which the client may not write. */
+export function buildNotAttemptedResults(
+  topics: readonly Topic[],
+  deniedTopics: ReadonlySet<string>,
+  context: RequestContext,
+): TopicResults {
+  return buildTopicResults(topics, (topic, index) => {
+    if (isForbiddenInternalTopic(topic, context) || deniedTopics.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const isKnownPartition = context.image.partition(topic, index) !== undefined;
+    return isKnownPartition ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   });
 }
 
-function isUnsupported(results: TopicResults): boolean {
+function hasUnsupportedVersionError(results: TopicResults): boolean {
   return results.some(({ resultsByPartition }) =>
     resultsByPartition.some(({ partitionErrorCode }) => partitionErrorCode === ErrorCode.UNSUPPORTED_VERSION),
   );
 }
 
-async function add(
+async function addPartitions(
   transaction: Transaction,
-  { apiVersion, transactions }: Context,
-  answered: readonly Topic[],
+  { apiVersion, transactions }: RequestContext,
+  responseTopics: readonly Topic[],
 ): Promise<TopicResults> {
   const clientVersion = apiVersion >= BATCHED_FROM_VERSION ? 2 : 0;
-  const error = await transactions.addPartitions(claimOf(transaction), partitionsOf(transaction.topics), clientVersion);
-  const errorCode = fencingError(error, apiVersion, FENCED_FROM_VERSION);
-  return answered.map(({ name, partitions }) => ({
+  const error = await transactions.addPartitions(
+    toTransactionalProducer(transaction),
+    groupPartitionsByTopic(transaction.topics),
+    clientVersion,
+  );
+  const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
+  return responseTopics.map(({ name, partitions }) => ({
     name,
-    resultsByPartition: partitions.map(resultOf(() => errorCode)),
+    resultsByPartition: partitions.map(createPartitionResultBuilder(() => errorCode)),
   }));
 }
 
-async function verify(transaction: Transaction, { transactions }: Context): Promise<TopicResults> {
+async function verifyPartitions(transaction: Transaction, { transactions }: RequestContext): Promise<TopicResults> {
   const { topics } = transaction;
-  const answer = await transactions.verifyPartitions(claimOf(transaction), partitionsOf(topics));
-  if (answer.reply === undefined) return results(topics, () => answer.error);
-  const { missing } = answer.reply;
-  return results(topics, (topic, index) =>
-    missing.get(topic)?.has(index) === true ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE,
+  const verification = await transactions.verifyPartitions(toTransactionalProducer(transaction), groupPartitionsByTopic(topics));
+  if (verification.reply === undefined) return buildTopicResults(topics, () => verification.error);
+  const { missing: missingPartitions } = verification.reply;
+  return buildTopicResults(topics, (topic, index) =>
+    missingPartitions.get(topic)?.has(index) === true ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE,
   );
 }
 
 /** Lists each topic and partition once. Omits topics without partitions. */
-function results(topics: readonly Topic[], errorOf: (topic: string, index: number) => ErrorCode): TopicResults {
-  return [...partitionsOf(topics)].map(([name, partitions]) => ({
+function buildTopicResults(topics: readonly Topic[], getErrorCode: (topic: string, index: number) => ErrorCode): TopicResults {
+  return [...groupPartitionsByTopic(topics)].map(([name, partitions]) => ({
     name,
-    resultsByPartition: [...partitions].map(resultOf((index) => errorOf(name, index))),
+    resultsByPartition: [...partitions].map(createPartitionResultBuilder((index) => getErrorCode(name, index))),
   }));
 }
 
-function resultOf(errorOf: (index: number) => ErrorCode) {
-  return (partitionIndex: number) => ({ partitionIndex, partitionErrorCode: errorOf(partitionIndex) });
+function createPartitionResultBuilder(getErrorCode: (index: number) => ErrorCode) {
+  return (partitionIndex: number) => ({ partitionIndex, partitionErrorCode: getErrorCode(partitionIndex) });
 }
 
-function partitionsOf(topics: readonly Topic[]): TopicPartitions {
-  const byTopic = new Map<string, Set<number>>();
+function groupPartitionsByTopic(topics: readonly Topic[]): TopicPartitions {
+  const partitionsByTopic = new Map<string, Set<number>>();
   for (const { name, partitions } of topics)
-    if (partitions.length > 0) byTopic.set(name, new Set([...(byTopic.get(name) ?? []), ...partitions]));
-  return byTopic;
+    if (partitions.length > 0) partitionsByTopic.set(name, new Set([...(partitionsByTopic.get(name) ?? []), ...partitions]));
+  return partitionsByTopic;
 }

@@ -4,17 +4,18 @@
  * Source: Apache Kafka's KafkaRaftClient and AddVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler } from './context.ts';
-import { unsupportedChange, voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
+import type { RequestContext, Handler } from './context.ts';
+import { buildUnsupportedVoterChangeError, validateVoterChange, formatVoters, formatVoter } from './shared/quorum-voters.ts';
 
 export const addRaftVoter: Handler<'addRaftVoter'> = (request, context) => {
-  const { error: errorCode, message: errorMessage } = voterChangeError(request, 'adding', context) ?? refusal(request, context);
+  const { error: errorCode, message: errorMessage } =
+    validateVoterChange(request, 'adding', context) ?? buildAddVoterError(request, context);
   return { throttleTimeMs: 0, errorCode, errorMessage };
 };
 
-function refusal(request: Parameters<Handler<'addRaftVoter'>>[0], context: Context) {
+function buildAddVoterError(request: Parameters<Handler<'addRaftVoter'>>[0], context: RequestContext) {
   if (context.controller.voters().every(({ voterId }) => voterId !== request.voterId))
-    return unsupportedChange(request, 'add', context);
-  const message = `The voter id for ${voterText(request)} is already part of the set of voters ${votersText(context)}.`;
+    return buildUnsupportedVoterChangeError(request, 'add', context);
+  const message = `The voter id for ${formatVoter(request)} is already part of the set of voters ${formatVoters(context)}.`;
   return { error: ErrorCode.DUPLICATE_VOTER, message };
 }

@@ -4,10 +4,10 @@
  * Limits of users and clients are in force when the response is sent. Limits of addresses take effect once their host names are
  * resolved.
  */
-import type { Context, Handler, Request } from './context.ts';
+import type { RequestContext, Handler, Request } from './context.ts';
 
 export const alterClientQuotas: Handler<'alterClientQuotas'> = async (request, context) => {
-  const unknownHosts = await unknownHostsIn(request, context);
+  const unknownHosts = await findUnresolvableHosts(request, context);
   return {
     throttleTimeMs: 0,
     entries: await context.controller.submit('alterClientQuotas', { ...request, unknownHosts }, context),
@@ -15,16 +15,19 @@ export const alterClientQuotas: Handler<'alterClientQuotas'> = async (request, c
 };
 
 /** Finds host names that do not resolve. Quotas of addresses may contain host names instead of addresses. */
-async function unknownHostsIn({ entries }: Request<'alterClientQuotas'>, context: Context): Promise<ReadonlySet<string>> {
+async function findUnresolvableHosts(
+  { entries }: Request<'alterClientQuotas'>,
+  context: RequestContext,
+): Promise<ReadonlySet<string>> {
   const hosts = new Set<string>();
   for (const { entityType, entityName } of entries.flatMap(({ entity }) => entity)) {
     if (entityType === 'ip' && entityName !== null) hosts.add(entityName);
   }
-  const isUnknown = (host: string): Promise<boolean> =>
-    context.addressOf(host).then(
+  const isUnresolvable = (host: string): Promise<boolean> =>
+    context.resolveHost(host).then(
       () => false,
       () => true,
     );
-  const asked = await Promise.all([...hosts].map(async (host) => ((await isUnknown(host)) ? [host] : [])));
-  return new Set(asked.flat());
+  const unresolvableHosts = await Promise.all([...hosts].map(async (host) => ((await isUnresolvable(host)) ? [host] : [])));
+  return new Set(unresolvableHosts.flat());
 }

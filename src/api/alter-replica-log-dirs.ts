@@ -11,33 +11,38 @@
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
 
 type TopicResult = Response<'alterReplicaLogDirs'>['results'][number];
 
 export const alterReplicaLogDirs: Handler<'alterReplicaLogDirs'> = async (request, context) => {
   const results: TopicResult[] = [];
-  for (const [name, paths] of pathsByTopic(request)) {
-    const partitions = [...paths].map(async ([partitionIndex, path]) => ({
+  for (const [name, pathsByPartition] of groupPathsByTopic(request)) {
+    const partitions = [...pathsByPartition].map(async ([partitionIndex, path]) => ({
       partitionIndex,
-      errorCode: await alter(name, partitionIndex, path, context),
+      errorCode: await alterPartitionLogDir(name, partitionIndex, path, context),
     }));
     results.push({ topicName: name, partitions: await Promise.all(partitions) });
   }
   return { throttleTimeMs: 0, results };
 };
 
-function pathsByTopic({ dirs }: Request<'alterReplicaLogDirs'>): Map<string, Map<number, string>> {
-  const topics = new Map<string, Map<number, string>>();
-  for (const { path, topics: named } of dirs) {
-    for (const { name, partitions } of named) {
-      for (const index of partitions) getOrAdd(topics, name, () => new Map()).set(index, path);
+function groupPathsByTopic({ dirs }: Request<'alterReplicaLogDirs'>): Map<string, Map<number, string>> {
+  const pathsByTopic = new Map<string, Map<number, string>>();
+  for (const { path, topics: directoryTopics } of dirs) {
+    for (const { name, partitions } of directoryTopics) {
+      for (const index of partitions) getOrAdd(pathsByTopic, name, () => new Map()).set(index, path);
     }
   }
-  return topics;
+  return pathsByTopic;
 }
 
-async function alter(topic: string, index: number, path: string, { partitions, image }: Context): Promise<ErrorCode> {
+async function alterPartitionLogDir(
+  topic: string,
+  index: number,
+  path: string,
+  { partitions, image }: RequestContext,
+): Promise<ErrorCode> {
   const error = await partitions.alterLogDir(topic, index, path);
   if (error !== ErrorCode.NOT_LEADER_OR_FOLLOWER) return error;
   return image.topicsByName.get(topic)?.partitions.has(index) === true

@@ -6,44 +6,49 @@
  * - The dispatch handles requests of unknown versions itself, and responds in version 0.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request } from './context.ts';
+import type { RequestContext, Handler, Request } from './context.ts';
 import { NO_BROKER, NO_EPOCH } from '../wire/special-values.ts';
 
-const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
+const CLIENT_SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
 export const apiVersions: Handler<'apiVersions'> = (request, context) => {
   const { apiVersion, connection } = context;
   if (apiVersion >= 3) {
-    if (!SOFTWARE.test(request.clientSoftwareName) || !SOFTWARE.test(request.clientSoftwareVersion)) {
+    if (
+      !CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareName) ||
+      !CLIENT_SOFTWARE_PATTERN.test(request.clientSoftwareVersion)
+    ) {
       return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
     }
     connection.clientSoftwareName = request.clientSoftwareName;
     connection.clientSoftwareVersion = request.clientSoftwareVersion;
   }
-  const misrouted = apiVersion >= 5 ? misroutingError(request, context) : ErrorCode.NONE;
-  if (misrouted !== ErrorCode.NONE) return { errorCode: misrouted, apiKeys: [] };
-  return { errorCode: ErrorCode.NONE, apiKeys: context.advertisedApis(), ...features(context) };
+  const routingError = apiVersion >= 5 ? checkRouting(request, context) : ErrorCode.NONE;
+  if (routingError !== ErrorCode.NONE) return { errorCode: routingError, apiKeys: [] };
+  return { errorCode: ErrorCode.NONE, apiKeys: context.advertisedApis(), ...buildFeatureFields(context) };
 };
 
 /** A client may name both the cluster and the node that it expects, or neither. */
-function misroutingError({ clusterId, nodeId }: Request<'apiVersions'>, context: Context): ErrorCode {
+function checkRouting({ clusterId, nodeId }: Request<'apiVersions'>, context: RequestContext): ErrorCode {
   if (clusterId === null && nodeId === NO_BROKER) return ErrorCode.NONE;
   if (clusterId === null || nodeId === NO_BROKER) return ErrorCode.INVALID_REQUEST;
   return clusterId === context.clusterId && nodeId === context.nodeId ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
 }
 
 /** With ZooKeeper, the features have their first epoch, or none. */
-function epochOf({ olderRelease, image }: Context): number {
+function getFinalizedFeaturesEpoch({ olderRelease, image }: RequestContext): number {
   if (olderRelease?.hasZooKeeper !== true) return image.offset;
   return olderRelease.behaviour.hasFeatures ? 0 : NO_EPOCH;
 }
 
-function features(context: Context) {
+function buildFeatureFields(context: RequestContext) {
   if (context.apiVersion < 3) return {};
-  const supported = [...context.supportedFeatures].filter(([, { min, max }]) => max > 0 && (min > 0 || context.apiVersion >= 4));
+  const supportedRanges = [...context.supportedFeatures].filter(
+    ([, { min, max }]) => max > 0 && (min > 0 || context.apiVersion >= 4),
+  );
   return {
-    supportedFeatures: supported.map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
-    finalizedFeaturesEpoch: epochOf(context),
+    supportedFeatures: supportedRanges.map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
+    finalizedFeaturesEpoch: getFinalizedFeaturesEpoch(context),
     finalizedFeatures: context
       .finalizedFeatures()
       .map(({ name, level }) => ({ name, minVersionLevel: level, maxVersionLevel: level })),

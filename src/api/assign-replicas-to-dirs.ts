@@ -12,7 +12,7 @@ export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (requ
     ),
   );
   const errors = (await controller.submit('assignReplicasToDirs', { brokerId, assignments })).values();
-  const answered = directories.map(({ id, topics }) => ({
+  const directoryResults = directories.map(({ id, topics }) => ({
     id,
     topics: topics.map(({ topicId, partitions }) => ({
       topicId,
@@ -22,5 +22,5 @@ export const assignReplicasToDirs: Handler<'assignReplicasToDirs'> = async (requ
       })),
     })),
   }));
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, directories: answered };
+  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, directories: directoryResults };
 };

@@ -6,15 +6,15 @@ export interface Authorizer {
   /** If true, every request is allowed, and the other methods are not called. */
   readonly allowsAll: boolean;
   /** Returns the `names` on which the operation is allowed. The audit log shows how often a name is repeated. */
-  allowed(
+  filterAllowed(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
     names: readonly string[],
-    occasion?: Occasion,
+    auditInfo?: Occasion,
   ): ReadonlySet<string>;
   /** Whether the requester may perform the operation on at least one resource of the type (KIP-679). */
-  allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, occasion?: Occasion): boolean;
+  allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, auditInfo?: Occasion): boolean;
   /** Sets the listener for denials, except those of filters and questions. */
   onDenial?(listener: (denial: Denial) => void): void;
 }

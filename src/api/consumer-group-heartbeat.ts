@@ -6,29 +6,35 @@
 import { isBlank } from '../basics/blank.ts';
 import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
-import { groupClientOf } from './shared/group-client.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
+import { toGroupClientInfo } from './shared/group-client.ts';
 import { JOINING, LEAVING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
 const MEMBER_ID_FROM_VERSION = 1;
 
 export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (request, context) => {
-  const refuse = (errorCode: ErrorCode, errorMessage: string): Response<'consumerGroupHeartbeat'> => {
+  const buildHeartbeatError = (errorCode: ErrorCode, errorMessage: string): Response<'consumerGroupHeartbeat'> => {
     return { throttleTimeMs: 0, errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 };
   };
-  const invalid = problemOf(request, context.apiVersion);
-  if (invalid !== undefined) return refuse(ErrorCode.INVALID_REQUEST, invalid);
+  const problem = findRequestProblem(request, context.apiVersion);
+  if (problem !== undefined) return buildHeartbeatError(ErrorCode.INVALID_REQUEST, problem);
   const { serverAssignor } = request;
   const { assignors } = context.groups;
   if (serverAssignor !== null && !assignors.includes(serverAssignor)) {
     // Assignors are listed in the order of Apache Kafka's hash table.
-    const supported = `Supported assignors: ${assignors.toSorted().toReversed().join(', ')}.`;
-    return refuse(ErrorCode.UNSUPPORTED_ASSIGNOR, `ServerAssignor ${serverAssignor} is not supported. ${supported}`);
+    const supportedAssignorsText = `Supported assignors: ${assignors.toSorted().toReversed().join(', ')}.`;
+    return buildHeartbeatError(
+      ErrorCode.UNSUPPORTED_ASSIGNOR,
+      `ServerAssignor ${serverAssignor} is not supported. ${supportedAssignorsText}`,
+    );
   }
-  return context.groups.consumerHeartbeat(request, { ...groupClientOf(context), mayDescribe: describableTopics(context) });
+  return context.groups.consumerHeartbeat(request, {
+    ...toGroupClientInfo(context),
+    mayDescribe: createDescribableTopicsFilter(context),
+  });
 };
 
-function problemOf(request: Request<'consumerGroupHeartbeat'>, apiVersion: number): string | undefined {
+function findRequestProblem(request: Request<'consumerGroupHeartbeat'>, apiVersion: number): string | undefined {
   const { memberEpoch, instanceId, topicPartitions } = request;
   const needsMemberId = apiVersion >= MEMBER_ID_FROM_VERSION || memberEpoch > JOINING || memberEpoch === LEAVING;
   if (needsMemberId && isBlank(request.memberId)) return "MemberId can't be empty.";
@@ -47,8 +53,11 @@ function problemOf(request: Request<'consumerGroupHeartbeat'>, apiVersion: numbe
 }
 
 /** A regular expression matches only topics that the member may describe. Undefined if it may describe all. */
-function describableTopics({ authorizer, requester }: Context): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
+function createDescribableTopicsFilter({
+  authorizer,
+  requester,
+}: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  const occasion = { request: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
-  return (topics) => authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, occasion);
+  const auditInfo = { request: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
+  return (topics) => authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, auditInfo);
 }

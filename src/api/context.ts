@@ -65,13 +65,13 @@ export interface ConnectionInfo {
   readonly serverName?: string | undefined;
   /** True when the connection is closed. Requests that wait on its behalf can then be dropped. */
   readonly closed: boolean;
-  /** Calls `run` when the connection closes, or immediately if it is already closed. The returned function unregisters `run`. */
-  onClosed(run: () => void): () => void;
+  /** Calls `listener` when the connection closes, or immediately if it is already closed. The returned function unregisters `listener`. */
+  onClosed(listener: () => void): () => void;
   /** The name and version of the client's software, which clients send from ApiVersions version 3 on (KIP-511). */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
-  readonly loopWork?: LoopWork | undefined;
+  readonly eventLoopWork?: LoopWork | undefined;
   /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
   startNextProduce?(isIdempotent?: boolean): void;
   /** Tells the connection that a fault keeps this request's response back, so that a shutdown sends no timeout in its place. */
@@ -81,10 +81,10 @@ export interface ConnectionInfo {
 }
 
 export interface Authentication {
-  handshake(request: Request<'saslHandshake'>, context: Context): Response<'saslHandshake'>;
+  handshake(request: Request<'saslHandshake'>, context: RequestContext): Response<'saslHandshake'>;
   authenticate(
     request: Request<'saslAuthenticate'>,
-    context: Context,
+    context: RequestContext,
   ): Response<'saslAuthenticate'> | Promise<Response<'saslAuthenticate'>>;
 }
 
@@ -98,23 +98,23 @@ export interface Endpoint {
 
 /** The levels of the broker's loggers. Changes are lost when the process ends (KIP-412). */
 export interface LoggerLevels {
-  of(name: LoggerName): { warn(sentence: string): void };
-  levels(): ReadonlyMap<string, string>;
+  getLogger(name: LoggerName): { warn(message: string): void };
+  getLevels(): ReadonlyMap<string, string>;
   /** Changes a level. Null restores the level of the parent logger. The controller has already validated names and levels. */
-  change(name: string, level: string | null): void;
+  setLevel(name: string, level: string | null): void;
 }
 
 /** Receives client metrics (KIP-714). */
 export interface ClientMetrics {
-  subscribe(request: Request<'getTelemetrySubscriptions'>, context: Context): Response<'getTelemetrySubscriptions'>;
-  push(request: Request<'pushTelemetry'>, context: Context): Response<'pushTelemetry'>;
+  subscribe(request: Request<'getTelemetrySubscriptions'>, context: RequestContext): Response<'getTelemetrySubscriptions'>;
+  push(request: Request<'pushTelemetry'>, context: RequestContext): Response<'pushTelemetry'>;
 }
 
 /** Checks the schema ids in records, for topics with `confluent.key.schema.validation` or `confluent.value.schema.validation`. */
 export interface SchemaValidation {
   /** Undefined if the topic does not validate schema ids. */
-  checkOf(topic: string): RecordCheck | undefined;
-  /** Undefined if `checkOf` knows all schemas for these topics. Otherwise reads them, and resolves with any failure. */
+  getRecordCheck(topic: string): RecordCheck | undefined;
+  /** Undefined if `getRecordCheck` knows all schemas for these topics. Otherwise reads them, and resolves with any failure. */
   readSchemas(topics: readonly string[]): Promise<string | undefined> | undefined;
 }
 
@@ -124,7 +124,7 @@ export interface OlderRelease {
   readonly name: string;
   /** The versions that are served, with their codecs. */
   readonly apis: ServedApis;
-  readonly advertisedApis: ReturnType<Services['advertisedApis']>;
+  readonly advertisedApis: ReturnType<BrokerServices['advertisedApis']>;
   /** In a cluster: the versions in which brokers forward requests of clients and of their own to the controller. */
   readonly forwardedApis: ServedApis;
   /** Whether its brokers used ZooKeeper, not KRaft. */
@@ -139,23 +139,25 @@ export interface OlderRelease {
   readonly brokerConfigs: ReadonlyMap<string, OlderConfig>;
   readonly groupConfigs: ReadonlyMap<string, OlderConfig>;
   /** The supported features in ApiVersions. */
-  readonly features: Services['supportedFeatures'];
+  readonly features: BrokerServices['supportedFeatures'];
   /** The levels that a new metadata log stores. */
   readonly initialFeatures: ReadonlyMap<string, number>;
   /** Requested levels that the release cannot have, as `share.version=2`. */
   readonly ignoredFeatures: readonly string[];
   /** The level that applies to clients if the metadata log has the level `stored`. */
-  levelInForce(feature: string, stored: number): number;
+  getEffectiveFeatureLevel(feature: string, storedLevel: number): number;
   /** Names the levels in which a metadata log of another release differs from a new one. */
-  levelsWarning(stored: ReadonlyMap<string, number>): string | undefined;
-  finalizedFeatures(stored: ReturnType<Services['finalizedFeatures']>): ReturnType<Services['finalizedFeatures']>;
+  buildFeatureLevelsWarning(storedLevels: ReadonlyMap<string, number>): string | undefined;
+  finalizedFeatures(
+    storedLevels: ReturnType<BrokerServices['finalizedFeatures']>,
+  ): ReturnType<BrokerServices['finalizedFeatures']>;
   /** Adds the handlers for versions that only older releases serve. */
-  handlers(current: HandlerTable): HandlerTable;
+  extendHandlers(currentHandlers: HandlerTable): HandlerTable;
 }
 
 export type HandlerTable = { readonly [N in ApiName]: Handler<N> | null };
 
-export interface Services {
+export interface BrokerServices {
   readonly clock: Clock;
   readonly random: Random;
   /** The static configs. */
@@ -173,9 +175,9 @@ export interface Services {
   /** Answers the voters and observers of the metadata log. Only for a controller listener. */
   readonly quorum?: QuorumService | undefined;
   /** Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only for a controller listener. */
-  answerForwarded?(requestData: Buffer, by: ForwardedBy, connection: ConnectionInfo): Promise<Buffer | ErrorCode>;
+  handleForwardedRequest?(requestData: Buffer, forwardedBy: ForwardedBy, connection: ConnectionInfo): Promise<Buffer | ErrorCode>;
   /** The endpoints of the controllers, as the client of this connection can reach them. This node comes first. */
-  controllers(connection: ConnectionInfo): readonly Endpoint[];
+  getControllerEndpoints(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;
   /** `validation` is undefined unless a topic validates schema ids. */
   readonly schemas: { validation?: SchemaValidation | undefined };
@@ -193,30 +195,30 @@ export interface Services {
   readonly transactionVerifier: TransactionVerifier;
   readonly transactionMarkers: TransactionMarkers;
   /** The coordinator for the partitions of `__share_group_state` that this broker leads. Its code is loaded on first use. */
-  shareCoordinator(): Promise<ShareCoordinator>;
+  loadShareCoordinator(): Promise<ShareCoordinator>;
   /** Settings for creating `__share_group_state`, without the coordinator's code. */
   shareStateTopic(): InternalTopic;
   /** Reads and writes the state of share groups, on this broker or another broker. Its code is loaded on first use. */
-  shareState(): Promise<SharePersister>;
+  loadSharePersister(): Promise<SharePersister>;
   /** Delivers records to share groups. Its code is loaded on first use. */
-  sharePartitions(): Promise<SharePartitions>;
+  loadSharePartitions(): Promise<SharePartitions>;
   /** Returns a new producer id (KIP-98), from a block that the controller allocated. */
   nextProducerId(): Promise<number>;
   /** Returns undefined if the broker is unknown, or if it lacks the connection's listener. */
   endpointOf(nodeId: number, connection: ConnectionInfo): Endpoint | undefined;
   /** Resolves a host name. Rejects if the name is unknown. */
-  addressOf(host: string): Promise<string>;
+  resolveHost(host: string): Promise<string>;
   /** The worker thread for one kind of work. It ends with the broker. */
-  threadFor<Work, Result>(kind: string): WorkThread<Work, Result>;
+  getWorkerThread<Work, Result>(kind: string): WorkThread<Work, Result>;
   /** The code for client metrics is loaded on first use. */
-  clientMetrics(): Promise<ClientMetrics>;
+  loadClientMetrics(): Promise<ClientMetrics>;
   /** Undefined unless the broker imitates an older release. */
   readonly olderRelease?: OlderRelease | undefined;
   /** The APIs that ApiVersions returns. They are computed from the handler table. */
   advertisedApis(): readonly { readonly apiKey: number; readonly minVersion: number; readonly maxVersion: number }[];
 }
 
-export interface Context extends Services {
+export interface RequestContext extends BrokerServices {
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string | null;
@@ -225,7 +227,7 @@ export interface Context extends Services {
   readonly requester: Requester;
   readonly principal: Requester['principal'];
   /** Charges the client's quotas; undefined if there are no quotas. The client is muted for the response's `throttleTimeMs`. */
-  readonly charge?: RequestCharge | undefined;
+  readonly quotaCharge?: RequestCharge | undefined;
 }
 
 /** The handler's result for a request that gets no response (Produce with acks=0). */
@@ -236,4 +238,4 @@ export type Reply<N extends ApiName> = Response<N> | typeof NO_REPLY;
 export type { Request, Response };
 
 /** Handles a request. Returns a promise only if the response has to wait. */
-export type Handler<N extends ApiName> = (request: Request<N>, context: Context) => Reply<N> | Promise<Reply<N>>;
+export type Handler<N extends ApiName> = (request: Request<N>, context: RequestContext) => Reply<N> | Promise<Reply<N>>;

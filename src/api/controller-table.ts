@@ -10,11 +10,11 @@ import { controllerRegistration } from './controller-registration.ts';
 import { describeControllers } from './describe-controllers.ts';
 import { envelope } from './envelope.ts';
 import type { Handler, HandlerTable } from './context.ts';
-import { quorumHandler } from './shared/quorum-handler.ts';
+import { createQuorumHandler } from './shared/quorum-handler.ts';
 import { HANDLERS } from './table.ts';
 
 /** APIs that have the same handler on brokers and controllers. */
-const SHARED: readonly ApiName[] = [
+const APIS_SHARED_WITH_BROKERS: readonly ApiName[] = [
   'addRaftVoter',
   'alterClientQuotas',
   'alterConfigs',
@@ -46,7 +46,7 @@ const SHARED: readonly ApiName[] = [
 ];
 
 /** APIs that nodes need to start, and to keep their partitions available. All others are those of administrators. */
-const OF_NODES: ReadonlySet<string> = new Set<ApiName>([
+const INTER_NODE_APIS: ReadonlySet<string> = new Set<ApiName>([
   'allocateProducerIds',
   'alterPartition',
   'apiVersions',
@@ -67,35 +67,40 @@ const OF_NODES: ReadonlySet<string> = new Set<ApiName>([
   'vote',
 ]);
 
-const NONE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as { readonly [N in ApiName]: null };
+const EMPTY_HANDLER_TABLE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as {
+  readonly [N in ApiName]: null;
+};
 
 export const CONTROLLER_HANDLERS: HandlerTable = {
-  ...NONE,
-  ...(Object.fromEntries(SHARED.map((name) => [name, HANDLERS[name]])) as Partial<HandlerTable>),
+  ...EMPTY_HANDLER_TABLE,
+  ...(Object.fromEntries(APIS_SHARED_WITH_BROKERS.map((name) => [name, HANDLERS[name]])) as Partial<HandlerTable>),
   allocateProducerIds,
   alterPartition,
   assignReplicasToDirs,
-  beginQuorumEpoch: quorumHandler('beginQuorumEpoch'),
+  beginQuorumEpoch: createQuorumHandler('beginQuorumEpoch'),
   brokerHeartbeat,
   brokerRegistration,
   controllerRegistration,
   describeCluster: describeControllers,
-  endQuorumEpoch: quorumHandler('endQuorumEpoch'),
+  endQuorumEpoch: createQuorumHandler('endQuorumEpoch'),
   envelope,
-  fetch: quorumHandler('fetch'),
-  fetchSnapshot: quorumHandler('fetchSnapshot'),
-  updateRaftVoter: quorumHandler('updateRaftVoter'),
-  vote: quorumHandler('vote'),
+  fetch: createQuorumHandler('fetch'),
+  fetchSnapshot: createQuorumHandler('fetchSnapshot'),
+  updateRaftVoter: createQuorumHandler('updateRaftVoter'),
+  vote: createQuorumHandler('vote'),
 };
 
-/** Makes the requests of administrators wait for the promise that `delay` returns, if it returns one. */
-export function withDelayedAdministration(handlers: HandlerTable, delay: () => Promise<unknown> | undefined): HandlerTable {
-  const delayed =
+/** Makes the requests of administrators wait for the promise that `waitIfNeeded` returns, if it returns one. */
+export function withDelayedAdministration(
+  handlers: HandlerTable,
+  waitIfNeeded: () => Promise<unknown> | undefined,
+): HandlerTable {
+  const withDelay =
     (handler: Handler<ApiName>): Handler<ApiName> =>
     (request, context) =>
-      delay()?.then(() => handler(request, context)) ?? handler(request, context);
+      waitIfNeeded()?.then(() => handler(request, context)) ?? handler(request, context);
   const entries = Object.entries(handlers) as [ApiName, Handler<ApiName> | null][];
   return Object.fromEntries(
-    entries.map(([name, handler]) => [name, handler === null || OF_NODES.has(name) ? handler : delayed(handler)]),
+    entries.map(([name, handler]) => [name, handler === null || INTER_NODE_APIS.has(name) ? handler : withDelay(handler)]),
   ) as unknown as HandlerTable;
 }

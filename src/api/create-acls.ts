@@ -7,24 +7,29 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { ANY, PatternType } from '../wire/acl.ts';
-import { NO_AUTHORIZER, refuseUnknown } from './shared/acl-elements.ts';
+import { NO_AUTHORIZER_MESSAGE, assertNoUnknownAclValues } from './shared/acl-elements.ts';
 import type { Handler } from './context.ts';
 
 export const createAcls: Handler<'createAcls'> = (request, context) => {
   const { creations } = request;
-  for (const one of creations) {
-    refuseUnknown('CreateAcls', [one.resourcePatternType, one.resourceType, one.permissionType, one.operation]);
+  for (const creation of creations) {
+    assertNoUnknownAclValues('CreateAcls', [
+      creation.resourcePatternType,
+      creation.resourceType,
+      creation.permissionType,
+      creation.operation,
+    ]);
   }
-  const refuseAll = (errorCode: ErrorCode, errorMessage: string | null) => {
+  const failAllCreations = (errorCode: ErrorCode, errorMessage: string | null) => {
     return { throttleTimeMs: 0, results: creations.map(() => ({ errorCode, errorMessage })) };
   };
-  if (context.authorizer === undefined) return refuseAll(ErrorCode.SECURITY_DISABLED, NO_AUTHORIZER);
-  const isFilter = creations.some(({ resourceType, resourcePatternType, permissionType, operation }) => {
+  if (context.authorizer === undefined) return failAllCreations(ErrorCode.SECURITY_DISABLED, NO_AUTHORIZER_MESSAGE);
+  const hasFilterOnlyValue = creations.some(({ resourceType, resourcePatternType, permissionType, operation }) => {
     return (
       resourcePatternType === PatternType.MATCH || [resourceType, resourcePatternType, permissionType, operation].includes(ANY)
     );
   });
-  if (isFilter) return refuseAll(ErrorCode.UNKNOWN_SERVER_ERROR, null);
-  const results = context.controller.submit('createAcls', request, context);
-  return results.then((done) => ({ throttleTimeMs: 0, results: done }));
+  if (hasFilterOnlyValue) return failAllCreations(ErrorCode.UNKNOWN_SERVER_ERROR, null);
+  const pendingResults = context.controller.submit('createAcls', request, context);
+  return pendingResults.then((creationResults) => ({ throttleTimeMs: 0, results: creationResults }));
 };

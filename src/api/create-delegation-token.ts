@@ -5,11 +5,13 @@
  * the error is UNKNOWN_SERVER_ERROR, as in Apache Kafka.
  */
 import type { Handler } from './context.ts';
-import { tokenCreationOf } from './shared/token-creation.ts';
+import { parseTokenCreation } from './shared/token-creation.ts';
 
 export const createDelegationToken: Handler<'createDelegationToken'> = (request, context) => {
-  const { refusal, owner, renewers, about } = tokenCreationOf(request, context);
-  if (refusal !== undefined) return refusal;
+  const { refusal: errorResponse, owner, renewers, about: commonFields } = parseTokenCreation(request, context);
+  if (errorResponse !== undefined) return errorResponse;
   const creation = { requester: context.requester.principal, owner, renewers, maxLifetimeMs: request.maxLifetimeMs };
-  return context.controller.submit('createDelegationToken', creation, context).then((created) => ({ ...created, ...about }));
+  return context.controller
+    .submit('createDelegationToken', creation, context)
+    .then((createdToken) => ({ ...createdToken, ...commonFields }));
 };

@@ -8,13 +8,13 @@
  */
 import type { Handler } from './context.ts';
 
-const STRICT_FROM_VERSION = 3;
+const STRICT_QUOTA_FROM_VERSION = 3;
 
 export const createPartitions: Handler<'createPartitions'> = async (request, context) => {
-  const mutations = context.charge?.mutations(context.apiVersion >= STRICT_FROM_VERSION);
+  const mutationQuota = context.quotaCharge?.mutations(context.apiVersion >= STRICT_QUOTA_FROM_VERSION);
   const results = await context.controller.submit('createPartitions', request, {
     requester: context.requester,
-    mayChangePartitions: mutations?.apply,
+    mayChangePartitions: mutationQuota?.apply,
   });
-  return { throttleTimeMs: mutations?.throttleTimeMs() ?? 0, results };
+  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, results };
 };

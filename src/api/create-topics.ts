@@ -10,13 +10,13 @@
  */
 import type { Handler } from './context.ts';
 
-const STRICT_FROM_VERSION = 6;
+const STRICT_QUOTA_FROM_VERSION = 6;
 
 export const createTopics: Handler<'createTopics'> = async (request, context) => {
-  const mutations = context.charge?.mutations(context.apiVersion >= STRICT_FROM_VERSION);
+  const mutationQuota = context.quotaCharge?.mutations(context.apiVersion >= STRICT_QUOTA_FROM_VERSION);
   const topics = await context.controller.submit('createTopics', request, {
     requester: context.requester,
-    mayChangePartitions: mutations?.apply,
+    mayChangePartitions: mutationQuota?.apply,
   });
-  return { throttleTimeMs: mutations?.throttleTimeMs() ?? 0, topics };
+  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, topics };
 };

@@ -5,18 +5,23 @@
  * If a field has the value 0 (UNKNOWN), the connection is closed, as in Apache Kafka.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { NO_AUTHORIZER, refuseUnknown } from './shared/acl-elements.ts';
+import { NO_AUTHORIZER_MESSAGE, assertNoUnknownAclValues } from './shared/acl-elements.ts';
 import type { Handler } from './context.ts';
 
 export const deleteAcls: Handler<'deleteAcls'> = (request, context) => {
   const { filters } = request;
-  for (const one of filters) {
-    refuseUnknown('DeleteAcls', [one.patternTypeFilter, one.resourceTypeFilter, one.permissionType, one.operation]);
+  for (const filter of filters) {
+    assertNoUnknownAclValues('DeleteAcls', [
+      filter.patternTypeFilter,
+      filter.resourceTypeFilter,
+      filter.permissionType,
+      filter.operation,
+    ]);
   }
   if (context.authorizer === undefined) {
-    const result = { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: NO_AUTHORIZER, matchingAcls: [] };
+    const result = { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: NO_AUTHORIZER_MESSAGE, matchingAcls: [] };
     return { throttleTimeMs: 0, filterResults: filters.map(() => result) };
   }
-  const filterResults = context.controller.submit('deleteAcls', request, context);
-  return filterResults.then((done) => ({ throttleTimeMs: 0, filterResults: done }));
+  const pendingResults = context.controller.submit('deleteAcls', request, context);
+  return pendingResults.then((results) => ({ throttleTimeMs: 0, filterResults: results }));
 };

@@ -9,58 +9,65 @@
  */
 import { mapped } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Partition, Response } from './context.ts';
-import { hostedPartition } from './shared/hosted-partition.ts';
-import { mergedTopics } from './shared/merged-topics.ts';
-import { sliced } from './shared/sliced.ts';
+import type { RequestContext, Partition, Response } from './context.ts';
+import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
+import { mergeDuplicateTopics } from './shared/merged-topics.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-export const deleteRecords = sliced<'deleteRecords'>(function* (request, context) {
-  const waiting: Promise<void>[] = [];
+export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* (request, context) {
+  const pendingDeletions: Promise<void>[] = [];
   const topics = [];
-  for (const { name, partitions } of mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
-    const answers = yield* mapped(partitions, ({ partitionIndex, offset }) =>
-      deleteBefore(name, partitionIndex, Number(offset), request.timeoutMs, context, waiting),
+  for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
+    const partitionResults = yield* mapped(partitions, ({ partitionIndex, offset }) =>
+      deletePartitionRecords(name, partitionIndex, Number(offset), request.timeoutMs, context, pendingDeletions),
     );
-    topics.push({ name, partitions: answers });
+    topics.push({ name, partitions: partitionResults });
   }
-  const answer = { throttleTimeMs: 0, topics };
-  return waiting.length === 0 ? answer : Promise.all(waiting).then(() => answer);
+  const response = { throttleTimeMs: 0, topics };
+  return pendingDeletions.length === 0 ? response : Promise.all(pendingDeletions).then(() => response);
 });
 
-type Answer = { -readonly [K in keyof Result]: Result[K] };
-type Result = Response<'deleteRecords'>['topics'][number]['partitions'][number];
+type MutablePartitionResult = { -readonly [K in keyof DeleteRecordsPartitionResult]: DeleteRecordsPartitionResult[K] };
+type DeleteRecordsPartitionResult = Response<'deleteRecords'>['topics'][number]['partitions'][number];
 
-function deleteBefore(
+function deletePartitionRecords(
   topic: string,
   partitionIndex: number,
   offset: number,
   timeoutMs: number,
-  context: Context,
-  waiting: Promise<void>[],
-): Answer {
-  const partition = hostedPartition(topic, partitionIndex, context);
+  context: RequestContext,
+  pendingDeletions: Promise<void>[],
+): MutablePartitionResult {
+  const partition = findHostedPartitionOrError(topic, partitionIndex, context);
   if (typeof partition === 'number') return { partitionIndex, lowWatermark: -1, errorCode: partition };
   const errorCode = partition.isInternal ? ErrorCode.INVALID_TOPIC_EXCEPTION : partition.deleteRecordsBefore(offset);
   if (errorCode !== ErrorCode.NONE) return { partitionIndex, lowWatermark: -1, errorCode };
-  const answer: Answer = { partitionIndex, lowWatermark: partition.lowWatermark, errorCode };
+  const result: MutablePartitionResult = { partitionIndex, lowWatermark: partition.lowWatermark, errorCode };
   const startOffset = offset < 0 ? partition.log.logStartOffset : offset;
-  if (partition.lowWatermark < startOffset) waiting.push(trimmed(partition, startOffset, timeoutMs, context, answer));
-  return answer;
+  if (partition.lowWatermark < startOffset)
+    pendingDeletions.push(waitForLowWatermark(partition, startOffset, timeoutMs, context, result));
+  return result;
 }
 
 /** Resolves when all live replicas start at `startOffset`, or when the wait fails. In that case, `answer` contains the error. */
-function trimmed(partition: Partition, startOffset: number, timeoutMs: number, context: Context, answer: Answer): Promise<void> {
+function waitForLowWatermark(
+  partition: Partition,
+  startOffset: number,
+  timeoutMs: number,
+  context: RequestContext,
+  result: MutablePartitionResult,
+): Promise<void> {
   return new Promise((resolve) => {
-    let isOver = false;
-    const end = (error: ErrorCode): void => {
-      if (isOver) return;
-      isOver = true;
+    let isFinished = false;
+    const finish = (error: ErrorCode): void => {
+      if (isFinished) return;
+      isFinished = true;
       deadline.cancel();
-      answer.errorCode = error;
-      answer.lowWatermark = error === ErrorCode.NONE ? partition.lowWatermark : -1;
+      result.errorCode = error;
+      result.lowWatermark = error === ErrorCode.NONE ? partition.lowWatermark : -1;
       resolve();
     };
-    const deadline = context.partitions.deadlines.after(timeoutMs, () => end(ErrorCode.REQUEST_TIMED_OUT));
-    partition.onTrimmed(startOffset, end);
+    const deadline = context.partitions.deadlines.after(timeoutMs, () => finish(ErrorCode.REQUEST_TIMED_OUT));
+    partition.onTrimmed(startOffset, finish);
   });
 }

@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const deleteShareGroupState: Handler<'deleteShareGroupState'> = async (request, context) =>
-  (await context.shareCoordinator()).delete(request);
+  (await context.loadShareCoordinator()).delete(request);

@@ -11,20 +11,20 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Handler, Request, Response } from './context.ts';
 
-const STRICT_FROM_VERSION = 5;
+const STRICT_QUOTA_FROM_VERSION = 5;
 
 export const deleteTopics: Handler<'deleteTopics'> = async (request, context) => {
-  if (!context.configs.boolean('delete.topic.enable')) return disabled(request, context.apiVersion);
-  const mutations = context.charge?.mutations(context.apiVersion >= STRICT_FROM_VERSION);
+  if (!context.configs.boolean('delete.topic.enable')) return buildDeletionDisabledResponse(request, context.apiVersion);
+  const mutationQuota = context.quotaCharge?.mutations(context.apiVersion >= STRICT_QUOTA_FROM_VERSION);
   const responses = await context.controller.submit('deleteTopics', request, {
     requester: context.requester,
-    mayChangePartitions: mutations?.apply,
+    mayChangePartitions: mutationQuota?.apply,
   });
-  return { throttleTimeMs: mutations?.throttleTimeMs() ?? 0, responses };
+  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, responses };
 };
 
-function disabled(request: Request<'deleteTopics'>, apiVersion: number): Response<'deleteTopics'> {
+function buildDeletionDisabledResponse(request: Request<'deleteTopics'>, apiVersion: number): Response<'deleteTopics'> {
   const errorCode = apiVersion < 3 ? ErrorCode.INVALID_REQUEST : ErrorCode.TOPIC_DELETION_DISABLED;
-  const named = [...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })), ...request.topics];
-  return { responses: named.map(({ name, topicId }) => ({ name, topicId, errorCode, errorMessage: null })) };
+  const requestedTopics = [...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })), ...request.topics];
+  return { responses: requestedTopics.map(({ name, topicId }) => ({ name, topicId, errorCode, errorMessage: null })) };
 }

@@ -6,30 +6,39 @@
  */
 import { type Acl, compareAcls, matchesFilter } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { refuseUnknown } from './shared/acl-elements.ts';
+import { assertNoUnknownAclValues } from './shared/acl-elements.ts';
 import type { Handler } from './context.ts';
 
 export const describeAcls: Handler<'describeAcls'> = (filter, { authorizer, image }) => {
-  refuseUnknown('DescribeAcls', [filter.patternTypeFilter, filter.resourceTypeFilter, filter.permissionType, filter.operation]);
+  assertNoUnknownAclValues('DescribeAcls', [
+    filter.patternTypeFilter,
+    filter.resourceTypeFilter,
+    filter.permissionType,
+    filter.operation,
+  ]);
   if (authorizer === undefined) {
     const errorMessage = 'No Authorizer is configured on the broker';
     return { throttleTimeMs: 0, errorCode: ErrorCode.SECURITY_DISABLED, errorMessage, resources: [] };
   }
-  const found = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter)).sort(compareAcls);
-  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', resources: byResource(found) };
+  const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter)).sort(compareAcls);
+  return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', resources: groupAclsByResource(matchingAcls) };
 };
 
-type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
+type AccessControlEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** Groups ACLs by resource. The ACLs are sorted, so those of one resource are adjacent. */
-function byResource(acls: readonly Acl[]) {
-  const resources: (Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> & { readonly acls: Entry[] })[] = [];
-  for (const { resourceType, resourceName, patternType, ...rest } of acls) {
-    const { principal, host, operation, permissionType } = rest;
-    const last = resources.at(-1);
+function groupAclsByResource(acls: readonly Acl[]) {
+  const resources: (Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> & { readonly acls: AccessControlEntry[] })[] = [];
+  for (const { resourceType, resourceName, patternType, ...entryFields } of acls) {
+    const { principal, host, operation, permissionType } = entryFields;
+    const lastResource = resources.at(-1);
     const entry = { principal, host, operation, permissionType };
-    if (last?.resourceType === resourceType && last.resourceName === resourceName && last.patternType === patternType)
-      last.acls.push(entry);
+    if (
+      lastResource?.resourceType === resourceType &&
+      lastResource.resourceName === resourceName &&
+      lastResource.patternType === patternType
+    )
+      lastResource.acls.push(entry);
     else resources.push({ resourceType, resourceName, patternType, acls: [entry] });
   }
   return resources;

@@ -6,42 +6,44 @@
  * - From version 2 on, clients can request that fenced brokers are listed as well (KIP-1073).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { CLUSTER_OPERATIONS, NOT_ASKED } from './shared/authorized-operations.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
-import { controllerFor } from './shared/partition-view.ts';
+import { ALL_CLUSTER_OPERATIONS, AUTHORIZED_OPERATIONS_OMITTED } from './shared/authorized-operations.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
+import { chooseAdvertisedControllerId } from './shared/partition-view.ts';
 
 const EndpointType = { BROKER: 1, CONTROLLER: 2 } as const;
 
-type Cluster = Response<'describeCluster'>;
+type DescribeClusterResponse = Response<'describeCluster'>;
 
 export const describeCluster: Handler<'describeCluster'> = (request, context) =>
   describeNodes(request, context, 'BROKER', () => ({
-    controllerId: controllerFor(context),
-    brokers: brokers(request.includeFencedBrokers, context),
+    controllerId: chooseAdvertisedControllerId(context),
+    brokers: listBrokers(request.includeFencedBrokers, context),
   }));
 
-/** `here`: the type of the endpoint that has received the request. */
+/** `localEndpointType`: the type of the endpoint that has received the request. */
 export function describeNodes(
   { endpointType, includeClusterAuthorizedOperations }: Request<'describeCluster'>,
-  { clusterId }: Context,
-  here: keyof typeof EndpointType,
-  nodes: () => Pick<Cluster, 'controllerId' | 'brokers'>,
-): Cluster {
-  if (endpointType === EndpointType[here]) {
-    const clusterAuthorizedOperations = includeClusterAuthorizedOperations ? CLUSTER_OPERATIONS : NOT_ASKED;
-    const answer = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, endpointType, clusterId };
-    return { ...answer, ...nodes(), clusterAuthorizedOperations };
+  { clusterId }: RequestContext,
+  localEndpointType: keyof typeof EndpointType,
+  getNodes: () => Pick<DescribeClusterResponse, 'controllerId' | 'brokers'>,
+): DescribeClusterResponse {
+  if (endpointType === EndpointType[localEndpointType]) {
+    const clusterAuthorizedOperations = includeClusterAuthorizedOperations
+      ? ALL_CLUSTER_OPERATIONS
+      : AUTHORIZED_OPERATIONS_OMITTED;
+    const baseResponse = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, endpointType, clusterId };
+    return { ...baseResponse, ...getNodes(), clusterAuthorizedOperations };
   }
-  const wanted = here === 'BROKER' ? 'CONTROLLER' : 'BROKER';
-  const isMismatch = endpointType === EndpointType[wanted];
+  const otherEndpointType = localEndpointType === 'BROKER' ? 'CONTROLLER' : 'BROKER';
+  const isMismatch = endpointType === EndpointType[otherEndpointType];
   const errorCode = isMismatch ? ErrorCode.MISMATCHED_ENDPOINT_TYPE : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE;
   const errorMessage = isMismatch
-    ? `The request was sent to an endpoint of type ${here}, but we wanted an endpoint of type ${wanted}`
+    ? `The request was sent to an endpoint of type ${localEndpointType}, but we wanted an endpoint of type ${otherEndpointType}`
     : `Unsupported endpoint type ${endpointType}`;
   return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] };
 }
 
-function brokers(includeFenced: boolean, context: Context): Cluster['brokers'] {
+function listBrokers(includeFenced: boolean, context: RequestContext): DescribeClusterResponse['brokers'] {
   return [...context.image.brokers.values()].flatMap(({ id: brokerId, fenced: isFenced }) => {
     const endpoint = isFenced && !includeFenced ? undefined : context.endpointOf(brokerId, context.connection);
     return endpoint === undefined ? [] : [{ brokerId, host: endpoint.host, port: endpoint.port, rack: endpoint.rack, isFenced }];

@@ -14,47 +14,48 @@ import type { EffectiveConfig } from '../config/sources.ts';
 import { documentationOf } from '../config/documentation.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Request, Response } from './context.ts';
-import { sliced } from './shared/sliced.ts';
+import type { RequestContext, Request, Response } from './context.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-type Result = Response<'describeConfigs'>['results'][number];
-type ConfigAnswer = Result['configs'][number];
+type DescribeConfigsResult = Response<'describeConfigs'>['results'][number];
+type DescribedConfig = DescribeConfigsResult['configs'][number];
 
-const DESCRIBABLE: ReadonlySet<number> = new Set(
+const DESCRIBABLE_RESOURCE_TYPES: ReadonlySet<number> = new Set(
   Object.values(ConfigResourceType).filter((type) => type !== ConfigResourceType.UNKNOWN),
 );
 
-export const describeConfigs = sliced<'describeConfigs'>(function* (request, context) {
-  const results = yield* mapped(request.resources, (resource) => resourceAnswer(resource, request, context));
-  const stranger = results.find(({ resourceType }) => !DESCRIBABLE.has(resourceType));
-  if (stranger === undefined) return { throttleTimeMs: 0, results };
-  const { errorCode, errorMessage } = stranger;
-  return { throttleTimeMs: 0, results: results.map((one) => ({ ...one, errorCode, errorMessage, configs: [] })) };
+export const describeConfigs = createTimeSlicedHandler<'describeConfigs'>(function* (request, context) {
+  const results = yield* mapped(request.resources, (resource) => describeResource(resource, request, context));
+  const unknownTypeResult = results.find(({ resourceType }) => !DESCRIBABLE_RESOURCE_TYPES.has(resourceType));
+  if (unknownTypeResult === undefined) return { throttleTimeMs: 0, results };
+  const { errorCode, errorMessage } = unknownTypeResult;
+  return { throttleTimeMs: 0, results: results.map((result) => ({ ...result, errorCode, errorMessage, configs: [] })) };
 });
 
-function resourceAnswer(
+function describeResource(
   { resourceType, resourceName, configurationKeys }: Request<'describeConfigs'>['resources'][number],
   request: Request<'describeConfigs'>,
-  context: Context,
-): Result {
-  const wanted = configurationKeys === null || configurationKeys.length === 0 ? undefined : new Set(configurationKeys);
-  const found = context.controller.describeConfigs({ type: resourceType, name: resourceName }, wanted);
-  if (!found.ok) {
-    const { error, message } = found.error;
+  context: RequestContext,
+): DescribeConfigsResult {
+  const requestedKeys = configurationKeys === null || configurationKeys.length === 0 ? undefined : new Set(configurationKeys);
+  const description = context.controller.describeConfigs({ type: resourceType, name: resourceName }, requestedKeys);
+  if (!description.ok) {
+    const { error, message } = description.error;
     return { errorCode: error, errorMessage: message ?? '', resourceType, resourceName, configs: [] };
   }
-  const configs: ConfigAnswer[] = [];
-  for (const config of found.configs) {
-    if (wanted?.has(config.name) === false) continue;
-    configs.push(configAnswer(config, request, resourceType === ConfigResourceType.BROKER));
+  const configs: DescribedConfig[] = [];
+  for (const config of description.configs) {
+    if (requestedKeys?.has(config.name) === false) continue;
+    configs.push(describeConfig(config, request, resourceType === ConfigResourceType.BROKER));
   }
   if (resourceType === ConfigResourceType.BROKER_LOGGER) {
-    for (const [name, value] of context.loggers.levels()) if (wanted?.has(name) !== false) configs.push(levelAnswer(name, value));
+    for (const [name, value] of context.loggers.getLevels())
+      if (requestedKeys?.has(name) !== false) configs.push(describeLoggerLevel(name, value));
   }
   return { errorCode: ErrorCode.NONE, errorMessage: '', resourceType, resourceName, configs };
 }
 
-function levelAnswer(name: string, value: string): ConfigAnswer {
+function describeLoggerLevel(name: string, value: string): DescribedConfig {
   const configSource = ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG;
   return {
     name,
@@ -68,16 +69,16 @@ function levelAnswer(name: string, value: string): ConfigAnswer {
   };
 }
 
-function configAnswer(
+function describeConfig(
   config: EffectiveConfig,
   { includeSynonyms, includeDocumentation }: Request<'describeConfigs'>,
   isBroker: boolean,
-): ConfigAnswer {
-  const { update, type, sensitive } = config.fact;
+): DescribedConfig {
+  const { update: updateMode, type, sensitive } = config.fact;
   return {
     name: config.name,
     value: config.value,
-    readOnly: isBroker && (update === undefined || update === 'read-only'),
+    readOnly: isBroker && (updateMode === undefined || updateMode === 'read-only'),
     configSource: config.source,
     isSensitive: type === 'PASSWORD' || sensitive === true,
     synonyms: includeSynonyms ? config.synonyms : [],

@@ -10,6 +10,6 @@ export const describeControllers: Handler<'describeCluster'> = (request, context
   describeNodes(request, context, 'CONTROLLER', () => ({
     controllerId: context.controller.leaderId,
     brokers: context
-      .controllers(context.connection)
+      .getControllerEndpoints(context.connection)
       .map(({ nodeId: brokerId, host, port, rack }) => ({ brokerId, host, port, rack })),
   }));

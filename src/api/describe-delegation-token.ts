@@ -9,52 +9,52 @@ import { javaHashMapOrder } from '../wire/java-hash.ts';
 import { principalOfText, textOfPrincipal } from '../wire/principal.ts';
 import { tokenHmac, tokenSecretOf } from '../wire/token-hmac.ts';
 import type { Handler } from './context.ts';
-import { mayAskForTokens, maySeeToken } from './shared/token-access.ts';
+import { canRequestTokens, canDescribeToken } from './shared/token-access.ts';
 
-const FIRST_WITH_REQUESTER = 3;
+const REQUESTER_FROM_VERSION = 3;
 
 export const describeDelegationToken: Handler<'describeDelegationToken'> = ({ owners }, context) => {
   const { apiVersion, requester, configs, image } = context;
-  const answer = (errorCode: ErrorCode) => ({ errorCode, tokens: [], throttleTimeMs: 0 });
-  if (!mayAskForTokens(requester)) return answer(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+  const buildEmptyResponse = (errorCode: ErrorCode) => ({ errorCode, tokens: [], throttleTimeMs: 0 });
+  if (!canRequestTokens(requester)) return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   const secret = tokenSecretOf(configs);
-  if (secret === undefined) return answer(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
-  const asked = owners?.map(({ principalType: type, principalName: name }) => textOfPrincipal({ type, name }));
-  const own = textOfPrincipal(requester.principal);
-  const isSeen = (token: DelegationTokenRecord): boolean => {
-    if (asked !== undefined && !asked.some((principal) => hasPart(token, principal))) return false;
-    return hasPart(token, own) || maySeeToken(context, token.tokenId, token.owner);
+  if (secret === undefined) return buildEmptyResponse(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+  const requestedOwners = owners?.map(({ principalType: type, principalName: name }) => textOfPrincipal({ type, name }));
+  const requesterPrincipal = textOfPrincipal(requester.principal);
+  const isVisible = (token: DelegationTokenRecord): boolean => {
+    if (requestedOwners !== undefined && !requestedOwners.some((principal) => involvesPrincipal(token, principal))) return false;
+    return involvesPrincipal(token, requesterPrincipal) || canDescribeToken(context, token.tokenId, token.owner);
   };
-  const tokens = [...image.delegationTokens.values()].filter(isSeen);
+  const tokens = [...image.delegationTokens.values()].filter(isVisible);
   return {
-    ...answer(ErrorCode.NONE),
-    tokens: javaHashMapOrder(tokens, ({ tokenId }) => tokenId).map((token) => described(token, secret, apiVersion)),
+    ...buildEmptyResponse(ErrorCode.NONE),
+    tokens: javaHashMapOrder(tokens, ({ tokenId }) => tokenId).map((token) => describeToken(token, secret, apiVersion)),
   };
 };
 
-const hasPart = ({ owner, requester, renewers }: DelegationTokenRecord, principal: string): boolean =>
+const involvesPrincipal = ({ owner, requester, renewers }: DelegationTokenRecord, principal: string): boolean =>
   owner === principal || requester === principal || renewers.includes(principal);
 
-function described(token: DelegationTokenRecord, secret: string, apiVersion: number) {
+function describeToken(token: DelegationTokenRecord, secret: string, apiVersion: number) {
   const { tokenId, issueTimestamp, maxTimestamp } = token;
   return {
-    ...principalFields(token.owner),
-    ...(apiVersion < FIRST_WITH_REQUESTER ? {} : requesterFields(token.requester)),
+    ...toPrincipalFields(token.owner),
+    ...(apiVersion < REQUESTER_FROM_VERSION ? {} : toRequesterFields(token.requester)),
     issueTimestamp,
     expiryTimestamp: token.expirationTimestamp,
     maxTimestamp,
     tokenId,
     hmac: tokenHmac(token, secret),
-    renewers: token.renewers.map(principalFields),
+    renewers: token.renewers.map(toPrincipalFields),
   };
 }
 
-function principalFields(text: string) {
-  const { type, name } = principalOfText(text) ?? { type: '', name: text };
+function toPrincipalFields(principalText: string) {
+  const { type, name } = principalOfText(principalText) ?? { type: '', name: principalText };
   return { principalType: type, principalName: name };
 }
 
-function requesterFields(text: string) {
-  const { principalType, principalName } = principalFields(text);
+function toRequesterFields(principalText: string) {
+  const { principalType, principalName } = toPrincipalFields(principalText);
   return { tokenRequesterPrincipalType: principalType, tokenRequesterPrincipalName: principalName };
 }

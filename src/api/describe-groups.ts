@@ -5,13 +5,13 @@
  * group is an error (KIP-1043).
  */
 import type { Handler } from './context.ts';
-import { groupClientOf } from './shared/group-client.ts';
+import { toGroupClientInfo } from './shared/group-client.ts';
 import { withGroupOperations } from './shared/authorized-operations.ts';
 
 const OPERATIONS_FROM_VERSION = 3;
 
 export const describeGroups: Handler<'describeGroups'> = async (request, context) => {
-  const groups = await context.groups.describeGroups(request.groups, groupClientOf(context));
-  const areAsked = request.includeAuthorizedOperations && context.apiVersion >= OPERATIONS_FROM_VERSION;
-  return { groups: withGroupOperations(groups, areAsked) };
+  const groups = await context.groups.describeGroups(request.groups, toGroupClientInfo(context));
+  const shouldIncludeOperations = request.includeAuthorizedOperations && context.apiVersion >= OPERATIONS_FROM_VERSION;
+  return { groups: withGroupOperations(groups, shouldIncludeOperations) };
 };

@@ -4,17 +4,17 @@ import { topicNameError } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
 import { writableInt64 } from '../wire/int64.ts';
-import type { Context, Response } from './context.ts';
-import { hostedPartition } from './shared/hosted-partition.ts';
-import { sliced } from './shared/sliced.ts';
+import type { RequestContext, Response } from './context.ts';
+import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-export const describeProducers = sliced<'describeProducers'>(function* (request, context) {
+export const describeProducers = createTimeSlicedHandler<'describeProducers'>(function* (request, context) {
   const topics = [];
   for (const { name, partitionIndexes } of request.topics) {
     const nameError = topicNameError(name);
     const partitions = yield* mapped(partitionIndexes, (index) =>
       nameError === null
-        ? describe(name, index, context)
+        ? describePartitionProducers(name, index, context)
         : { partitionIndex: index, errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: nameError, activeProducers: [] },
     );
     topics.push({ name, partitions });
@@ -22,12 +22,12 @@ export const describeProducers = sliced<'describeProducers'>(function* (request,
   return { throttleTimeMs: 0, topics };
 });
 
-function describe(
+function describePartitionProducers(
   topic: string,
   partitionIndex: number,
-  context: Context,
+  context: RequestContext,
 ): Response<'describeProducers'>['topics'][number]['partitions'][number] {
-  const partition = hostedPartition(topic, partitionIndex, context);
+  const partition = findHostedPartitionOrError(topic, partitionIndex, context);
   if (typeof partition === 'number') {
     const errorMessage = context.image.topicsByName.has(topic) ? null : RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION;
     return { partitionIndex, errorCode: partition, errorMessage, activeProducers: [] };

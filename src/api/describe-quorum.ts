@@ -9,26 +9,26 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import type { Context, Handler, ReplicaProgress, Request, Response } from './context.ts';
-import { textOf } from './shared/error-text.ts';
+import type { RequestContext, Handler, ReplicaProgress, Request, Response } from './context.ts';
+import { getDefaultErrorMessage } from './shared/error-text.ts';
 
-const FIRST_WITH_TIMES = 1;
-const FIRST_WITH_DIRECTORIES = 2;
+const TIMESTAMPS_FROM_VERSION = 1;
+const DIRECTORY_IDS_FROM_VERSION = 2;
 
 export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) => {
   const { apiVersion, controller } = context;
-  if (!isMetadataLog(topics)) return failed(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
+  if (!isMetadataLog(topics)) return buildQuorumErrorResponse(topics, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, apiVersion);
   const progress = controller.quorumProgress();
-  if (progress === undefined) return failed(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
+  if (progress === undefined) return buildQuorumErrorResponse(topics, ErrorCode.NOT_LEADER_OR_FOLLOWER, apiVersion);
   const partition = {
     ...progress,
     partitionIndex: 0,
     errorCode: ErrorCode.NONE,
     errorMessage: '',
-    currentVoters: progress.currentVoters.map((replica) => inVersion(replica, apiVersion)),
-    observers: progress.observers.map((replica) => inVersion(replica, apiVersion)),
+    currentVoters: progress.currentVoters.map((replica) => adaptReplicaToVersion(replica, apiVersion)),
+    observers: progress.observers.map((replica) => adaptReplicaToVersion(replica, apiVersion)),
   };
-  const nodes = apiVersion < FIRST_WITH_DIRECTORIES ? [] : controllers(context);
+  const nodes = apiVersion < DIRECTORY_IDS_FROM_VERSION ? [] : listControllerNodes(context);
   return {
     errorCode: ErrorCode.NONE,
     errorMessage: '',
@@ -38,35 +38,39 @@ export const describeQuorum: Handler<'describeQuorum'> = ({ topics }, context) =
 };
 
 function isMetadataLog(topics: Request<'describeQuorum'>['topics']): boolean {
-  const [topic, ...more] = topics;
-  if (topic?.topicName !== CLUSTER_METADATA_TOPIC || more.length > 0) return false;
+  const [topic, ...otherTopics] = topics;
+  if (topic?.topicName !== CLUSTER_METADATA_TOPIC || otherTopics.length > 0) return false;
   return topic.partitions.length === 1 && topic.partitions[0]?.partitionIndex === 0;
 }
 
-function failed(topics: Request<'describeQuorum'>['topics'], errorCode: ErrorCode, version: number): Response<'describeQuorum'> {
-  const error = {
+function buildQuorumErrorResponse(
+  topics: Request<'describeQuorum'>['topics'],
+  errorCode: ErrorCode,
+  version: number,
+): Response<'describeQuorum'> {
+  const errorFields = {
     errorCode,
-    errorMessage: version < FIRST_WITH_DIRECTORIES ? '' : textOf(errorCode),
+    errorMessage: version < DIRECTORY_IDS_FROM_VERSION ? '' : getDefaultErrorMessage(errorCode),
     leaderId: 0,
     leaderEpoch: 0,
     highWatermark: 0,
     currentVoters: [],
     observers: [],
   };
-  const answered = topics.map(({ topicName, partitions }) => ({
+  const topicResults = topics.map(({ topicName, partitions }) => ({
     topicName,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...errorFields })),
   }));
-  return { errorCode: ErrorCode.NONE, errorMessage: '', topics: answered, nodes: [] };
+  return { errorCode: ErrorCode.NONE, errorMessage: '', topics: topicResults, nodes: [] };
 }
 
-function inVersion(replica: ReplicaProgress, version: number): ReplicaProgress {
-  if (version >= FIRST_WITH_DIRECTORIES) return replica;
-  const times = version < FIRST_WITH_TIMES ? { lastFetchTimestamp: -1, lastCaughtUpTimestamp: -1 } : {};
-  return { ...replica, replicaDirectoryId: ZERO_UUID, ...times };
+function adaptReplicaToVersion(replica: ReplicaProgress, version: number): ReplicaProgress {
+  if (version >= DIRECTORY_IDS_FROM_VERSION) return replica;
+  const timestampOverrides = version < TIMESTAMPS_FROM_VERSION ? { lastFetchTimestamp: -1, lastCaughtUpTimestamp: -1 } : {};
+  return { ...replica, replicaDirectoryId: ZERO_UUID, ...timestampOverrides };
 }
 
-function controllers({ controller }: Context) {
+function listControllerNodes({ controller }: RequestContext) {
   return controller.voters().map(({ voterId, endpoints }) => ({
     nodeId: voterId,
     listeners: endpoints.map(({ name, host, port }) => ({ name, host, port })),

@@ -1,14 +1,14 @@
 /** DescribeTransactions, version 0 (KIP-664): returns the state, producer and partitions of transactional ids. */
-import type { Context, Handler, Response } from './context.ts';
+import type { RequestContext, Handler, Response } from './context.ts';
 
 export const describeTransactions: Handler<'describeTransactions'> = async (request, context) => {
-  const transactionStates = await Promise.all(request.transactionalIds.map((id) => describe(id, context)));
+  const transactionStates = await Promise.all(request.transactionalIds.map((id) => describeTransaction(id, context)));
   return { throttleTimeMs: 0, transactionStates };
 };
 
-async function describe(
+async function describeTransaction(
   transactionalId: string,
-  { transactions }: Context,
+  { transactions }: RequestContext,
 ): Promise<Response<'describeTransactions'>['transactionStates'][number]> {
   const { error: errorCode, description } = await transactions.describe(transactionalId);
   const { transaction, partitions = new Map<string, ReadonlySet<number>>() } = description ?? {};

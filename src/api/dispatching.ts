@@ -5,17 +5,21 @@ import type { Chunk } from '../world/files.ts';
 import type { ConnectionInfo } from './context.ts';
 
 /** Chunks of one response frame; undefined if the request expects no response. */
-export type Answer = readonly Chunk[] | undefined;
-/** `isLate`: the request arrived during shutdown. */
-export type Dispatch = (head: RequestHead, connection: MutableConnection, isLate?: boolean) => Answer | Promise<Answer>;
+export type ResponseChunks = readonly Chunk[] | undefined;
+/** `isDuringShutdown`: the request arrived during shutdown. */
+export type Dispatch = (
+  head: RequestHead,
+  connection: MutableConnection,
+  isDuringShutdown?: boolean,
+) => ResponseChunks | Promise<ResponseChunks>;
 /** Wraps `next`. A layer sees each request before `next` does, and each response after it. */
-export type Layer = (next: Dispatch) => Dispatch;
+export type DispatchMiddleware = (next: Dispatch) => Dispatch;
 
 export interface MutableConnection extends ConnectionInfo {
   readonly requester: Requester;
-  /** Starts no further request for `ms` milliseconds. Pending responses are still sent. */
-  mute(ms: number): void;
+  /** Starts no further request for `durationMs` milliseconds. Pending responses are still sent. */
+  mute(durationMs: number): void;
   /** For a request that a fault withholds: the connection closes once its client has left, until the returned function runs. */
-  closeWithClient?(): () => void;
+  closeWhenClientLeaves?(): () => void;
   destroy(): void;
 }

@@ -6,7 +6,7 @@
  * - From version 5 on, the response contains the next producer id and epoch (KIP-890).
  */
 import type { Handler } from './context.ts';
-import { claimOf, fencingError } from './shared/producer-claim.ts';
+import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
 
 const FENCED_FROM_VERSION = 2;
 const EPOCH_BUMP_FROM_VERSION = 5;
@@ -15,10 +15,10 @@ export const endTxn: Handler<'endTxn'> = async (request, context) => {
   const { apiVersion, transactions } = context;
   const clientVersion = apiVersion >= EPOCH_BUMP_FROM_VERSION ? 2 : 0;
   const { error, producerId, producerEpoch } = await transactions.endTransaction(
-    claimOf(request),
+    toTransactionalProducer(request),
     request.committed,
     clientVersion,
   );
-  const errorCode = fencingError(error, apiVersion, FENCED_FROM_VERSION);
+  const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
   return clientVersion === 0 ? { throttleTimeMs: 0, errorCode } : { throttleTimeMs: 0, errorCode, producerId, producerEpoch };
 };

@@ -4,16 +4,20 @@ import type { Handler } from './context.ts';
 
 export const envelope: Handler<'envelope'> = async (
   { requestData, requestPrincipal, clientHostAddress },
-  { answerForwarded, connection, controller },
+  { handleForwardedRequest, connection, controller },
 ) => {
-  if (answerForwarded === undefined) return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
+  if (handleForwardedRequest === undefined) return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
   if (requestPrincipal === null || (clientHostAddress.length !== 4 && clientHostAddress.length !== 16)) {
     return { responseData: null, errorCode: ErrorCode.INVALID_REQUEST };
   }
   // The broker sends the request to another controller only if the Envelope itself has this error.
   if (!controller.isActive) return { responseData: null, errorCode: ErrorCode.NOT_CONTROLLER };
-  const answer = await answerForwarded(requestData, { principal: requestPrincipal, address: clientHostAddress }, connection);
-  return typeof answer === 'number'
-    ? { responseData: null, errorCode: answer }
-    : { responseData: answer, errorCode: ErrorCode.NONE };
+  const responseOrError = await handleForwardedRequest(
+    requestData,
+    { principal: requestPrincipal, address: clientHostAddress },
+    connection,
+  );
+  return typeof responseOrError === 'number'
+    ? { responseData: null, errorCode: responseOrError }
+    : { responseData: responseOrError, errorCode: ErrorCode.NONE };
 };

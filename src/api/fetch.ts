@@ -22,7 +22,7 @@ import { ZERO_UUID } from '../wire/uuid.ts';
 import { Writer } from '../wire/writer.ts';
 import { fillsSlice, giveWay } from '../world/slices.ts';
 import type {
-  Context,
+  RequestContext,
   FetchContext,
   FetchedData,
   FetchedPartition,
@@ -32,9 +32,9 @@ import type {
   Request,
   Response,
 } from './context.ts';
-import { unreadableTopics } from './access/fetch.ts';
+import { findUnreadableFetchTopics } from './access/fetch.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
-import { refusalOf } from './refusals/table.ts';
+import { buildErrorResponse } from './refusals/table.ts';
 import { NO_EPOCH, READ_COMMITTED } from '../wire/special-values.ts';
 
 const STORAGE_ERROR_FROM_VERSION = 6;
@@ -45,159 +45,180 @@ const REPLICA_STATE_FROM_VERSION = 15;
 const CURRENT_LEADER_FROM_VERSION = 16;
 const NO_RECORDS = Buffer.alloc(0);
 
-type Answer = Response<'fetch'> | Promise<Response<'fetch'>>;
+type FetchHandlerResult = Response<'fetch'> | Promise<Response<'fetch'>>;
 
-/** A request on its way through the steps: `open`, `check`, `read` and `answer`. A step returns a promise only if it waits. */
-interface Fetching {
+/** A request on its way through the steps: `open`, `validatePartitions`, `readPartitions` and `answer`. A step returns a promise only if it waits. */
+interface FetchState {
   readonly request: Request<'fetch'>;
-  readonly context: Context;
+  readonly context: RequestContext;
   readonly session: FetchContext;
   readonly replicaId: number;
   readonly isFollower: boolean;
   /** Undefined if no quota limits the fetched bytes. */
-  readonly charge: Context['charge'];
-  /** The errors that `check` found in single partitions. */
-  readonly refusals: FetchedData[];
+  readonly quotaCharge: RequestContext['quotaCharge'];
+  /** The errors that `validatePartitions` found in single partitions. */
+  readonly errorResults: FetchedData[];
 }
 
 export const fetch: Handler<'fetch'> = (request, context) =>
-  restIfWide(partitionCount(request.topics), context)?.then(() => open(request, context)) ?? open(request, context);
+  yieldIfManyPartitions(countPartitions(request.topics), context)?.then(() => startFetch(request, context)) ??
+  startFetch(request, context);
 
 /** The session has all partitions to read, including those that only earlier requests have named. */
-function open(request: Request<'fetch'>, context: Context): Answer {
+function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHandlerResult {
   const replicaId = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? request.replicaState.replicaId : request.replicaId;
   const isFollower = replicaId >= 0;
-  if (isFollower) context.charge?.exempt();
-  const charge = isFollower || context.requester.isNode === true ? undefined : context.charge;
+  if (isFollower) context.quotaCharge?.exempt();
+  const quotaCharge = isFollower || context.requester.isNode === true ? undefined : context.quotaCharge;
   const session = openSession(request, isFollower, context);
-  const fetching: Fetching = { request, context, session, replicaId, isFollower, charge, refusals: [] };
-  return restIfWide(session.partitions.length, context)?.then(() => check(fetching)) ?? check(fetching);
+  const fetchState: FetchState = { request, context, session, replicaId, isFollower, quotaCharge, errorResults: [] };
+  return (
+    yieldIfManyPartitions(session.partitions.length, context)?.then(() => validatePartitions(fetchState)) ??
+    validatePartitions(fetchState)
+  );
 }
 
 /** Refuses the partitions that do not exist, or that the client may not read. */
-function check(fetching: Fetching): Answer {
-  const { context, session, isFollower, refusals } = fetching;
-  const denied = unreadableTopics(session, isFollower, context);
-  const readable = session.partitions.filter((partition) => {
-    const error = denied.has(partition.topic) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : errorIfUnknown(partition, context);
-    if (error !== undefined) refusals.push(refused(partition, error));
+function validatePartitions(fetchState: FetchState): FetchHandlerResult {
+  const { context, session, isFollower, errorResults } = fetchState;
+  const deniedTopics = findUnreadableFetchTopics(session, isFollower, context);
+  const readablePartitions = session.partitions.filter((partition) => {
+    const error = deniedTopics.has(partition.topic)
+      ? ErrorCode.TOPIC_AUTHORIZATION_FAILED
+      : checkPartitionExists(partition, context);
+    if (error !== undefined) errorResults.push(buildErrorResult(partition, error));
     return error === undefined;
   });
-  return readable.length === 0 ? answer(fetching, []) : read(fetching, readable);
+  return readablePartitions.length === 0 ? buildFetchResponse(fetchState, []) : readPartitions(fetchState, readablePartitions);
 }
 
 /** Reads the logs, and waits up to maxWaitMs if they have too few bytes. */
-function read(fetching: Fetching, partitions: readonly FetchedPartition[]): Answer {
-  const { request, context, replicaId, isFollower, charge } = fetching;
-  const readCommitted = request.isolationLevel === READ_COMMITTED;
+function readPartitions(fetchState: FetchState, partitions: readonly FetchedPartition[]): FetchHandlerResult {
+  const { request, context, replicaId, isFollower, quotaCharge } = fetchState;
+  const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   let maxBytes = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
-  if (charge !== undefined) maxBytes = Math.min(maxBytes, Math.trunc(charge.maxFetchBytes));
+  if (quotaCharge !== undefined) maxBytes = Math.min(maxBytes, Math.trunc(quotaCharge.maxFetchBytes));
   let minBytes = Math.min(request.minBytes, maxBytes);
   // A read ends at the end of its segment. If another segment follows, more data already exists, so there is no need to wait.
-  if (request.minBytes > 1 && partitions.some((partition) => endsInLaterSegment(partition, readCommitted, context))) {
+  if (request.minBytes > 1 && partitions.some((partition) => endsInLaterSegment(partition, isReadCommitted, context))) {
     // A throttled follower waits for at least one byte. After an empty response, it would immediately fetch again.
     minBytes = isFollower ? 1 : 0;
   }
   const replicaEpoch = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? Number(request.replicaState.replicaEpoch) : NO_EPOCH;
   const results = context.partitions.fetch({
     partitions,
-    find: (partition) => replicaOf(partition, context),
+    find: (partition) => findReplicaOrError(partition, context),
     replicaId,
-    readCommitted,
+    readCommitted: isReadCommitted,
     replicaEpoch,
     isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
     fromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
-    rackClient: isFollower || request.rackId === '' ? undefined : rackClient(request.rackId, context),
+    rackClient: isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
     maxBytes,
     minBytes,
     maxWaitMs: request.maxWaitMs,
     connection: context.connection,
   });
-  return results instanceof Promise ? results.then((late) => answer(fetching, late)) : answer(fetching, results);
+  return results instanceof Promise
+    ? results.then((delayedResults) => buildFetchResponse(fetchState, delayedResults))
+    : buildFetchResponse(fetchState, results);
 }
 
 /** Charges the quota and updates the session. An incremental response leaves out the partitions that have not changed. */
-function answer({ request, context, session, isFollower, charge, refusals }: Fetching, fetched: readonly FetchedData[]): Answer {
+function buildFetchResponse(
+  { request, context, session, isFollower, quotaCharge, errorResults }: FetchState,
+  fetchedResults: readonly FetchedData[],
+): FetchHandlerResult {
   const { apiVersion, fetchSessions } = context;
-  const all = refusals.length === 0 ? fetched : [...fetched, ...refusals];
-  const hints = all.some(hasError) ? new LeaderHints(context) : undefined;
-  const results = hints === undefined ? all : all.map((result) => withErrorOfVersion(result, hints, apiVersion));
+  const allResults = errorResults.length === 0 ? fetchedResults : [...fetchedResults, ...errorResults];
+  const leaderHints = allResults.some(hasError) ? new LeaderHints(context) : undefined;
+  const results =
+    leaderHints === undefined ? allResults : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
     // This version has no field for the diverging epoch. The session advances nevertheless.
     fetchSessions.answer(session, results);
-    return refusalOf('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
+    return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
-  const throttleTimeMs = charge?.chargeFetched(sizeOf(fetchSessions.preview(session, results), apiVersion)) ?? 0;
-  const selected = throttleTimeMs > 0 ? fetchSessions.answerNothing(session) : fetchSessions.answer(session, results);
+  const throttleTimeMs =
+    quotaCharge?.chargeFetched(measureResponseSize(fetchSessions.preview(session, results), apiVersion)) ?? 0;
+  const sessionResponse = throttleTimeMs > 0 ? fetchSessions.answerNothing(session) : fetchSessions.answer(session, results);
   const response = {
     throttleTimeMs,
-    errorCode: selected.error,
-    sessionId: selected.sessionId,
-    responses: byTopic(selected.results),
-    nodeEndpoints: isFollower || hints === undefined ? [] : hints.endpoints,
+    errorCode: sessionResponse.error,
+    sessionId: sessionResponse.sessionId,
+    responses: groupResultsByTopic(sessionResponse.results),
+    nodeEndpoints: isFollower || leaderHints === undefined ? [] : leaderHints.endpoints,
   };
-  return restIfWide(selected.results.length, context)?.then(() => response) ?? response;
+  return yieldIfManyPartitions(sessionResponse.results.length, context)?.then(() => response) ?? response;
 }
 
 /** Gives way after a pass over this many partitions, unless they are few. Any state may change meanwhile. */
-function restIfWide(count: number, { clock, partitions }: Context): Promise<void> | undefined {
+function yieldIfManyPartitions(count: number, { clock, partitions }: RequestContext): Promise<void> | undefined {
   return fillsSlice(clock, count) ? partitions.track(giveWay(clock)) : undefined;
 }
 
-function partitionCount(topics: Request<'fetch'>['topics']): number {
+function countPartitions(topics: Request<'fetch'>['topics']): number {
   let count = 0;
   for (const { partitions } of topics) count += partitions.length;
   return count;
 }
 
-function isStaleBrokerEpoch(brokerId: number, brokerEpoch: number, { image }: Context): boolean {
+function isStaleBrokerEpoch(brokerId: number, brokerEpoch: number, { image }: RequestContext): boolean {
   const broker = image.brokers.get(brokerId);
   return brokerEpoch !== NO_EPOCH && broker?.fenced === false && brokerEpoch < broker.epoch;
 }
 
-function rackClient(rackId: string, context: Context): RackClient {
+function createRackClient(rackId: string, context: RequestContext): RackClient {
   return { rackId, isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined };
 }
 
-function openSession(request: Request<'fetch'>, fromFollower: boolean, context: Context): FetchContext {
+function openSession(request: Request<'fetch'>, isFromFollower: boolean, context: RequestContext): FetchContext {
   const usesTopicIds = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
-  const nameOf = (topicId: string): string | undefined => context.image.topicsById.get(topicId)?.name;
+  const resolveTopicName = (topicId: string): string | undefined => context.image.topicsById.get(topicId)?.name;
   const partitions: FetchedPartition[] = [];
   for (const topic of request.topics) {
-    const name = usesTopicIds ? nameOf(topic.topicId) : topic.topic;
+    const name = usesTopicIds ? resolveTopicName(topic.topicId) : topic.topic;
     const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
-    for (const wanted of topic.partitions) {
+    for (const requestedPartition of topic.partitions) {
       partitions.push({
         topic: name,
         topicId,
-        index: wanted.partition,
+        index: requestedPartition.partition,
         // Rounding is harmless, since no log reaches 2^53.
-        fetchOffset: Number(wanted.fetchOffset),
-        maxBytes: wanted.partitionMaxBytes,
-        currentLeaderEpoch: Math.max(NO_EPOCH, wanted.currentLeaderEpoch),
-        lastFetchedEpoch: wanted.lastFetchedEpoch,
-        logStartOffset: Number(wanted.logStartOffset),
+        fetchOffset: Number(requestedPartition.fetchOffset),
+        maxBytes: requestedPartition.partitionMaxBytes,
+        currentLeaderEpoch: Math.max(NO_EPOCH, requestedPartition.currentLeaderEpoch),
+        lastFetchedEpoch: requestedPartition.lastFetchedEpoch,
+        logStartOffset: Number(requestedPartition.logStartOffset),
         returnedHighWatermark: -1,
         returnedLogStartOffset: -1,
       });
     }
   }
-  const forgotten: Pick<FetchedPartition, 'topic' | 'topicId' | 'index'>[] = [];
+  const forgottenPartitions: Pick<FetchedPartition, 'topic' | 'topicId' | 'index'>[] = [];
   for (const topic of request.forgottenTopicsData) {
-    const name = usesTopicIds ? nameOf(topic.topicId) : topic.topic;
+    const name = usesTopicIds ? resolveTopicName(topic.topicId) : topic.topic;
     const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
-    for (const index of topic.partitions) forgotten.push({ topic: name, topicId, index });
+    for (const index of topic.partitions) forgottenPartitions.push({ topic: name, topicId, index });
   }
   const { sessionId, sessionEpoch } = request;
-  return context.fetchSessions.open({ sessionId, sessionEpoch, usesTopicIds, fromFollower, partitions, forgotten, nameOf });
+  return context.fetchSessions.open({
+    sessionId,
+    sessionEpoch,
+    usesTopicIds,
+    fromFollower: isFromFollower,
+    partitions,
+    forgotten: forgottenPartitions,
+    nameOf: resolveTopicName,
+  });
 }
 
-function errorIfUnknown({ topic, index }: FetchedPartition, { image }: Context): ErrorCode | undefined {
+function checkPartitionExists({ topic, index }: FetchedPartition, { image }: RequestContext): ErrorCode | undefined {
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
   return image.partition(topic, index) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : undefined;
 }
 
-function refused(partition: FetchedPartition, errorCode: ErrorCode): FetchedData {
+function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): FetchedData {
   return {
     partition,
     data: { partitionIndex: partition.index, errorCode, highWatermark: -1, records: NO_RECORDS },
@@ -205,39 +226,39 @@ function refused(partition: FetchedPartition, errorCode: ErrorCode): FetchedData
   };
 }
 
-/** The topic may be deleted after `check`, while the request waits. */
-function replicaOf(partition: FetchedPartition, context: Context): Found {
+/** The topic may be deleted after `validatePartitions`, while the request waits. */
+function findReplicaOrError(partition: FetchedPartition, context: RequestContext): Found {
   const topic = partition.topic ?? '';
-  const found = context.partitions.find(topic, partition.index);
-  if (found !== undefined) return found;
-  const exists = context.image.partition(topic, partition.index) !== undefined;
-  return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const replica = context.partitions.find(topic, partition.index);
+  if (replica !== undefined) return replica;
+  const isInMetadata = context.image.partition(topic, partition.index) !== undefined;
+  return isInMetadata ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** Whether the readable part of the log extends beyond the segment that contains the fetch offset. */
 function endsInLaterSegment(
   { topic = '', index, fetchOffset }: FetchedPartition,
-  readCommitted: boolean,
-  context: Context,
+  isReadCommitted: boolean,
+  context: RequestContext,
 ): boolean {
   const partition = context.partitions.find(topic, index);
   if (partition?.failure !== ErrorCode.NONE) return false;
   const { log } = partition;
-  const endOffset = readCommitted ? log.lastStableOffset : log.highWatermark;
+  const endOffset = isReadCommitted ? log.lastStableOffset : log.highWatermark;
   return (log.segmentList().findLast(({ baseOffset }) => baseOffset <= endOffset)?.baseOffset ?? 0) > fetchOffset;
 }
 
 /** The size that Apache Kafka counts for quotas: the size of the frame without its header and the node endpoints. */
-function sizeOf(results: readonly FetchedData[], apiVersion: number): number {
-  const w = new Writer();
-  writeFetchResponse(w, { responses: byTopic(results) }, apiVersion);
-  return 4 + w.size;
+function measureResponseSize(results: readonly FetchedData[], apiVersion: number): number {
+  const writer = new Writer();
+  writeFetchResponse(writer, { responses: groupResultsByTopic(results) }, apiVersion);
+  return 4 + writer.size;
 }
 
 const hasError = ({ data }: FetchedData): boolean => data.errorCode !== ErrorCode.NONE;
 const hasDiverged = ({ data }: FetchedData): boolean => data.divergingEpoch !== undefined;
 
-function withErrorOfVersion(result: FetchedData, hints: LeaderHints, apiVersion: number): FetchedData {
+function adaptErrorToVersion(result: FetchedData, leaderHints: LeaderHints, apiVersion: number): FetchedData {
   const { data, partition } = result;
   const { errorCode } = data;
   // Old clients do not know KAFKA_STORAGE_ERROR. The other error makes these clients refresh their metadata.
@@ -246,16 +267,16 @@ function withErrorOfVersion(result: FetchedData, hints: LeaderHints, apiVersion:
   }
   if (apiVersion < CURRENT_LEADER_FROM_VERSION) return result;
   if (errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER && errorCode !== ErrorCode.FENCED_LEADER_EPOCH) return result;
-  return { ...result, data: { ...data, currentLeader: hints.of(partition.topic ?? '', partition.index) } };
+  return { ...result, data: { ...data, currentLeader: leaderHints.resolveLeader(partition.topic ?? '', partition.index) } };
 }
 
-function byTopic(results: readonly FetchedData[]): Response<'fetch'>['responses'][number][] {
+function groupResultsByTopic(results: readonly FetchedData[]): Response<'fetch'>['responses'][number][] {
   const topics: { topic: string; topicId: string; partitions: FetchedData['data'][] }[] = [];
   for (const { data, partition } of results) {
-    const last = topics.at(-1);
+    const lastTopic = topics.at(-1);
     const topic = partition.topic ?? '';
-    if (last !== undefined && last.topic === topic && last.topicId === partition.topicId) {
-      last.partitions.push(data);
+    if (lastTopic !== undefined && lastTopic.topic === topic && lastTopic.topicId === partition.topicId) {
+      lastTopic.partitions.push(data);
     } else topics.push({ topic, topicId: partition.topicId, partitions: [data] });
   }
   return topics;

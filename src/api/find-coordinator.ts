@@ -6,62 +6,64 @@
  * error instead, so that the client retries.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler } from './context.ts';
-import { textOf } from './shared/error-text.ts';
+import type { RequestContext, Handler } from './context.ts';
+import { getDefaultErrorMessage } from './shared/error-text.ts';
 import { GROUP_KEY, SHARE_KEY, TRANSACTION_KEY } from '../wire/special-values.ts';
 
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
 
 /** The end of `groupId:topicId:partition`. The group id may contain colons, but must not be blank. */
-const SHARE_PARTITION = /:[A-Za-z0-9_-]{22}:\d{1,10}$/;
+const SHARE_KEY_SUFFIX_PATTERN = /:[A-Za-z0-9_-]{22}:\d{1,10}$/;
 
-const isShareKey = (key: string): boolean => key.slice(0, Math.max(0, key.search(SHARE_PARTITION))).trim() !== '';
+const isShareKey = (key: string): boolean => key.slice(0, Math.max(0, key.search(SHARE_KEY_SUFFIX_PATTERN))).trim() !== '';
 
 const NO_NODE = { nodeId: -1, host: '', port: -1 };
 
-type Found = typeof NO_NODE & { readonly errorCode: ErrorCode };
+type CoordinatorResult = typeof NO_NODE & { readonly errorCode: ErrorCode };
 
 export const findCoordinator: Handler<'findCoordinator'> = async (request, context) => {
   const { keyType } = request;
   if (context.apiVersion < BATCHED_FROM_VERSION) {
-    const found = await find(keyType, request.key, context);
-    return { ...found, errorMessage: textOf(found.errorCode) };
+    const coordinator = await findCoordinatorForKey(keyType, request.key, context);
+    return { ...coordinator, errorMessage: getDefaultErrorMessage(coordinator.errorCode) };
   }
   const coordinators = await Promise.all(
     request.coordinatorKeys.map(async (key) => {
-      const found = { key, ...(await find(keyType, key, context)) };
-      return isKnownType(keyType) ? found : { ...found, errorMessage: textOf(found.errorCode) };
+      const coordinator = { key, ...(await findCoordinatorForKey(keyType, key, context)) };
+      return isKnownKeyType(keyType)
+        ? coordinator
+        : { ...coordinator, errorMessage: getDefaultErrorMessage(coordinator.errorCode) };
     }),
   );
   return { coordinators };
 };
 
-function isKnownType(keyType: number): boolean {
+function isKnownKeyType(keyType: number): boolean {
   return keyType === GROUP_KEY || keyType === TRANSACTION_KEY || keyType === SHARE_KEY;
 }
 
-async function find(keyType: number, key: string, context: Context): Promise<Found> {
+async function findCoordinatorForKey(keyType: number, key: string, context: RequestContext): Promise<CoordinatorResult> {
   switch (keyType) {
     case GROUP_KEY:
-      return coordinatorOf(context.groups.topic, key, context);
+      return resolveCoordinator(context.groups.topic, key, context);
     case TRANSACTION_KEY:
-      return coordinatorOf(context.transactions.topic, key, context);
+      return resolveCoordinator(context.transactions.topic, key, context);
     case SHARE_KEY: {
       const isValid = context.apiVersion >= SHARE_FROM_VERSION && isShareKey(key);
       if (!isValid) return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
-      return coordinatorOf((await context.shareCoordinator()).topic, key, context);
+      return resolveCoordinator((await context.loadShareCoordinator()).topic, key, context);
     }
     default:
       return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
   }
 }
 
-async function coordinatorOf(
-  topic: Pick<Context['groups']['topic'], 'coordinatorOf'>,
+async function resolveCoordinator(
+  topic: Pick<RequestContext['groups']['topic'], 'coordinatorOf'>,
   key: string,
-  context: Context,
-): Promise<Found> {
+  context: RequestContext,
+): Promise<CoordinatorResult> {
   const { error, nodeId } = await topic.coordinatorOf(key);
   const endpoint = error === ErrorCode.NONE ? context.endpointOf(nodeId, context.connection) : undefined;
   if (endpoint === undefined) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, ...NO_NODE };

@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const getTelemetrySubscriptions: Handler<'getTelemetrySubscriptions'> = async (request, context) =>
-  (await context.clientMetrics()).subscribe(request, context);
+  (await context.loadClientMetrics()).subscribe(request, context);

@@ -18,7 +18,7 @@ export const incrementalAlterConfigs: Handler<'incrementalAlterConfigs'> = async
     if (resourceType !== ConfigResourceType.BROKER_LOGGER || responses[i]?.errorCode !== ErrorCode.NONE) continue;
     // The value of a DELETE is ignored.
     for (const { name, configOperation, value } of configs)
-      loggers.change(name, configOperation === ConfigOperation.DELETE ? null : value);
+      loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
   }
   return { throttleTimeMs: 0, responses };
 };

@@ -10,8 +10,8 @@
  *   `transaction.two.phase.commit.enable` has no effect.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
-import { fencingError } from './shared/producer-claim.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
+import { adaptFencingErrorToVersion } from './shared/producer-claim.ts';
 import { NO_PRODUCER_EPOCH } from '../wire/record-batch.ts';
 
 const NO_PRODUCER_ID = -1n;
@@ -21,24 +21,24 @@ export const initProducerId: Handler<'initProducerId'> = (request, context) => {
   if ((request.producerId === NO_PRODUCER_ID) !== (request.producerEpoch === NO_PRODUCER_EPOCH)) {
     return { errorCode: ErrorCode.INVALID_REQUEST, producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH };
   }
-  if (request.transactionalId !== null) return inTransactions(request, request.transactionalId, context);
+  if (request.transactionalId !== null) return initTransactionalProducer(request, request.transactionalId, context);
   return context
     .nextProducerId()
     .then((producerId): Response<'initProducerId'> => ({ errorCode: ErrorCode.NONE, producerId, producerEpoch: 0 }));
 };
 
-async function inTransactions(
+async function initTransactionalProducer(
   request: Request<'initProducerId'>,
   transactionalId: string,
-  { apiVersion, transactions }: Context,
+  { apiVersion, transactions }: RequestContext,
 ): Promise<Response<'initProducerId'>> {
   const { producerEpoch, transactionTimeoutMs: timeoutMs } = request;
   const isNew = request.producerId === NO_PRODUCER_ID;
-  const expected = isNew ? undefined : { producerId: Number(request.producerId), producerEpoch };
-  const given = await transactions.initProducerId({ transactionalId, timeoutMs, expected });
+  const expectedProducer = isNew ? undefined : { producerId: Number(request.producerId), producerEpoch };
+  const result = await transactions.initProducerId({ transactionalId, timeoutMs, expected: expectedProducer });
   return {
-    errorCode: fencingError(given.error, apiVersion, FENCED_FROM_VERSION),
-    producerId: given.producerId,
-    producerEpoch: given.producerEpoch,
+    errorCode: adaptFencingErrorToVersion(result.error, apiVersion, FENCED_FROM_VERSION),
+    producerId: result.producerId,
+    producerEpoch: result.producerEpoch,
   };
 }

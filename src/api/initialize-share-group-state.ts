@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const initializeShareGroupState: Handler<'initializeShareGroupState'> = async (request, context) =>
-  (await context.shareCoordinator()).initialize(request);
+  (await context.loadShareCoordinator()).initialize(request);

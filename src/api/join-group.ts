@@ -6,7 +6,7 @@
  * the protocol type (7, KIP-559), the reason (8, KIP-800), and static leaders that skip the assignment (9, KIP-814).
  */
 import type { Handler } from './context.ts';
-import { groupClientOf } from './shared/group-client.ts';
+import { toGroupClientInfo } from './shared/group-client.ts';
 
 const REBALANCE_TIMEOUT_FROM_VERSION = 1;
 const NULL_PROTOCOL_FROM_VERSION = 7;
@@ -14,7 +14,7 @@ const NULL_PROTOCOL_FROM_VERSION = 7;
 export const joinGroup: Handler<'joinGroup'> = async (request, context) => {
   const { apiVersion } = context;
   const rebalanceTimeoutMs = apiVersion < REBALANCE_TIMEOUT_FROM_VERSION ? request.sessionTimeoutMs : request.rebalanceTimeoutMs;
-  const response = await context.groups.joinGroup({ ...request, rebalanceTimeoutMs }, groupClientOf(context));
+  const response = await context.groups.joinGroup({ ...request, rebalanceTimeoutMs }, toGroupClientInfo(context));
   if (apiVersion >= NULL_PROTOCOL_FROM_VERSION) return { ...response, protocolName: response.protocolName || null };
   return { ...response, protocolName: response.protocolName ?? '' };
 };

@@ -6,10 +6,10 @@
  */
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler } from './context.ts';
+import type { RequestContext, Handler } from './context.ts';
 
 /** The order of these types in Apache Kafka's response. */
-const TYPES: readonly number[] = [
+const ORDERED_RESOURCE_TYPES: readonly number[] = [
   ConfigResourceType.GROUP,
   ConfigResourceType.CLIENT_METRICS,
   ConfigResourceType.BROKER_LOGGER,
@@ -18,18 +18,18 @@ const TYPES: readonly number[] = [
 ];
 
 export const listConfigResources: Handler<'listConfigResources'> = (request, context) => {
-  const supported = context.apiVersion === 0 ? [ConfigResourceType.CLIENT_METRICS] : TYPES;
-  const wanted = request.resourceTypes.length === 0 ? supported : request.resourceTypes;
-  if (wanted.some((type) => !supported.includes(type))) {
+  const supportedTypes = context.apiVersion === 0 ? [ConfigResourceType.CLIENT_METRICS] : ORDERED_RESOURCE_TYPES;
+  const requestedTypes = request.resourceTypes.length === 0 ? supportedTypes : request.resourceTypes;
+  if (requestedTypes.some((type) => !supportedTypes.includes(type))) {
     return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] };
   }
-  const configResources = TYPES.filter((type) => wanted.includes(type)).flatMap((resourceType) =>
-    namesOf(resourceType, context).map((resourceName) => ({ resourceName, resourceType })),
+  const configResources = ORDERED_RESOURCE_TYPES.filter((type) => requestedTypes.includes(type)).flatMap((resourceType) =>
+    listResourceNames(resourceType, context).map((resourceName) => ({ resourceName, resourceType })),
   );
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, configResources };
 };
 
-function namesOf(type: number, { image }: Context): string[] {
+function listResourceNames(type: number, { image }: RequestContext): string[] {
   if (type === ConfigResourceType.TOPIC) return [...image.topicsByName.keys()];
   if (type === ConfigResourceType.BROKER || type === ConfigResourceType.BROKER_LOGGER)
     return [...image.brokers.keys()].map(String);

@@ -23,16 +23,16 @@ import {
 } from '../wire/list-offsets-timestamp.ts';
 import { writableInt64 } from '../wire/int64.ts';
 import { inLanes } from '../world/slices.ts';
-import type { Context, LookedUp, ReadBound, Request, Response } from './context.ts';
-import { hostedPartition } from './shared/hosted-partition.ts';
-import { mergedTopics } from './shared/merged-topics.ts';
-import { sliced } from './shared/sliced.ts';
+import type { RequestContext, LookedUp, ReadBound, Request, Response } from './context.ts';
+import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
+import { mergeDuplicateTopics } from './shared/merged-topics.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 import { CONSUMER, DEBUGGING_CONSUMER, READ_COMMITTED } from '../wire/special-values.ts';
 
-type Wanted = Request<'listOffsets'>['topics'][number]['partitions'][number];
-type Answer = Response<'listOffsets'>['topics'][number]['partitions'][number];
+type ListOffsetsPartitionRequest = Request<'listOffsets'>['topics'][number]['partitions'][number];
+type ListOffsetsPartitionResponse = Response<'listOffsets'>['topics'][number]['partitions'][number];
 
-const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
+const MIN_VERSION_BY_SPECIAL_TIMESTAMP: ReadonlyMap<number, number> = new Map([
   [LATEST_TIMESTAMP, 1],
   [EARLIEST_TIMESTAMP, 1],
   [MAX_TIMESTAMP, 7],
@@ -41,76 +41,93 @@ const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
   [EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11],
 ]);
 
-export const listOffsets = sliced<'listOffsets'>(function* (request, context) {
-  const repeated = yield* repeatedIn(request);
-  const searches: { readonly name: string; readonly wanted: Wanted; readonly answer: Answer }[] = [];
+export const listOffsets = createTimeSlicedHandler<'listOffsets'>(function* (request, context) {
+  const repeatedKeys = yield* findRepeatedPartitions(request);
+  const searches: {
+    readonly name: string;
+    readonly partitionRequest: ListOffsetsPartitionRequest;
+    readonly partitionResponse: ListOffsetsPartitionResponse;
+  }[] = [];
   const topics = [];
-  for (const { name, partitions } of mergedTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
-    const answers = yield* mapped(partitions, (wanted): Answer => {
-      if (repeated.has(`${name}/${wanted.partitionIndex}`)) return refused(wanted, ErrorCode.INVALID_REQUEST);
-      const timestamp = Number(wanted.timestamp);
+  for (const { name, partitions } of mergeDuplicateTopics(request.topics, 'partitions', ({ partitionIndex }) => partitionIndex)) {
+    const partitionResponses = yield* mapped(partitions, (partitionRequest): ListOffsetsPartitionResponse => {
+      if (repeatedKeys.has(`${name}/${partitionRequest.partitionIndex}`))
+        return buildPartitionError(partitionRequest, ErrorCode.INVALID_REQUEST);
+      const timestamp = Number(partitionRequest.timestamp);
       // Only a search of the log returns a promise.
-      if (timestamp < 0 && timestamp !== MAX_TIMESTAMP) return answerTo(name, wanted, request, context) as Answer;
-      const answer = refused(wanted, ErrorCode.NONE);
-      searches.push({ name, wanted, answer });
-      return answer;
+      if (timestamp < 0 && timestamp !== MAX_TIMESTAMP)
+        return listPartitionOffset(name, partitionRequest, request, context) as ListOffsetsPartitionResponse;
+      const partitionResponse = buildPartitionError(partitionRequest, ErrorCode.NONE);
+      searches.push({ name, partitionRequest, partitionResponse });
+      return partitionResponse;
     });
-    topics.push({ name, partitions: answers });
+    topics.push({ name, partitions: partitionResponses });
   }
   const response = { topics };
   if (searches.length === 0) return response;
-  return inLanes(searches, context.clock, async ({ name, wanted, answer }) =>
-    Object.assign(answer, await answerTo(name, wanted, request, context)),
+  return inLanes(searches, context.clock, async ({ name, partitionRequest, partitionResponse }) =>
+    Object.assign(partitionResponse, await listPartitionOffset(name, partitionRequest, request, context)),
   ).then(() => response);
 });
 
-function answerTo(topic: string, wanted: Wanted, request: Request<'listOffsets'>, context: Context): Answer | Promise<Answer> {
-  const timestamp = Number(wanted.timestamp);
-  if (timestamp < 0 && context.apiVersion < (MIN_VERSIONS.get(timestamp) ?? Number.POSITIVE_INFINITY)) {
-    return refused(wanted, ErrorCode.UNSUPPORTED_VERSION);
+function listPartitionOffset(
+  topic: string,
+  partitionRequest: ListOffsetsPartitionRequest,
+  request: Request<'listOffsets'>,
+  context: RequestContext,
+): ListOffsetsPartitionResponse | Promise<ListOffsetsPartitionResponse> {
+  const timestamp = Number(partitionRequest.timestamp);
+  if (timestamp < 0 && context.apiVersion < (MIN_VERSION_BY_SPECIAL_TIMESTAMP.get(timestamp) ?? Number.POSITIVE_INFINITY)) {
+    return buildPartitionError(partitionRequest, ErrorCode.UNSUPPORTED_VERSION);
   }
-  const partition = hostedPartition(topic, wanted.partitionIndex, context);
-  if (typeof partition === 'number') return refused(wanted, partition);
+  const partition = findHostedPartitionOrError(topic, partitionRequest.partitionIndex, context);
+  if (typeof partition === 'number') return buildPartitionError(partitionRequest, partition);
   const error =
     request.replicaId === DEBUGGING_CONSUMER
-      ? partition.checkLeaderEpoch(wanted.currentLeaderEpoch)
-      : partition.checkLeader(wanted.currentLeaderEpoch);
-  if (error !== ErrorCode.NONE) return refused(wanted, error);
-  const found = partition.lookUpOffset(timestamp, seenBy(request));
-  return found instanceof Promise ? found.then((later) => answerOf(wanted, later, context)) : answerOf(wanted, found, context);
+      ? partition.checkLeaderEpoch(partitionRequest.currentLeaderEpoch)
+      : partition.checkLeader(partitionRequest.currentLeaderEpoch);
+  if (error !== ErrorCode.NONE) return buildPartitionError(partitionRequest, error);
+  const lookupResult = partition.lookUpOffset(timestamp, getReadBound(request));
+  return lookupResult instanceof Promise
+    ? lookupResult.then((delayedResult) => buildPartitionResponse(partitionRequest, delayedResult, context))
+    : buildPartitionResponse(partitionRequest, lookupResult, context);
 }
 
-function seenBy(request: Request<'listOffsets'>): ReadBound {
+function getReadBound(request: Request<'listOffsets'>): ReadBound {
   if (request.replicaId !== CONSUMER) return 'logEnd';
   return request.isolationLevel === READ_COMMITTED ? 'lastStable' : 'highWatermark';
 }
 
-function answerOf(wanted: Wanted, found: LookedUp, context: Context): Answer {
-  if ('error' in found) {
-    const unknownThen = found.error === ErrorCode.OFFSET_NOT_AVAILABLE && context.apiVersion < 5;
-    return refused(wanted, unknownThen ? ErrorCode.LEADER_NOT_AVAILABLE : found.error);
+function buildPartitionResponse(
+  partitionRequest: ListOffsetsPartitionRequest,
+  lookupResult: LookedUp,
+  context: RequestContext,
+): ListOffsetsPartitionResponse {
+  if ('error' in lookupResult) {
+    const isErrorUnknownToVersion = lookupResult.error === ErrorCode.OFFSET_NOT_AVAILABLE && context.apiVersion < 5;
+    return buildPartitionError(partitionRequest, isErrorUnknownToVersion ? ErrorCode.LEADER_NOT_AVAILABLE : lookupResult.error);
   }
-  const { leaderEpoch, offset } = found;
+  const { leaderEpoch, offset } = lookupResult;
   // A timestamp beyond 2^53 comes from a damaged log or from another broker.
-  const timestamp = writableInt64(found.timestamp);
-  const answer = { partitionIndex: wanted.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset };
-  return context.apiVersion >= 4 ? { ...answer, leaderEpoch } : answer;
+  const timestamp = writableInt64(lookupResult.timestamp);
+  const partitionResponse = { partitionIndex: partitionRequest.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset };
+  return context.apiVersion >= 4 ? { ...partitionResponse, leaderEpoch } : partitionResponse;
 }
 
-function refused(wanted: Wanted, errorCode: ErrorCode): Answer {
-  return { partitionIndex: wanted.partitionIndex, errorCode, timestamp: -1, offset: -1 };
+function buildPartitionError(partitionRequest: ListOffsetsPartitionRequest, errorCode: ErrorCode): ListOffsetsPartitionResponse {
+  return { partitionIndex: partitionRequest.partitionIndex, errorCode, timestamp: -1, offset: -1 };
 }
 
-function* repeatedIn(request: Request<'listOffsets'>): Stepwise<ReadonlySet<string>> {
-  const seen = new Set<string>();
-  const repeated = new Set<string>();
+function* findRepeatedPartitions(request: Request<'listOffsets'>): Stepwise<ReadonlySet<string>> {
+  const seenKeys = new Set<string>();
+  const repeatedKeys = new Set<string>();
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex } of partitions) {
       const key = `${name}/${partitionIndex}`;
-      if (seen.has(key)) repeated.add(key);
-      seen.add(key);
+      if (seenKeys.has(key)) repeatedKeys.add(key);
+      seenKeys.add(key);
       yield;
     }
   }
-  return repeated;
+  return repeatedKeys;
 }

@@ -8,9 +8,9 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { re2Pattern } from '../wire/re2-pattern.ts';
 import type { Handler, Response } from './context.ts';
 
-const ALL = { matches: (): boolean => true };
+const MATCH_ALL_PATTERN = { matches: (): boolean => true };
 
-const STATES: ReadonlySet<string> = new Set([
+const KNOWN_TRANSACTION_STATES: ReadonlySet<string> = new Set([
   'Empty',
   'Ongoing',
   'PrepareCommit',
@@ -22,22 +22,22 @@ const STATES: ReadonlySet<string> = new Set([
 ]);
 
 export const listTransactions: Handler<'listTransactions'> = async (request, { transactions }) => {
-  const text = request.transactionalIdPattern ?? '';
-  const pattern = text === '' ? ALL : re2Pattern(text);
-  if (pattern === undefined) return refused(ErrorCode.INVALID_REGULAR_EXPRESSION);
+  const patternText = request.transactionalIdPattern ?? '';
+  const pattern = patternText === '' ? MATCH_ALL_PATTERN : re2Pattern(patternText);
+  if (pattern === undefined) return buildListErrorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
   const states = new Set(request.stateFilters);
-  const { error, transactions: found } = await transactions.list({
+  const { error, transactions: matchingTransactions } = await transactions.list({
     producerIds: new Set(request.producerIdFilters.map(Number)),
     states: states.size > 0 ? states : undefined,
     durationMs: Number(request.durationFilter),
     matches: (transactionalId) => pattern.matches(transactionalId),
   });
-  if (error !== ErrorCode.NONE) return refused(error);
+  if (error !== ErrorCode.NONE) return buildListErrorResponse(error);
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
-    unknownStateFilters: [...states].filter((state) => !STATES.has(state)),
-    transactionStates: found.map(({ transactionalId, producerId, state }) => ({
+    unknownStateFilters: [...states].filter((state) => !KNOWN_TRANSACTION_STATES.has(state)),
+    transactionStates: matchingTransactions.map(({ transactionalId, producerId, state }) => ({
       transactionalId,
       producerId,
       transactionState: state,
@@ -45,6 +45,6 @@ export const listTransactions: Handler<'listTransactions'> = async (request, { t
   };
 };
 
-function refused(errorCode: ErrorCode): Response<'listTransactions'> {
+function buildListErrorResponse(errorCode: ErrorCode): Response<'listTransactions'> {
   return { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
 }

@@ -16,131 +16,150 @@ import type { TopicImage } from '../machine/metadata/topic-image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import { CLUSTER_OPERATIONS, NOT_ASKED, TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
-import { createTopicsLater } from './shared/auto-topic-creation.ts';
-import type { Context, Request, Response } from './context.ts';
-import { BrokerView, aliveBrokers, controllerFor } from './shared/partition-view.ts';
-import { sliced } from './shared/sliced.ts';
+import { ALL_CLUSTER_OPERATIONS, AUTHORIZED_OPERATIONS_OMITTED, ALL_TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
+import { createTopicsInBackground } from './shared/auto-topic-creation.ts';
+import type { RequestContext, Request, Response } from './context.ts';
+import { BrokerView, listAliveBrokers, chooseAdvertisedControllerId } from './shared/partition-view.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
-type TopicAnswer = Response<'metadata'>['topics'][number];
-type PartitionAnswer = TopicAnswer['partitions'][number];
+type TopicMetadata = Response<'metadata'>['topics'][number];
+type PartitionMetadata = TopicMetadata['partitions'][number];
 
 /** The topics that a request names, each once. */
-interface Asked {
-  readonly byId: boolean;
+interface RequestedTopics {
+  readonly usesTopicIds: boolean;
   /** Names or ids. */
   readonly keys: ReadonlySet<string>;
 }
 
-export const metadata = sliced<'metadata'>(function* (request, context) {
+export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, context) {
   const { apiVersion } = context;
-  if (isMalformed(request, apiVersion)) return refusal(request);
-  const isForAll = request.topics === null || (apiVersion === 0 && request.topics.length === 0);
-  const asked = isForAll ? undefined : yield* askedIn(request.topics ?? []);
+  if (isMalformed(request, apiVersion)) return buildInvalidRequestResponse(request);
+  const isForAllTopics = request.topics === null || (apiVersion === 0 && request.topics.length === 0);
+  const requestedTopics = isForAllTopics ? undefined : yield* collectRequestedTopics(request.topics ?? []);
   // Brokers and existing topics are read in one step, so that they show one state of the cluster.
-  const brokers = aliveBrokers(context);
-  const controllerId = controllerFor(context);
-  const view = new BrokerView(context);
-  const known = (topic: TopicImage): TopicAnswer => knownTopic(topic, view, apiVersion, operationsFor(request));
+  const brokers = listAliveBrokers(context);
+  const controllerId = chooseAdvertisedControllerId(context);
+  const brokerView = new BrokerView(context);
+  const describeTopic = (topic: TopicImage): TopicMetadata =>
+    buildTopicMetadata(topic, brokerView, apiVersion, getTopicAuthorizedOperations(request));
   const topics =
-    asked === undefined
-      ? Array.from(context.image.topicsByName.values(), known)
-      : yield* withMissing(asked, existingOf(asked, context, known), request, context);
-  const clusterOperations = request.includeClusterAuthorizedOperations && apiVersion <= 10 ? CLUSTER_OPERATIONS : NOT_ASKED;
+    requestedTopics === undefined
+      ? Array.from(context.image.topicsByName.values(), describeTopic)
+      : yield* describeRequestedTopics(
+          requestedTopics,
+          describeExistingTopics(requestedTopics, context, describeTopic),
+          request,
+          context,
+        );
+  const clusterOperations =
+    request.includeClusterAuthorizedOperations && apiVersion <= 10 ? ALL_CLUSTER_OPERATIONS : AUTHORIZED_OPERATIONS_OMITTED;
   return { brokers, clusterId: context.clusterId, controllerId, topics, clusterAuthorizedOperations: clusterOperations };
 });
 
-const operationsFor = (request: Request<'metadata'>): number =>
-  request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NOT_ASKED;
+const getTopicAuthorizedOperations = (request: Request<'metadata'>): number =>
+  request.includeTopicAuthorizedOperations ? ALL_TOPIC_OPERATIONS : AUTHORIZED_OPERATIONS_OMITTED;
 
 function isMalformed(request: Request<'metadata'>, apiVersion: number): boolean {
   if (apiVersion >= 12 || request.topics === null) return false;
   return request.topics.some((topic) => topic.name === null || topic.topicId !== ZERO_UUID);
 }
 
-function refusal(request: Request<'metadata'>): { brokers: []; topics: TopicAnswer[]; errorCode: number } {
+function buildInvalidRequestResponse(request: Request<'metadata'>): { brokers: []; topics: TopicMetadata[]; errorCode: number } {
   const errorCode = ErrorCode.INVALID_REQUEST;
   const topics = (request.topics ?? []).map(({ name, topicId }) => ({ name: name ?? '', topicId, errorCode, partitions: [] }));
   return { brokers: [], topics, errorCode };
 }
 
-function* askedIn(topics: NonNullable<Request<'metadata'>['topics']>): Stepwise<Asked> {
-  const byId = topics.some(({ topicId }) => topicId !== ZERO_UUID);
+function* collectRequestedTopics(topics: NonNullable<Request<'metadata'>['topics']>): Stepwise<RequestedTopics> {
+  const usesTopicIds = topics.some(({ topicId }) => topicId !== ZERO_UUID);
   const keys = new Set<string>();
   for (const { name, topicId } of topics) {
-    if (!byId) keys.add(name ?? '');
+    if (!usesTopicIds) keys.add(name ?? '');
     else if (topicId !== ZERO_UUID) keys.add(topicId);
     yield;
   }
-  return { byId, keys };
+  return { usesTopicIds, keys };
 }
 
 /** Takes no longer than the answers for all topics, however many the request names. */
-function existingOf(
-  { byId, keys }: Asked,
-  { image }: Context,
-  known: (topic: TopicImage) => TopicAnswer,
-): ReadonlyMap<string, TopicAnswer> {
-  const topics = byId ? image.topicsById : image.topicsByName;
-  const answers = new Map<string, TopicAnswer>();
+function describeExistingTopics(
+  { usesTopicIds, keys }: RequestedTopics,
+  { image }: RequestContext,
+  describeTopic: (topic: TopicImage) => TopicMetadata,
+): ReadonlyMap<string, TopicMetadata> {
+  const topics = usesTopicIds ? image.topicsById : image.topicsByName;
+  const metadataByKey = new Map<string, TopicMetadata>();
   for (const key of keys.size <= topics.size ? keys : topics.keys()) {
     const topic = topics.get(key);
-    if (topic !== undefined && keys.has(key)) answers.set(key, known(topic));
+    if (topic !== undefined && keys.has(key)) metadataByKey.set(key, describeTopic(topic));
   }
-  return answers;
+  return metadataByKey;
 }
 
-function* withMissing(
-  { byId, keys }: Asked,
-  existing: ReadonlyMap<string, TopicAnswer>,
+function* describeRequestedTopics(
+  { usesTopicIds, keys }: RequestedTopics,
+  existingTopics: ReadonlyMap<string, TopicMetadata>,
   request: Request<'metadata'>,
-  context: Context,
-): Stepwise<TopicAnswer[]> {
-  if (byId) return yield* mapped(keys, (id) => existing.get(id) ?? unknownId(id));
+  context: RequestContext,
+): Stepwise<TopicMetadata[]> {
+  if (usesTopicIds) return yield* mapped(keys, (id) => existingTopics.get(id) ?? buildUnknownIdMetadata(id));
   const { configs, olderRelease } = context;
-  const isCreating = existing.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
-  const absentError = (isCreating && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const missing: string[] = [];
-  const answers = yield* mapped(keys, (name) => {
-    const answer = existing.get(name);
-    if (answer !== undefined) return answer;
-    missing.push(name);
-    return unknownName(name, absentError, operationsFor(request));
+  const shouldAutoCreate =
+    existingTopics.size < keys.size && request.allowAutoTopicCreation && configs.boolean('auto.create.topics.enable');
+  const missingTopicError = (shouldAutoCreate && olderRelease?.creatingTopicError) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const missingNames: string[] = [];
+  const topicResults = yield* mapped(keys, (name) => {
+    const topicMetadata = existingTopics.get(name);
+    if (topicMetadata !== undefined) return topicMetadata;
+    missingNames.push(name);
+    return buildUnknownNameMetadata(name, missingTopicError, getTopicAuthorizedOperations(request));
   });
-  const creatable = isCreating ? missing.filter((name) => topicNameError(name) === null) : [];
-  if (creatable.length > 0) createTopicsLater(creatable, context);
-  return answers;
+  const creatableNames = shouldAutoCreate ? missingNames.filter((name) => topicNameError(name) === null) : [];
+  if (creatableNames.length > 0) createTopicsInBackground(creatableNames, context);
+  return topicResults;
 }
 
-function unknownId(topicId: string): TopicAnswer {
+function buildUnknownIdMetadata(topicId: string): TopicMetadata {
   return { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId, isInternal: false, partitions: [] };
 }
 
-function unknownName(name: string, absentError: ErrorCode, operations: number): TopicAnswer {
-  const errorCode = topicNameError(name) === null ? absentError : ErrorCode.INVALID_TOPIC_EXCEPTION;
-  return { errorCode, name, isInternal: INTERNAL_TOPICS.has(name), partitions: [], topicAuthorizedOperations: operations };
+function buildUnknownNameMetadata(name: string, missingTopicError: ErrorCode, authorizedOperations: number): TopicMetadata {
+  const errorCode = topicNameError(name) === null ? missingTopicError : ErrorCode.INVALID_TOPIC_EXCEPTION;
+  return {
+    errorCode,
+    name,
+    isInternal: INTERNAL_TOPICS.has(name),
+    partitions: [],
+    topicAuthorizedOperations: authorizedOperations,
+  };
 }
 
-function knownTopic(topic: TopicImage, view: BrokerView, apiVersion: number, operations: number): TopicAnswer {
-  const partitions: PartitionAnswer[] = [];
+function buildTopicMetadata(
+  topic: TopicImage,
+  brokerView: BrokerView,
+  apiVersion: number,
+  authorizedOperations: number,
+): TopicMetadata {
+  const partitions: PartitionMetadata[] = [];
   for (const partition of topic.partitions.values()) {
-    const replicaNodes = apiVersion === 0 ? view.aliveOf(partition.replicas) : partition.replicas;
-    const isrNodes = apiVersion === 0 ? view.aliveOf(partition.isr) : partition.isr;
-    const reachable = view.isAlive(partition.leader);
-    const complete = replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
+    const replicaNodes = apiVersion === 0 ? brokerView.filterAlive(partition.replicas) : partition.replicas;
+    const isrNodes = apiVersion === 0 ? brokerView.filterAlive(partition.isr) : partition.isr;
+    const isLeaderReachable = brokerView.isAlive(partition.leader);
+    const hasAllReplicas = replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
     partitions.push({
-      errorCode: reachable
-        ? complete
+      errorCode: isLeaderReachable
+        ? hasAllReplicas
           ? ErrorCode.NONE
           : ErrorCode.REPLICA_NOT_AVAILABLE
-        : leaderError(partition.leader, view, apiVersion),
+        : getUnreachableLeaderError(partition.leader, brokerView, apiVersion),
       partitionIndex: partition.index,
-      leaderId: reachable ? partition.leader : NO_BROKER,
+      leaderId: isLeaderReachable ? partition.leader : NO_BROKER,
       leaderEpoch: partition.leaderEpoch,
       replicaNodes,
       isrNodes,
-      offlineReplicas: view.offlineReplicas(partition),
+      offlineReplicas: brokerView.listOfflineReplicas(partition),
     });
   }
   return {
@@ -149,10 +168,10 @@ function knownTopic(topic: TopicImage, view: BrokerView, apiVersion: number, ope
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
     partitions,
-    topicAuthorizedOperations: operations,
+    topicAuthorizedOperations: authorizedOperations,
   };
 }
 
-function leaderError(leader: number, view: BrokerView, apiVersion: number): number {
-  return view.isRegistered(leader) && apiVersion >= 6 ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
+function getUnreachableLeaderError(leader: number, brokerView: BrokerView, apiVersion: number): number {
+  return brokerView.isRegistered(leader) && apiVersion >= 6 ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
 }

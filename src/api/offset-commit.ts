@@ -5,23 +5,33 @@
  * member epochs (9, KIP-848) and topic ids (10).
  */
 import type { Handler } from './context.ts';
-import { groupClientOf } from './shared/group-client.ts';
-import { OffsetTopics, readableTopics } from './shared/offset-topics.ts';
+import { toGroupClientInfo } from './shared/group-client.ts';
+import { OffsetCommitTopics, createReadableTopicsFilter } from './shared/offset-topics.ts';
 
 const TOPIC_IDS_FROM_VERSION = 10;
 
 export const offsetCommit: Handler<'offsetCommit'> = async (request, context) => {
-  const byId = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
+  const usesTopicIds = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
   const { image, olderRelease } = context;
-  const readable = readableTopics(context, 'OffsetCommit');
-  const asked = new OffsetTopics(request.topics, image, byId, readable, olderRelease?.behaviour.checksOnlyTopics);
-  if (asked.existing.length > 0) {
-    const response = await context.groups.commitOffsets({ ...request, topics: asked.existing }, groupClientOf(context));
+  const readableTopicsFilter = createReadableTopicsFilter(context, 'OffsetCommit');
+  const requestedTopics = new OffsetCommitTopics(
+    request.topics,
+    image,
+    usesTopicIds,
+    readableTopicsFilter,
+    olderRelease?.behaviour.checksOnlyTopics,
+  );
+  if (requestedTopics.existingTopics.length > 0) {
+    const response = await context.groups.commitOffsets(
+      { ...request, topics: requestedTopics.existingTopics },
+      toGroupClientInfo(context),
+    );
     // If no topic or partition was refused here, the coordinator's response is already complete.
-    if (asked.allExist) return { topics: response.topics.map((topic) => asked.named(topic)) };
+    if (requestedTopics.areAllAccepted) return { topics: response.topics.map((topic) => requestedTopics.withNameOrId(topic)) };
     for (const topic of response.topics) {
-      for (const { partitionIndex, errorCode } of topic.partitions) asked.answer(topic, partitionIndex, errorCode);
+      for (const { partitionIndex, errorCode } of topic.partitions)
+        requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
     }
   }
-  return { topics: asked.answers() };
+  return { topics: requestedTopics.buildTopicResponses() };
 };

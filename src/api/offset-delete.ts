@@ -8,27 +8,27 @@ import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request, Response } from './context.ts';
 
-type Result = Response<'offsetDelete'>['topics'][number]['partitions'][number];
+type OffsetDeletePartitionResult = Response<'offsetDelete'>['topics'][number]['partitions'][number];
 
 export const offsetDelete: Handler<'offsetDelete'> = async (request, context) => {
-  const answers = new Map<string, Result[]>();
-  const answersOf = (topic: string): Result[] => {
-    return getOrAdd(answers, topic, () => []);
+  const resultsByTopic = new Map<string, OffsetDeletePartitionResult[]>();
+  const getOrAddResults = (topic: string): OffsetDeletePartitionResult[] => {
+    return getOrAdd(resultsByTopic, topic, () => []);
   };
   const topics: Request<'offsetDelete'>['topics'][number][] = [];
   for (const { name, partitions } of request.topics) {
-    const known = context.image.topicsByName.get(name)?.partitions;
-    const there = partitions.filter(({ partitionIndex }) => known?.has(partitionIndex));
-    if (there.length > 0) topics.push({ name, partitions: there });
-    const unknown = partitions.filter(({ partitionIndex }) => !known?.has(partitionIndex));
-    if (known !== undefined && unknown.length === 0) continue;
+    const partitionsInMetadata = context.image.topicsByName.get(name)?.partitions;
+    const existingPartitions = partitions.filter(({ partitionIndex }) => partitionsInMetadata?.has(partitionIndex));
+    if (existingPartitions.length > 0) topics.push({ name, partitions: existingPartitions });
+    const unknownPartitions = partitions.filter(({ partitionIndex }) => !partitionsInMetadata?.has(partitionIndex));
+    if (partitionsInMetadata !== undefined && unknownPartitions.length === 0) continue;
     const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    answersOf(name).push(...unknown.map(({ partitionIndex }) => ({ partitionIndex, errorCode })));
+    getOrAddResults(name).push(...unknownPartitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })));
   }
   const response = await context.groups.deleteOffsets({ ...request, topics });
   if (response.errorCode !== ErrorCode.NONE) return response;
   // Topics need to be merged only if some of them were refused here.
-  if (answers.size === 0) return response;
-  for (const { name, partitions } of response.topics) answersOf(name).push(...partitions);
-  return { errorCode: ErrorCode.NONE, topics: [...answers].map(([name, partitions]) => ({ name, partitions })) };
+  if (resultsByTopic.size === 0) return response;
+  for (const { name, partitions } of response.topics) getOrAddResults(name).push(...partitions);
+  return { errorCode: ErrorCode.NONE, topics: [...resultsByTopic].map(([name, partitions]) => ({ name, partitions })) };
 };

@@ -6,47 +6,47 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
 
 const GROUP_ERROR_FROM_VERSION = 2;
 const SEVERAL_GROUPS_FROM_VERSION = 8;
 const TOPIC_IDS_FROM_VERSION = 10;
 
-type Group = Request<'offsetFetch'>['groups'][number];
-type Topic = (Group['topics'] & {})[number];
-type GroupAnswer = (Response<'offsetFetch'>['groups'] & {})[number];
-type TopicAnswer = (GroupAnswer['topics'] & {})[number];
+type GroupRequest = Request<'offsetFetch'>['groups'][number];
+type TopicRequest = (GroupRequest['topics'] & {})[number];
+type GroupResponse = (Response<'offsetFetch'>['groups'] & {})[number];
+type TopicResponse = (GroupResponse['topics'] & {})[number];
 
 export const offsetFetch: Handler<'offsetFetch'> = async (request, context) => {
   const { requireStable } = request;
   if (context.apiVersion >= SEVERAL_GROUPS_FROM_VERSION) {
-    return { groups: await Promise.all(request.groups.map((group) => fetchGroup(group, requireStable, context))) };
+    return { groups: await Promise.all(request.groups.map((group) => fetchGroupOffsets(group, requireStable, context))) };
   }
   const topics = request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null;
-  const group: Group = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics };
-  return singleGroup(group, await fetchGroup(group, requireStable, context), context);
+  const group: GroupRequest = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics };
+  return buildSingleGroupResponse(group, await fetchGroupOffsets(group, requireStable, context), context);
 };
 
-async function fetchGroup(group: Group, requireStable: boolean, context: Context): Promise<GroupAnswer> {
-  if (group.topics === null) return allTopics(await context.groups.fetchOffsets(group, requireStable), context);
+async function fetchGroupOffsets(group: GroupRequest, requireStable: boolean, context: RequestContext): Promise<GroupResponse> {
+  if (group.topics === null) return adaptAllTopicsResponse(await context.groups.fetchOffsets(group, requireStable), context);
   if (!usesTopicIds(context)) return context.groups.fetchOffsets(group, requireStable);
-  const known: Topic[] = [];
-  const unknown: TopicAnswer[] = [];
+  const knownTopics: TopicRequest[] = [];
+  const unknownTopicResponses: TopicResponse[] = [];
   for (const topic of group.topics) {
     const name = context.image.topicsById.get(topic.topicId)?.name;
-    if (name === undefined) unknown.push(unknownTopic(topic));
-    else known.push({ ...topic, name });
+    if (name === undefined) unknownTopicResponses.push(buildUnknownTopicResponse(topic));
+    else knownTopics.push({ ...topic, name });
   }
-  const answer = await context.groups.fetchOffsets({ ...group, topics: known }, requireStable);
-  if (answer.errorCode !== ErrorCode.NONE) return answer;
-  return { ...answer, topics: [...(answer.topics ?? []).map(withoutName), ...unknown] };
+  const groupResponse = await context.groups.fetchOffsets({ ...group, topics: knownTopics }, requireStable);
+  if (groupResponse.errorCode !== ErrorCode.NONE) return groupResponse;
+  return { ...groupResponse, topics: [...(groupResponse.topics ?? []).map(withoutName), ...unknownTopicResponses] };
 }
 
-function usesTopicIds(context: Context): boolean {
+function usesTopicIds(context: RequestContext): boolean {
   return context.apiVersion >= TOPIC_IDS_FROM_VERSION;
 }
 
-function unknownTopic({ topicId, partitionIndexes }: Topic): TopicAnswer {
+function buildUnknownTopicResponse({ topicId, partitionIndexes }: TopicRequest): TopicResponse {
   const errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
   return {
     topicId,
@@ -54,31 +54,35 @@ function unknownTopic({ topicId, partitionIndexes }: Topic): TopicAnswer {
   };
 }
 
-function withoutName({ topicId = ZERO_UUID, partitions = [] }: TopicAnswer): TopicAnswer {
+function withoutName({ topicId = ZERO_UUID, partitions = [] }: TopicResponse): TopicResponse {
   return { topicId, partitions };
 }
 
 /** From version 10 on, replaces names by ids and omits deleted topics. */
-function allTopics(answer: GroupAnswer, context: Context): GroupAnswer {
-  if (!usesTopicIds(context)) return answer;
-  const topics: TopicAnswer[] = [];
-  for (const { name = '', partitions = [] } of answer.topics ?? []) {
+function adaptAllTopicsResponse(groupResponse: GroupResponse, context: RequestContext): GroupResponse {
+  if (!usesTopicIds(context)) return groupResponse;
+  const topics: TopicResponse[] = [];
+  for (const { name = '', partitions = [] } of groupResponse.topics ?? []) {
     const topicId = context.image.topicsByName.get(name)?.id;
     if (topicId !== undefined) topics.push({ topicId, partitions });
   }
-  return { ...answer, topics };
+  return { ...groupResponse, topics };
 }
 
 /** Before version 8, a response contains a single group. Before version 2, the group's error is repeated for each partition. */
-function singleGroup(asked: Group, answer: GroupAnswer, context: Context): Response<'offsetFetch'> {
-  const errorCode = answer.errorCode ?? ErrorCode.NONE;
+function buildSingleGroupResponse(
+  groupRequest: GroupRequest,
+  groupResponse: GroupResponse,
+  context: RequestContext,
+): Response<'offsetFetch'> {
+  const errorCode = groupResponse.errorCode ?? ErrorCode.NONE;
   if (errorCode !== ErrorCode.NONE && context.apiVersion < GROUP_ERROR_FROM_VERSION) {
-    const topics = (asked.topics ?? []).map(({ name, partitionIndexes }) => ({
+    const topics = (groupRequest.topics ?? []).map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, committedOffset: -1, metadata: '', errorCode })),
     }));
     return { topics };
   }
-  const topics = (answer.topics ?? []).map(({ name = '', partitions = [] }) => ({ name, partitions }));
+  const topics = (groupResponse.topics ?? []).map(({ name = '', partitions = [] }) => ({ name, partitions }));
   return context.apiVersion < GROUP_ERROR_FROM_VERSION ? { topics } : { topics, errorCode };
 }

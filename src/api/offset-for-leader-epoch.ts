@@ -6,26 +6,29 @@
  */
 import { mapped } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Request, Response } from './context.ts';
-import { hostedPartition } from './shared/hosted-partition.ts';
-import { sliced } from './shared/sliced.ts';
+import type { RequestContext, Request, Response } from './context.ts';
+import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
+import { createTimeSlicedHandler } from './shared/sliced.ts';
 
-export const offsetForLeaderEpoch = sliced<'offsetForLeaderEpoch'>(function* (request, context) {
+export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoch'>(function* (request, context) {
   const topics = [];
   for (const { partitions, topic } of request.topics)
-    topics.push({ topic, partitions: yield* mapped(partitions, (wanted) => endOffset(topic, wanted, context)) });
+    topics.push({
+      topic,
+      partitions: yield* mapped(partitions, (partitionRequest) => findEpochEndOffset(topic, partitionRequest, context)),
+    });
   return { topics };
 });
 
-function endOffset(
+function findEpochEndOffset(
   topic: string,
-  wanted: Request<'offsetForLeaderEpoch'>['topics'][number]['partitions'][number],
-  context: Context,
+  partitionRequest: Request<'offsetForLeaderEpoch'>['topics'][number]['partitions'][number],
+  context: RequestContext,
 ): Response<'offsetForLeaderEpoch'>['topics'][number]['partitions'][number] {
-  const { partition: index } = wanted;
-  const partition = hostedPartition(topic, index, context);
+  const { partition: index } = partitionRequest;
+  const partition = findHostedPartitionOrError(topic, index, context);
   if (typeof partition === 'number') return { partition: index, errorCode: partition };
-  const errorCode = partition.checkLeader(wanted.currentLeaderEpoch);
+  const errorCode = partition.checkLeader(partitionRequest.currentLeaderEpoch);
   if (errorCode !== ErrorCode.NONE) return { partition: index, errorCode };
-  return { partition: index, errorCode, ...partition.log.endOffsetForEpoch(wanted.leaderEpoch) };
+  return { partition: index, errorCode, ...partition.log.endOffsetForEpoch(partitionRequest.leaderEpoch) };
 }

@@ -17,266 +17,312 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { checkProducedRecords, isIdempotent } from '../wire/produced-records.ts';
 import { ALL_REPLICAS } from '../wire/special-values.ts';
 import { partitionName } from '../wire/topic-name.ts';
-import type { Context, Handler, Partition, ProducerIdentity, Reply, Request, Verified } from './context.ts';
+import type { RequestContext, Handler, Partition, ProducerIdentity, Reply, Request, Verified } from './context.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
-import { mergedTopics } from './shared/merged-topics.ts';
-import { type Answer, appended, refused, refusedByLog, unverified, withoutAnswer } from './shared/produce-answers.ts';
-import { supportOf, transactionalBatchOf } from './shared/transactional-produce.ts';
-import { type Attempt, appendInOrder, done, type QueuedBatch, restIfWide, tryAppend } from './shared/waiting-appends.ts';
+import { mergeDuplicateTopics } from './shared/merged-topics.ts';
+import {
+  type ProducePartitionResponse,
+  buildProduceSuccess,
+  buildProduceError,
+  buildLogAppendError,
+  buildVerificationError,
+  finishWithoutResponse,
+} from './shared/produce-answers.ts';
+import { getVerificationSupport, readTransactionalBatch } from './shared/transactional-produce.ts';
+import {
+  type AppendAttempt,
+  appendInOrder,
+  toCompletedAttempt,
+  type QueuedBatch,
+  yieldIfManyBatches,
+  tryAppend,
+} from './shared/waiting-appends.ts';
 
 /** Only a client with this id may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client';
-const SEVERAL_PRODUCERS = 'Transactional records contained more than one producer ID';
+const MULTIPLE_PRODUCERS_MESSAGE = 'Transactional records contained more than one producer ID';
 /** The errors of malformed records. */
-const DAMAGED: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
+const MALFORMED_RECORD_ERRORS: ReadonlySet<ErrorCode> = new Set([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
 
 type Topic = Request<'produce'>['topicData'][number];
 
 /** The records for one partition. */
-interface Batch extends QueuedBatch {
+interface PartitionBatch extends QueuedBatch {
   readonly topic: Topic;
-  verified: Verified | undefined;
+  verification: Verified | undefined;
 }
 
 /** A request on its way through the steps. */
-interface Producing {
+interface ProduceState {
   readonly request: Request<'produce'>;
-  readonly context: Context;
+  readonly context: RequestContext;
   /** Each topic and partition once. */
   readonly topics: readonly Topic[];
-  readonly batches: readonly Batch[];
+  readonly batches: readonly PartitionBatch[];
   /** An error for the whole request, which skips the remaining steps. */
-  refusal: { readonly error: ErrorCode; readonly message: string | null } | undefined;
-  /** The errors that `check` found in single record sets. */
-  rejections: Map<Batch['data'], ErrorCode> | undefined;
+  requestError: { readonly error: ErrorCode; readonly message: string | null } | undefined;
+  /** The errors that `validateRecordSets` found in single record sets. */
+  errorsByPartitionData: Map<PartitionBatch['data'], ErrorCode> | undefined;
   /** The producer whose transaction contains the batches. */
   producer: ProducerIdentity | undefined;
   /** The number of appended batches that are not written or committed yet. */
-  pending: number;
+  pendingBatchCount: number;
   waitsForReplicas: boolean;
   isIdempotent: boolean;
   onComplete: (() => void) | undefined;
 }
 
-/** A step returns a promise only if it has to wait. After the steps come `wait` and `answer`. */
-type Step = (producing: Producing) => Promise<void> | void;
+/** A step returns a promise only if it has to wait. After the steps come `waitForAcknowledgements` and `answer`. */
+type ProduceStep = (produceState: ProduceState) => Promise<void> | void;
 
-const STEPS: readonly Step[] = [restIfWide, readSchemas, check, verify, append];
+const PRODUCE_STEPS: readonly ProduceStep[] = [
+  yieldIfManyBatches,
+  readSchemas,
+  validateRecordSets,
+  verifyTransaction,
+  appendBatches,
+];
 
 export const produce: Handler<'produce'> = (request, context) => {
-  const topics = mergedTopics(request.topicData, 'partitionData', indexOf);
-  const batches = new Array<Batch>(topics.reduce(withPartitions, 0));
-  let next = 0;
+  const topics = mergeDuplicateTopics(request.topicData, 'partitionData', getPartitionIndex);
+  const batches = new Array<PartitionBatch>(topics.reduce(addPartitionCount, 0));
+  let nextBatchIndex = 0;
   for (const topic of topics)
     for (const data of topic.partitionData)
-      batches[next++] = { topic, data, verified: undefined, prevalidated: undefined, answer: undefined };
+      batches[nextBatchIndex++] = { topic, data, verification: undefined, prevalidated: undefined, response: undefined };
   return runSteps(0, {
     request,
     context,
     topics,
     batches,
-    refusal: undefined,
-    rejections: undefined,
+    requestError: undefined,
+    errorsByPartitionData: undefined,
     producer: undefined,
-    pending: 0,
+    pendingBatchCount: 0,
     waitsForReplicas: false,
     isIdempotent: false,
     onComplete: undefined,
   });
 };
 
-function runSteps(first: number, producing: Producing): Reply<'produce'> | Promise<Reply<'produce'>> {
-  for (let at = first; at < STEPS.length && producing.refusal === undefined; at++) {
-    const waiting = STEPS[at]?.(producing);
-    if (waiting !== undefined) return waiting.then(runSteps.bind(undefined, at + 1, producing));
+function runSteps(firstStepIndex: number, produceState: ProduceState): Reply<'produce'> | Promise<Reply<'produce'>> {
+  for (let stepIndex = firstStepIndex; stepIndex < PRODUCE_STEPS.length && produceState.requestError === undefined; stepIndex++) {
+    const pendingStep = PRODUCE_STEPS[stepIndex]?.(produceState);
+    if (pendingStep !== undefined) return pendingStep.then(runSteps.bind(undefined, stepIndex + 1, produceState));
   }
-  const reply = producing.pending === 0 ? answer(producing) : wait(producing);
+  const reply = produceState.pendingBatchCount === 0 ? buildProduceReply(produceState) : waitForAcknowledgements(produceState);
   // The next request may share the write. It also need not wait for a response that a fault holds back.
-  producing.context.connection.startNextProduce?.(producing.isIdempotent);
+  produceState.context.connection.startNextProduce?.(produceState.isIdempotent);
   return reply;
 }
 
 /** A topic that validates schema ids needs the latest schemas. Clients retry after NOT_ENOUGH_REPLICAS. */
-function readSchemas(producing: Producing): Promise<void> | undefined {
-  const { topics, context } = producing;
-  return context.schemas.validation?.readSchemas(topics.map((topic) => nameOf(topic, context)))?.then((failure) => {
-    if (failure !== undefined) refuseAll(producing, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
+function readSchemas(produceState: ProduceState): Promise<void> | undefined {
+  const { topics, context } = produceState;
+  return context.schemas.validation?.readSchemas(topics.map((topic) => resolveTopicName(topic, context)))?.then((failure) => {
+    if (failure !== undefined) failWholeRequest(produceState, ErrorCode.NOT_ENOUGH_REPLICAS, failure);
   });
 }
 
 /** Checks the record sets without the state of their logs. Even a batch that a later one replaces can fail the request. */
-function check(producing: Producing): void {
-  const { request, context } = producing;
+function validateRecordSets(produceState: ProduceState): void {
+  const { request, context } = produceState;
   for (const topic of request.topicData) {
     for (const data of topic.partitionData) {
       const rejection = checkProducedRecords(data.records, context.apiVersion);
       if (rejection !== undefined) {
-        const isDamaged = rejection.error === ErrorCode.UNKNOWN_SERVER_ERROR;
-        if (rejection.ofWholeRequest && (!isDamaged || exists(topic, data.index, context))) {
-          if (isDamaged) logDamage(topic, data.index, rejection.reason, context);
-          return refuseAll(producing, rejection.error, rejection.message);
+        const isMalformed = rejection.error === ErrorCode.UNKNOWN_SERVER_ERROR;
+        if (rejection.ofWholeRequest && (!isMalformed || partitionExists(topic, data.index, context))) {
+          if (isMalformed) logMalformedRecords(topic, data.index, rejection.reason, context);
+          return failWholeRequest(produceState, rejection.error, rejection.message);
         }
-        (producing.rejections ??= new Map()).set(data, rejection.error);
+        (produceState.errorsByPartitionData ??= new Map()).set(data, rejection.error);
       }
-      const header = transactionalBatchOf(data.records);
+      const header = readTransactionalBatch(data.records);
       if (header === undefined) continue;
-      if (request.transactionalId === null) return refuseAll(producing, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, null);
+      if (request.transactionalId === null)
+        return failWholeRequest(produceState, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, null);
       const { producerId, producerEpoch } = header;
-      if (producerId < 0 || rejection !== undefined || !exists(topic, data.index, context)) continue;
-      const producer = (producing.producer ??= { producerId, producerEpoch });
+      if (producerId < 0 || rejection !== undefined || !partitionExists(topic, data.index, context)) continue;
+      const producer = (produceState.producer ??= { producerId, producerEpoch });
       if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch)
-        return refuseAll(producing, ErrorCode.INVALID_PRODUCER_ID_MAPPING, SEVERAL_PRODUCERS);
+        return failWholeRequest(produceState, ErrorCode.INVALID_PRODUCER_ID_MAPPING, MULTIPLE_PRODUCERS_MESSAGE);
     }
   }
 }
 
 /** Asks the transaction coordinator about the partitions in which the transaction has no batch yet. */
-function verify({ request: { transactionalId }, context, batches, rejections, producer }: Producing): Promise<void> | void {
+function verifyTransaction({
+  request: { transactionalId },
+  context,
+  batches,
+  errorsByPartitionData,
+  producer,
+}: ProduceState): Promise<void> | void {
   if (producer === undefined || transactionalId === null) return;
-  const wanted: { batch: Batch; partition: Partition; baseSequence: number }[] = [];
+  const partitionsToVerify: { batch: PartitionBatch; partition: Partition; baseSequence: number }[] = [];
   for (const batch of batches) {
-    const partition = partitionOf(batch, context);
-    const header = rejections?.has(batch.data) === true ? undefined : transactionalBatchOf(batch.data.records);
+    const partition = findLocalPartition(batch, context);
+    const header = errorsByPartitionData?.has(batch.data) === true ? undefined : readTransactionalBatch(batch.data.records);
     if (partition !== undefined && header !== undefined && header.producerId >= 0)
-      wanted.push({ batch, partition, baseSequence: header.baseSequence });
+      partitionsToVerify.push({ batch, partition, baseSequence: header.baseSequence });
   }
-  const note = (results: readonly Verified[]): void => {
-    for (const [at, { batch }] of wanted.entries()) batch.verified = results[at];
+  const storeVerifications = (results: readonly Verified[]): void => {
+    for (const [index, { batch }] of partitionsToVerify.entries()) batch.verification = results[index];
   };
-  const verified = context.transactionVerifier.verify({ transactionalId, ...producer }, supportOf(context.apiVersion), wanted);
-  return verified instanceof Promise ? verified.then(note) : note(verified);
+  const verifications = context.transactionVerifier.verify(
+    { transactionalId, ...producer },
+    getVerificationSupport(context.apiVersion),
+    partitionsToVerify,
+  );
+  return verifications instanceof Promise ? verifications.then(storeVerifications) : storeVerifications(verifications);
 }
 
-function append(producing: Producing): Promise<void> | undefined {
-  return appendInOrder(producing, appendBatch);
+function appendBatches(produceState: ProduceState): Promise<void> | undefined {
+  return appendInOrder(produceState, appendBatch);
 }
 
 /** Runs again once a worker thread has validated a large batch, so all checks of the state share a turn with the append. */
-function appendBatch(batch: Batch, producing: Producing): Attempt<Answer> {
-  const { request, context } = producing;
-  const { topic, data, verified } = batch;
+function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendAttempt<ProducePartitionResponse> {
+  const { request, context } = produceState;
+  const { topic, data, verification } = batch;
   const { index, records } = data;
   const { acks } = request;
-  const partition = partitionOf(batch, context);
-  if (partition === undefined) return done(refused(index, errorOfAbsent(topic, index, context)));
-  const rejection = producing.rejections?.get(data);
-  if (rejection !== undefined || records === null) return done(refused(index, rejection ?? ErrorCode.INVALID_RECORD));
-  if (verified !== undefined && verified.error !== ErrorCode.NONE)
-    return done(unverified(index, verified.error, supportOf(context.apiVersion)));
-  if (acks !== ALL_REPLICAS && acks !== 0 && acks !== 1) return done(refused(index, ErrorCode.INVALID_REQUIRED_ACKS));
+  const partition = findLocalPartition(batch, context);
+  if (partition === undefined)
+    return toCompletedAttempt(buildProduceError(index, getMissingPartitionError(topic, index, context)));
+  const rejection = produceState.errorsByPartitionData?.get(data);
+  if (rejection !== undefined || records === null)
+    return toCompletedAttempt(buildProduceError(index, rejection ?? ErrorCode.INVALID_RECORD));
+  if (verification !== undefined && verification.error !== ErrorCode.NONE)
+    return toCompletedAttempt(buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)));
+  if (acks !== ALL_REPLICAS && acks !== 0 && acks !== 1)
+    return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_REQUIRED_ACKS));
   if (partition.isInternal && context.clientId !== ADMIN_CLIENT_ID)
-    return done(refused(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
+    return toCompletedAttempt(buildProduceError(index, ErrorCode.INVALID_TOPIC_EXCEPTION));
   if (context.olderRelease !== undefined && acks === ALL_REPLICAS && lacksReplicas(partition, context))
-    return done(refused(index, ErrorCode.NOT_ENOUGH_REPLICAS));
+    return toCompletedAttempt(buildProduceError(index, ErrorCode.NOT_ENOUGH_REPLICAS));
 
   // The partition checks the leadership and the ISR. Its log validates the records, assigns the offsets and queues the write.
   const attempt = tryAppend(partition, records, {
     requiredAcks: acks,
     origin: 'client',
-    verificationGuard: verified?.guard,
-    recordCheck: context.schemas.validation?.checkOf(partition.topic),
-    loopWork: context.connection.loopWork,
+    verificationGuard: verification?.guard,
+    recordCheck: context.schemas.validation?.getRecordCheck(partition.topic),
+    loopWork: context.connection.eventLoopWork,
     prevalidated: batch.prevalidated,
   });
   if (attempt.kind !== 'done') return attempt;
   const { result } = attempt;
   if (result.ok) {
-    const stored = appended(index, result);
-    producing.isIdempotent ||= isIdempotent(records);
-    if (acks !== 0) watch(partition, result.lastOffset + 1, stored, producing);
-    return done(stored);
+    const partitionResponse = buildProduceSuccess(index, result);
+    produceState.isIdempotent ||= isIdempotent(records);
+    if (acks !== 0) trackAcknowledgement(partition, result.lastOffset + 1, partitionResponse, produceState);
+    return toCompletedAttempt(partitionResponse);
   }
   if (result.isOverOwnLimit === true) {
-    warn(`refused records of client ${context.clientId}: ${result.message}`, context);
-    return done(refused(index, result.error, result.message));
+    logWarning(`refused records of client ${context.clientId}: ${result.message}`, context);
+    return toCompletedAttempt(buildProduceError(index, result.error, result.message));
   }
-  if (DAMAGED.has(result.error) && result.message === null) logDamage(topic, index, result.reason, context);
-  return done(refusedByLog(index, partition, result));
+  if (MALFORMED_RECORD_ERRORS.has(result.error) && result.message === null)
+    logMalformedRecords(topic, index, result.reason, context);
+  return toCompletedAttempt(buildLogAppendError(index, partition, result));
 }
 
 /** With a profile of a release that requires min.insync.replicas even of a topic with fewer replicas. */
-function lacksReplicas(partition: Partition, { settings, image }: Context): boolean {
-  const factor = settings.imitatedBrokers?.factorOf?.(partition, image.brokers.size);
-  if (factor === undefined || !partition.isLeader) return false;
-  return factor < partition.log.config.minInsyncReplicas;
+function lacksReplicas(partition: Partition, { settings, image }: RequestContext): boolean {
+  const replicationFactor = settings.imitatedBrokers?.factorOf?.(partition, image.brokers.size);
+  if (replicationFactor === undefined || !partition.isLeader) return false;
+  return replicationFactor < partition.log.config.minInsyncReplicas;
 }
 
-/** Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout until `onReached` runs. */
-function watch(partition: Partition, endOffset: number, stored: Answer, producing: Producing): void {
-  const needsAll = producing.request.acks === ALL_REPLICAS;
-  stored.errorCode = ErrorCode.REQUEST_TIMED_OUT;
-  producing.pending++;
-  producing.waitsForReplicas ||= needsAll && partition.isr.length > 1;
-  const onReached = (failure: ErrorCode): void => {
-    const hasTooFew = failure === ErrorCode.NONE && needsAll && partition.isr.length < partition.effectiveMinIsr;
-    stored.errorCode = hasTooFew ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : failure;
-    if (--producing.pending === 0) producing.onComplete?.();
+/** Runs in the turn of the append, to notice any loss of the leadership. The answer is a timeout until `onOffsetReached` runs. */
+function trackAcknowledgement(
+  partition: Partition,
+  endOffset: number,
+  partitionResponse: ProducePartitionResponse,
+  produceState: ProduceState,
+): void {
+  const needsAllReplicas = produceState.request.acks === ALL_REPLICAS;
+  partitionResponse.errorCode = ErrorCode.REQUEST_TIMED_OUT;
+  produceState.pendingBatchCount++;
+  produceState.waitsForReplicas ||= needsAllReplicas && partition.isr.length > 1;
+  const onOffsetReached = (failure: ErrorCode): void => {
+    const isUnderMinIsr = failure === ErrorCode.NONE && needsAllReplicas && partition.isr.length < partition.effectiveMinIsr;
+    partitionResponse.errorCode = isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : failure;
+    if (--produceState.pendingBatchCount === 0) produceState.onComplete?.();
   };
-  if (needsAll) partition.onCommitted(endOffset, onReached);
-  else partition.onWritten(endOffset, onReached);
+  if (needsAllReplicas) partition.onCommitted(endOffset, onOffsetReached);
+  else partition.onWritten(endOffset, onOffsetReached);
 }
 
 /** Waits until all batches are written or committed. */
-function wait(producing: Producing): Promise<Reply<'produce'>> {
-  const { request, context } = producing;
+function waitForAcknowledgements(produceState: ProduceState): Promise<Reply<'produce'>> {
+  const { request, context } = produceState;
   return new Promise((resolve) => {
-    const complete = (): void => {
-      producing.onComplete = undefined;
+    const respond = (): void => {
+      produceState.onComplete = undefined;
       deadline?.cancel();
-      resolve(answer(producing));
+      resolve(buildProduceReply(produceState));
     };
-    const deadline = producing.waitsForReplicas ? context.partitions.deadlines.after(request.timeoutMs, complete) : undefined;
-    producing.onComplete = complete;
+    const deadline = produceState.waitsForReplicas ? context.partitions.deadlines.after(request.timeoutMs, respond) : undefined;
+    produceState.onComplete = respond;
   });
 }
 
-function answer({ request, context, topics, batches, refusal }: Producing): Reply<'produce'> {
-  let hints: LeaderHints | undefined;
-  let next = 0;
+function buildProduceReply({ request, context, topics, batches, requestError }: ProduceState): Reply<'produce'> {
+  let leaderHints: LeaderHints | undefined;
+  let nextBatchIndex = 0;
   const responses = topics.map((topic) => ({
     name: topic.name,
     topicId: topic.topicId,
     partitionResponses: topic.partitionData.map(({ index }) => {
-      const one = refusal === undefined ? (batches[next++]?.answer as Answer) : refused(index, refusal.error, refusal.message);
-      if (one.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || context.apiVersion < 10) return one;
-      hints ??= new LeaderHints(context);
-      return { ...one, currentLeader: hints.of(nameOf(topic, context), index) };
+      const partitionResponse =
+        requestError === undefined
+          ? (batches[nextBatchIndex++]?.response as ProducePartitionResponse)
+          : buildProduceError(index, requestError.error, requestError.message);
+      if (partitionResponse.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || context.apiVersion < 10) return partitionResponse;
+      leaderHints ??= new LeaderHints(context);
+      return { ...partitionResponse, currentLeader: leaderHints.resolveLeader(resolveTopicName(topic, context), index) };
     }),
   }));
-  if (request.acks === 0) return withoutAnswer(responses);
-  return hints === undefined ? { responses } : { responses, nodeEndpoints: hints.endpoints };
+  if (request.acks === 0) return finishWithoutResponse(responses);
+  return leaderHints === undefined ? { responses } : { responses, nodeEndpoints: leaderHints.endpoints };
 }
 
-function refuseAll(producing: Producing, error: ErrorCode, message: string | null): void {
-  producing.refusal = { error, message };
+function failWholeRequest(produceState: ProduceState, error: ErrorCode, message: string | null): void {
+  produceState.requestError = { error, message };
 }
 
-const indexOf = ({ index }: Batch['data']): number => index;
-const withPartitions = (count: number, { partitionData }: Topic): number => count + partitionData.length;
+const getPartitionIndex = ({ index }: PartitionBatch['data']): number => index;
+const addPartitionCount = (count: number, { partitionData }: Topic): number => count + partitionData.length;
 
-function nameOf(topic: Topic, context: Context): string {
+function resolveTopicName(topic: Topic, context: RequestContext): string {
   if (context.apiVersion < 13) return topic.name;
   return context.image.topicsById.get(topic.topicId)?.name ?? '';
 }
 
-function partitionOf({ topic, data }: Batch, { partitions, apiVersion }: Context): Partition | undefined {
+function findLocalPartition({ topic, data }: PartitionBatch, { partitions, apiVersion }: RequestContext): Partition | undefined {
   return apiVersion < 13 ? partitions.find(topic.name, data.index) : partitions.findById(topic.topicId, data.index);
 }
 
-function exists(topic: Topic, index: number, context: Context): boolean {
-  return context.image.partition(nameOf(topic, context), index) !== undefined;
+function partitionExists(topic: Topic, index: number, context: RequestContext): boolean {
+  return context.image.partition(resolveTopicName(topic, context), index) !== undefined;
 }
 
-function errorOfAbsent(topic: Topic, index: number, context: Context): ErrorCode {
-  if (context.apiVersion >= 13 && nameOf(topic, context) === '') return ErrorCode.UNKNOWN_TOPIC_ID;
-  return exists(topic, index, context) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+function getMissingPartitionError(topic: Topic, index: number, context: RequestContext): ErrorCode {
+  if (context.apiVersion >= 13 && resolveTopicName(topic, context) === '') return ErrorCode.UNKNOWN_TOPIC_ID;
+  return partitionExists(topic, index, context) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** The response has no message, so the broker logs why it refused the batch. */
-function logDamage(topic: Topic, index: number, reason: string | undefined, context: Context): void {
-  warn(`refused records of client ${context.clientId} for ${partitionName(nameOf(topic, context), index)}: ${reason}`, context);
+function logMalformedRecords(topic: Topic, index: number, reason: string | undefined, context: RequestContext): void {
+  logWarning(
+    `refused records of client ${context.clientId} for ${partitionName(resolveTopicName(topic, context), index)}: ${reason}`,
+    context,
+  );
 }
 
-function warn(sentence: string, { loggers }: Context): void {
-  loggers.of('org.apache.kafka.storage.internals.log.LogManager').warn(sentence);
+function logWarning(message: string, { loggers }: RequestContext): void {
+  loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager').warn(message);
 }

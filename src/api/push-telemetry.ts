@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const pushTelemetry: Handler<'pushTelemetry'> = async (request, context) =>
-  (await context.clientMetrics()).push(request, context);
+  (await context.loadClientMetrics()).push(request, context);

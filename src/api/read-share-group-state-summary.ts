@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const readShareGroupStateSummary: Handler<'readShareGroupStateSummary'> = async (request, context) =>
-  (await context.shareCoordinator()).readSummary(request);
+  (await context.loadShareCoordinator()).readSummary(request);

@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const readShareGroupState: Handler<'readShareGroupState'> = async (request, context) =>
-  (await context.shareCoordinator()).read(request);
+  (await context.loadShareCoordinator()).read(request);

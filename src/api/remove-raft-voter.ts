@@ -4,24 +4,25 @@
  * Source: Apache Kafka's KafkaRaftClient and RemoveVoterHandler.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler } from './context.ts';
-import { unsupportedChange, voterChangeError, votersText, voterText } from './shared/quorum-voters.ts';
+import type { RequestContext, Handler } from './context.ts';
+import { buildUnsupportedVoterChangeError, validateVoterChange, formatVoters, formatVoter } from './shared/quorum-voters.ts';
 
 export const removeRaftVoter: Handler<'removeRaftVoter'> = (request, context) => {
-  const { error: errorCode, message: errorMessage } = voterChangeError(request, 'removing', context) ?? refusal(request, context);
+  const { error: errorCode, message: errorMessage } =
+    validateVoterChange(request, 'removing', context) ?? buildRemoveVoterError(request, context);
   return { throttleTimeMs: 0, errorCode, errorMessage };
 };
 
-function refusal(request: Parameters<Handler<'removeRaftVoter'>>[0], context: Context) {
+function buildRemoveVoterError(request: Parameters<Handler<'removeRaftVoter'>>[0], context: RequestContext) {
   const voters = context.controller.voters();
   const isVoter = voters.some(
     ({ voterId, voterDirectoryId }) => voterId === request.voterId && voterDirectoryId === request.voterDirectoryId,
   );
-  if (isVoter && voters.length > 1) return unsupportedChange(request, 'remove', context);
+  if (isVoter && voters.length > 1) return buildUnsupportedVoterChangeError(request, 'remove', context);
   if (isVoter) {
-    const message = `Cannot remove voter ${voterText(request)}: it is the only voter of the quorum`;
+    const message = `Cannot remove voter ${formatVoter(request)}: it is the only voter of the quorum`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
-  const message = `Cannot remove voter ${voterText(request)} from the set of voters ${votersText(context)}`;
+  const message = `Cannot remove voter ${formatVoter(request)} from the set of voters ${formatVoters(context)}`;
   return { error: ErrorCode.VOTER_NOT_FOUND, message };
 }

@@ -8,28 +8,38 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
-import { unreadableTopicsOf } from './access/fetch.ts';
-import { refusalOf } from './refusals/table.ts';
+import { findUnreadableTopics } from './access/fetch.ts';
+import { buildErrorResponse } from './refusals/table.ts';
 import { acknowledgeAll } from './shared/share-acknowledgements.ts';
-import { byShareTopic, shareMemberOf } from './shared/share-member.ts';
+import { groupShareResultsByTopic, validateShareMember } from './shared/share-member.ts';
 import { FINAL_EPOCH } from '../wire/special-values.ts';
 
 export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, context) => {
   const { shareSessionEpoch, topics } = request;
-  const refuse = (error: ErrorCode) => refusalOf('shareAcknowledge', request, error, context.apiVersion);
-  const member = shareMemberOf(request, context);
-  if (typeof member === 'number') return refuse(member);
+  const respondWithError = (error: ErrorCode) => buildErrorResponse('shareAcknowledge', request, error, context.apiVersion);
+  const member = validateShareMember(request, context);
+  if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
-  const shares = await context.sharePartitions();
-  const error = shares.sessions.advance(groupId, memberId, shareSessionEpoch);
-  if (error !== ErrorCode.NONE) return refuse(error);
-  const named = topics.map(({ topicId }) => ({ topic: context.image.topicsById.get(topicId)?.name }));
-  const answers = await acknowledgeAll(member, request, unreadableTopicsOf(named, context), shares, context);
-  if (shareSessionEpoch === FINAL_EPOCH) void shares.release(groupId, memberId);
+  const sharePartitions = await context.loadSharePartitions();
+  const error = sharePartitions.sessions.advance(groupId, memberId, shareSessionEpoch);
+  if (error !== ErrorCode.NONE) return respondWithError(error);
+  const resolvedTopics = topics.map(({ topicId }) => ({ topic: context.image.topicsById.get(topicId)?.name }));
+  const acknowledgeResults = await acknowledgeAll(
+    member,
+    request,
+    findUnreadableTopics(resolvedTopics, context),
+    sharePartitions,
+    context,
+  );
+  if (shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: shares.lockDurationMs(groupId),
-    ...byShareTopic(answers, ({ error: errorCode, message: errorMessage }) => ({ errorCode, errorMessage }), context),
+    acquisitionLockTimeoutMs: sharePartitions.lockDurationMs(groupId),
+    ...groupShareResultsByTopic(
+      acknowledgeResults,
+      ({ error: errorCode, message: errorMessage }) => ({ errorCode, errorMessage }),
+      context,
+    ),
   };
 };

@@ -12,102 +12,127 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeShareFetchResponse } from '../wire/generated/share-fetch.ts';
 import { Writer } from '../wire/writer.ts';
-import type { Context, FetchedShare, Handler, Request, Response, SharePartitions, SharePlace, ShareSession } from './context.ts';
-import { unreadableTopicsOf } from './access/fetch.ts';
-import { refusalOf } from './refusals/table.ts';
-import { type AcknowledgeAnswer, acknowledgeAll } from './shared/share-acknowledgements.ts';
-import { byShareTopic, type ShareMember, shareMemberOf } from './shared/share-member.ts';
+import type {
+  RequestContext,
+  FetchedShare,
+  Handler,
+  Request,
+  Response,
+  SharePartitions,
+  SharePlace,
+  ShareSession,
+} from './context.ts';
+import { findUnreadableTopics } from './access/fetch.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { type AcknowledgeResult, acknowledgeAll } from './shared/share-acknowledgements.ts';
+import { groupShareResultsByTopic, type ShareMember, validateShareMember } from './shared/share-member.ts';
 import { FINAL_EPOCH } from '../wire/special-values.ts';
 
-const STRICT = 1;
+const RECORD_LIMIT_ACQUIRE_MODE = 1;
 
 export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
-  const refuse = (error: ErrorCode) => refusalOf('shareFetch', request, error, context.apiVersion);
-  const member = shareMemberOf(request, context);
-  if (typeof member === 'number') return refuse(member);
+  const respondWithError = (error: ErrorCode) => buildErrorResponse('shareFetch', request, error, context.apiVersion);
+  const member = validateShareMember(request, context);
+  if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
-  if (request.isRenewAck && asksForRecords(request)) return refuse(ErrorCode.INVALID_REQUEST);
-  const shares = await context.sharePartitions();
-  const partitions = placesOf(request.topics, ({ partitionIndex }) => partitionIndex, context);
+  if (request.isRenewAck && isRequestingRecords(request)) return respondWithError(ErrorCode.INVALID_REQUEST);
+  const sharePartitions = await context.loadSharePartitions();
+  const partitions = toTopicIdPartitions(request.topics, ({ partitionIndex }) => partitionIndex, context);
   const hasAcknowledgements = request.topics.some((topic) =>
     topic.partitions.some((partition) => partition.acknowledgementBatches.length > 0),
   );
-  const opened = shares.sessions.open({
+  const openResult = sharePartitions.sessions.open({
     groupId,
     memberId,
     epoch: request.shareSessionEpoch,
     partitions,
-    forgotten: placesOf(request.forgottenTopicsData, (index) => index, context),
+    forgotten: toTopicIdPartitions(request.forgottenTopicsData, (index) => index, context),
     hasAcknowledgements,
     connection: context.connection,
   });
-  if ('error' in opened) {
+  if ('error' in openResult) {
     // Delay the response, since clients retry immediately.
-    if (opened.error === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await waited(request.maxWaitMs, context);
-    return refuse(opened.error);
+    if (openResult.error === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await sleep(request.maxWaitMs, context);
+    return respondWithError(openResult.error);
   }
-  const { session, isNew } = opened;
-  const places = [...(session?.partitions.values() ?? [])];
-  const unreadable = unreadableTopicsOf([...places, ...partitions], context);
-  const acknowledging = hasAcknowledgements ? acknowledgeAll(member, request, unreadable, shares, context) : NONE_ACKNOWLEDGED;
-  const isFetching = !request.isRenewAck && places.length > 0;
-  if (isFetching && request.shareAcquireMode !== 0 && request.shareAcquireMode !== STRICT) {
-    await acknowledging;
-    return refuse(ErrorCode.UNKNOWN_SERVER_ERROR);
+  const { session, isNew } = openResult;
+  const sessionPartitions = [...(session?.partitions.values() ?? [])];
+  const unreadableTopicNames = findUnreadableTopics([...sessionPartitions, ...partitions], context);
+  const pendingAcknowledgements = hasAcknowledgements
+    ? acknowledgeAll(member, request, unreadableTopicNames, sharePartitions, context)
+    : NO_ACKNOWLEDGE_RESULTS;
+  const shouldFetch = !request.isRenewAck && sessionPartitions.length > 0;
+  if (shouldFetch && request.shareAcquireMode !== 0 && request.shareAcquireMode !== RECORD_LIMIT_ACQUIRE_MODE) {
+    await pendingAcknowledgements;
+    return respondWithError(ErrorCode.UNKNOWN_SERVER_ERROR);
   }
-  const fetching = isFetching
-    ? fetchAll(member, request, rotated(places, request.shareSessionEpoch), unreadable, shares, context)
+  const pendingFetch = shouldFetch
+    ? fetchSharePartitions(
+        member,
+        request,
+        rotatePartitions(sessionPartitions, request.shareSessionEpoch),
+        unreadableTopicNames,
+        sharePartitions,
+        context,
+      )
     : [];
-  const fetched = await fetching;
-  const acknowledged = await acknowledging;
-  if (request.shareSessionEpoch === FINAL_EPOCH) void shares.release(groupId, memberId);
-  const told = isNew || session === undefined ? fetched : fetched.filter((one) => isIncluded(session, one));
-  return responseOf(told, acknowledged, shares.lockDurationMs(groupId), context);
+  const fetchResults = await pendingFetch;
+  const acknowledgeResults = await pendingAcknowledgements;
+  if (request.shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
+  const includedResults =
+    isNew || session === undefined ? fetchResults : fetchResults.filter((result) => updateResponseInclusion(session, result));
+  return buildShareFetchResponse(includedResults, acknowledgeResults, sharePartitions.lockDurationMs(groupId), context);
 };
 
-function asksForRecords({ maxBytes, minBytes, maxRecords, maxWaitMs }: Request<'shareFetch'>): boolean {
+function isRequestingRecords({ maxBytes, minBytes, maxRecords, maxWaitMs }: Request<'shareFetch'>): boolean {
   return maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0;
 }
 
-function placesOf<P>(
+function toTopicIdPartitions<P>(
   topics: readonly { readonly topicId: string; readonly partitions: readonly P[] }[],
-  indexOf: (partition: P) => number,
-  { image }: Context,
+  getPartitionIndex: (partition: P) => number,
+  { image }: RequestContext,
 ): readonly SharePlace[] {
   return topics.flatMap(({ topicId, partitions }) => {
     const topic = image.topicsById.get(topicId)?.name;
-    return partitions.map((partition) => ({ topicId, topic, index: indexOf(partition) }));
+    return partitions.map((partition) => ({ topicId, topic, index: getPartitionIndex(partition) }));
   });
 }
 
 /** Each request starts with a different partition, so that the limits do not starve any partition. */
-function rotated<T>(places: readonly T[], epoch: number): readonly T[] {
-  const first = epoch > 0 ? epoch % places.length : 0;
-  return first === 0 ? places : [...places.slice(first), ...places.slice(0, first)];
+function rotatePartitions<T>(sessionPartitions: readonly T[], epoch: number): readonly T[] {
+  const firstIndex = epoch > 0 ? epoch % sessionPartitions.length : 0;
+  return firstIndex === 0
+    ? sessionPartitions
+    : [...sessionPartitions.slice(firstIndex), ...sessionPartitions.slice(0, firstIndex)];
 }
 
-async function fetchAll(
+async function fetchSharePartitions(
   member: ShareMember,
   request: Request<'shareFetch'>,
-  places: readonly SharePlace[],
-  unreadable: ReadonlySet<string>,
-  shares: SharePartitions,
-  context: Context,
+  sessionPartitions: readonly SharePlace[],
+  unreadableTopicNames: ReadonlySet<string>,
+  sharePartitions: SharePartitions,
+  context: RequestContext,
 ): Promise<readonly FetchedShare[]> {
-  const refused: FetchedShare[] = [];
-  const interesting = places.filter((place) => {
-    const { topic, index } = place;
-    const refuse = (error: ErrorCode): boolean => refused.push({ place, error, acquired: [], records: [] }) < 0;
-    if (topic === undefined) return refuse(ErrorCode.UNKNOWN_TOPIC_ID);
-    if (unreadable.has(topic)) return refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    return context.image.partition(topic, index) === undefined ? refuse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : true;
+  const errorResults: FetchedShare[] = [];
+  const fetchablePartitions = sessionPartitions.filter((topicPartition) => {
+    const { topic, index } = topicPartition;
+    const rejectPartition = (error: ErrorCode): boolean =>
+      errorResults.push({ topicPartition, error, acquired: [], records: [] }) < 0;
+    if (topic === undefined) return rejectPartition(ErrorCode.UNKNOWN_TOPIC_ID);
+    if (unreadableTopicNames.has(topic)) return rejectPartition(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    return context.image.partition(topic, index) === undefined ? rejectPartition(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : true;
   });
-  const most = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
-  const maxBytes = context.charge === undefined ? most : Math.min(most, Math.trunc(context.charge.maxFetchBytes));
-  const fetched = await shares.fetch({
+  const maxBytesBeforeQuota = Math.min(request.maxBytes, context.configs.int('fetch.max.bytes'));
+  const maxBytes =
+    context.quotaCharge === undefined
+      ? maxBytesBeforeQuota
+      : Math.min(maxBytesBeforeQuota, Math.trunc(context.quotaCharge.maxFetchBytes));
+  const fetchResults = await sharePartitions.fetch({
     ...member,
-    partitions: interesting,
-    isStrict: request.shareAcquireMode === STRICT,
+    partitions: fetchablePartitions,
+    isStrict: request.shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE,
     batchSize: request.batchSize,
     maxRecords: request.maxRecords,
     minBytes: Math.min(request.minBytes, maxBytes),
@@ -115,60 +140,63 @@ async function fetchAll(
     maxWaitMs: request.maxWaitMs,
     connection: context.connection,
   });
-  return [...fetched, ...refused];
+  return [...fetchResults, ...errorResults];
 }
 
 /** Whether a later response has to include the partition. After an error, the next response includes it once more. */
-function isIncluded(session: ShareSession, { place, error, records }: FetchedShare): boolean {
-  const known = session.partitions.get(`${place.topicId}:${place.index}`);
-  const isTold = records.length > 0 || error !== ErrorCode.NONE || known?.isInNextResponse === true;
-  if (known !== undefined) known.isInNextResponse = error !== ErrorCode.NONE;
-  return isTold;
+function updateResponseInclusion(session: ShareSession, { topicPartition, error, records }: FetchedShare): boolean {
+  const cachedPartition = session.partitions.get(`${topicPartition.topicId}:${topicPartition.index}`);
+  const shouldInclude = records.length > 0 || error !== ErrorCode.NONE || cachedPartition?.isInNextResponse === true;
+  if (cachedPartition !== undefined) cachedPartition.isInNextResponse = error !== ErrorCode.NONE;
+  return shouldInclude;
 }
 
-function responseOf(
-  fetched: readonly FetchedShare[],
-  acknowledged: readonly AcknowledgeAnswer[],
+function buildShareFetchResponse(
+  fetchResults: readonly FetchedShare[],
+  acknowledgeResults: readonly AcknowledgeResult[],
   acquisitionLockTimeoutMs: number,
-  context: Context,
+  context: RequestContext,
 ): Response<'shareFetch'> {
-  const nameOf = ({ topicId, index }: SharePlace): string => `${topicId}:${index}`;
-  const acknowledgements = new Map(acknowledged.map((one) => [nameOf(one.place), one]));
-  const others = new Set(acknowledgements.keys());
-  for (const { place } of fetched) others.delete(nameOf(place));
-  const answers = [
-    ...fetched,
-    ...acknowledged
-      .filter(({ place }) => others.has(nameOf(place)))
-      .map(({ place }) => ({ place, error: ErrorCode.NONE, acquired: [], records: [] })),
+  const toPartitionKey = ({ topicId, index }: SharePlace): string => `${topicId}:${index}`;
+  const acknowledgementsByKey = new Map(acknowledgeResults.map((result) => [toPartitionKey(result.topicPartition), result]));
+  const acknowledgeOnlyKeys = new Set(acknowledgementsByKey.keys());
+  for (const { topicPartition } of fetchResults) acknowledgeOnlyKeys.delete(toPartitionKey(topicPartition));
+  const allResults = [
+    ...fetchResults,
+    ...acknowledgeResults
+      .filter(({ topicPartition }) => acknowledgeOnlyKeys.has(toPartitionKey(topicPartition)))
+      .map(({ topicPartition }) => ({ topicPartition, error: ErrorCode.NONE, acquired: [], records: [] })),
   ];
-  const dataOf = ({ place, error, acquired, records }: FetchedShare) => {
-    const acknowledgement = acknowledgements.get(nameOf(place));
+  const toPartitionData = ({ topicPartition, error, acquired: acquiredRecords, records }: FetchedShare) => {
+    const acknowledgement = acknowledgementsByKey.get(toPartitionKey(topicPartition));
     return {
       errorCode: error,
       acknowledgeErrorCode: acknowledgement?.error ?? ErrorCode.NONE,
       acknowledgeErrorMessage: acknowledgement?.message ?? null,
       records,
-      acquiredRecords: acquired,
+      acquiredRecords,
     };
   };
   const response = {
     errorCode: ErrorCode.NONE,
     acquisitionLockTimeoutMs,
-    ...byShareTopic(answers, dataOf, context),
+    ...groupShareResultsByTopic(allResults, toPartitionData, context),
   };
-  return { throttleTimeMs: throttleTimeOf(response, context), ...response };
+  return { throttleTimeMs: chargeFetchQuota(response, context), ...response };
 }
 
-function throttleTimeOf(response: Omit<Response<'shareFetch'>, 'throttleTimeMs'>, { charge, apiVersion }: Context): number {
-  if (charge === undefined) return 0;
-  const w = new Writer();
-  writeShareFetchResponse(w, { throttleTimeMs: 0, ...response }, apiVersion);
-  return charge.chargeDelivered(w.size);
+function chargeFetchQuota(
+  response: Omit<Response<'shareFetch'>, 'throttleTimeMs'>,
+  { quotaCharge, apiVersion }: RequestContext,
+): number {
+  if (quotaCharge === undefined) return 0;
+  const writer = new Writer();
+  writeShareFetchResponse(writer, { throttleTimeMs: 0, ...response }, apiVersion);
+  return quotaCharge.chargeDelivered(writer.size);
 }
 
-function waited(delayMs: number, { partitions }: Context): Promise<void> {
+function sleep(delayMs: number, { partitions }: RequestContext): Promise<void> {
   return new Promise((resolve) => void partitions.deadlines.after(delayMs, resolve));
 }
 
-const NONE_ACKNOWLEDGED: readonly AcknowledgeAnswer[] = [];
+const NO_ACKNOWLEDGE_RESULTS: readonly AcknowledgeResult[] = [];

@@ -5,91 +5,103 @@
 import { isBlank } from '../basics/blank.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, topicNameError } from '../wire/topic-name.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
-import { refusalOf } from './refusals/table.ts';
-import { groupClientOf } from './shared/group-client.ts';
-import { withInternalTopics } from './streams-internal-topics.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
+import { buildErrorResponse } from './refusals/table.ts';
+import { toGroupClientInfo } from './shared/group-client.ts';
+import { startInternalTopicCreation } from './streams-internal-topics.ts';
 import { JOINING, LEAVING_FOR_NOW } from '../wire/special-values.ts';
 
-type Heartbeat = Request<'streamsGroupHeartbeat'>;
-type Answer = Response<'streamsGroupHeartbeat'>;
+type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
+type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;
 
 export const streamsGroupHeartbeat: Handler<'streamsGroupHeartbeat'> = (request, context) => {
-  const refuse = (errorCode: ErrorCode): Answer => refusalOf('streamsGroupHeartbeat', request, errorCode, context.apiVersion);
-  const problem = problemOfTopics(request) ?? problemOf(request);
-  return problem === undefined ? answered(request, context) : { ...refuse(problem.errorCode), errorMessage: problem.message };
+  const respondWithError = (errorCode: ErrorCode): HeartbeatResponse =>
+    buildErrorResponse('streamsGroupHeartbeat', request, errorCode, context.apiVersion);
+  const problem = findTopologyTopicsProblem(request) ?? findRequestProblem(request);
+  return problem === undefined
+    ? processHeartbeat(request, context)
+    : { ...respondWithError(problem.errorCode), errorMessage: problem.message };
 };
 
-async function answered(request: Heartbeat, context: Context): Promise<Answer> {
+async function processHeartbeat(request: HeartbeatRequest, context: RequestContext): Promise<HeartbeatResponse> {
   const groups = await context.groups.streams();
-  const { response, toCreate } = await groups.heartbeat(request, groupClientOf(context));
-  return toCreate.length === 0 ? response : withInternalTopics(response, toCreate, groups.creations, context);
+  const { response, toCreate: topicsToCreate } = await groups.heartbeat(request, toGroupClientInfo(context));
+  return topicsToCreate.length === 0 ? response : startInternalTopicCreation(response, topicsToCreate, groups.creations, context);
 }
 
-interface Problem {
+interface ValidationProblem {
   readonly errorCode: ErrorCode;
   readonly message: string;
 }
 
-const invalidTopology = (message: string): Problem => ({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY, message });
-const invalidRequest = (message: string): Problem => ({ errorCode: ErrorCode.INVALID_REQUEST, message });
+const toInvalidTopologyProblem = (message: string): ValidationProblem => ({
+  errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY,
+  message,
+});
+const toInvalidRequestProblem = (message: string): ValidationProblem => ({ errorCode: ErrorCode.INVALID_REQUEST, message });
 
-export function topicsOfTopology({ topology }: Heartbeat): readonly string[] {
-  const names = (topology?.subtopologies ?? []).flatMap((one) => [
-    ...one.sourceTopics,
-    ...one.repartitionSinkTopics,
-    ...one.repartitionSourceTopics.map(({ name }) => name),
-    ...one.stateChangelogTopics.map(({ name }) => name),
+export function listTopologyTopics({ topology }: HeartbeatRequest): readonly string[] {
+  const names = (topology?.subtopologies ?? []).flatMap((subtopology) => [
+    ...subtopology.sourceTopics,
+    ...subtopology.repartitionSinkTopics,
+    ...subtopology.repartitionSourceTopics.map(({ name }) => name),
+    ...subtopology.stateChangelogTopics.map(({ name }) => name),
   ]);
   return [...new Set(names)];
 }
 
 /** Returns the error for a topology with invalid topic names. It takes precedence over authorization errors. */
-export function problemOfTopics(request: Heartbeat): Problem | undefined {
-  const topics = topicsOfTopology(request);
-  const prohibited = topics.filter((name) => INTERNAL_TOPICS.has(name));
-  if (prohibited.length > 0) {
-    return invalidTopology(`Use of Kafka internal topics ${prohibited.join(',')} in a Kafka Streams topology is prohibited.`);
+export function findTopologyTopicsProblem(request: HeartbeatRequest): ValidationProblem | undefined {
+  const topics = listTopologyTopics(request);
+  const prohibitedTopics = topics.filter((name) => INTERNAL_TOPICS.has(name));
+  if (prohibitedTopics.length > 0) {
+    return toInvalidTopologyProblem(
+      `Use of Kafka internal topics ${prohibitedTopics.join(',')} in a Kafka Streams topology is prohibited.`,
+    );
   }
-  const invalid = topics.filter((name) => topicNameError(name) !== null);
-  return invalid.length > 0 ? invalidTopology(`Topic names ${invalid.join(',')} are not valid topic names.`) : undefined;
+  const invalidNames = topics.filter((name) => topicNameError(name) !== null);
+  return invalidNames.length > 0
+    ? toInvalidTopologyProblem(`Topic names ${invalidNames.join(',')} are not valid topic names.`)
+    : undefined;
 }
 
-function problemOf(request: Heartbeat): Problem | undefined {
+function findRequestProblem(request: HeartbeatRequest): ValidationProblem | undefined {
   const { memberEpoch, topology } = request;
   if (topology?.subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0) === true) {
-    return invalidRequest('Regular expressions for source topics are not supported yet.');
+    return toInvalidRequestProblem('Regular expressions for source topics are not supported yet.');
   }
-  if (isBlank(request.memberId)) return invalidRequest("MemberId can't be empty.");
-  if (isBlank(request.groupId)) return invalidRequest("GroupId can't be empty.");
-  if (isBlank(request.instanceId)) return invalidRequest("InstanceId can't be empty.");
-  if (isBlank(request.rackId)) return invalidRequest("RackId can't be empty.");
-  if (memberEpoch === JOINING) return problemOfJoining(request);
-  if (memberEpoch === LEAVING_FOR_NOW && request.instanceId === null) return invalidRequest("InstanceId can't be null.");
+  if (isBlank(request.memberId)) return toInvalidRequestProblem("MemberId can't be empty.");
+  if (isBlank(request.groupId)) return toInvalidRequestProblem("GroupId can't be empty.");
+  if (isBlank(request.instanceId)) return toInvalidRequestProblem("InstanceId can't be empty.");
+  if (isBlank(request.rackId)) return toInvalidRequestProblem("RackId can't be empty.");
+  if (memberEpoch === JOINING) return findJoinProblem(request);
+  if (memberEpoch === LEAVING_FOR_NOW && request.instanceId === null) return toInvalidRequestProblem("InstanceId can't be null.");
   if (memberEpoch < LEAVING_FOR_NOW) {
-    return invalidRequest(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
+    return toInvalidRequestProblem(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
   }
   const tasks = [request.activeTasks, request.standbyTasks, request.warmupTasks];
   if (tasks.some((ids) => ids !== null) && tasks.includes(null)) {
-    return invalidRequest('If one task-type is non-null, all must be non-null.');
+    return toInvalidRequestProblem('If one task-type is non-null, all must be non-null.');
   }
-  return topology === null ? undefined : invalidRequest('Topology can only be provided when (re-)joining.');
+  return topology === null ? undefined : toInvalidRequestProblem('Topology can only be provided when (re-)joining.');
 }
 
-function problemOfJoining(request: Heartbeat): Problem | undefined {
-  if (request.rebalanceTimeoutMs === -1) return invalidRequest('RebalanceTimeoutMs must be provided in first request.');
+function findJoinProblem(request: HeartbeatRequest): ValidationProblem | undefined {
+  if (request.rebalanceTimeoutMs === -1) return toInvalidRequestProblem('RebalanceTimeoutMs must be provided in first request.');
   const { activeTasks, standbyTasks, warmupTasks, topology } = request;
   for (const [name, tasks] of Object.entries({
     ActiveTasks: activeTasks,
     StandbyTasks: standbyTasks,
     WarmupTasks: warmupTasks,
   })) {
-    if (tasks === null || tasks.length > 0) return invalidRequest(`${name} must be empty when (re-)joining.`);
+    if (tasks === null || tasks.length > 0) return toInvalidRequestProblem(`${name} must be empty when (re-)joining.`);
   }
-  if (topology === null) return invalidRequest('Topology must be non-null when (re-)joining.');
+  if (topology === null) return toInvalidRequestProblem('Topology must be non-null when (re-)joining.');
   const changelogs = topology.subtopologies.flatMap(({ stateChangelogTopics }) => stateChangelogTopics);
-  const wrong = changelogs.find(({ partitions }) => partitions !== 0);
-  if (wrong === undefined) return undefined;
-  const { name, partitions } = wrong;
-  return invalidTopology(`Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`);
+  const invalidChangelog = changelogs.find(({ partitions }) => partitions !== 0);
+  if (invalidChangelog === undefined) return undefined;
+  const { name, partitions } = invalidChangelog;
+  return toInvalidTopologyProblem(
+    `Changelog topic ${name} must have an undefined partition count, but it is set to ${partitions}.`,
+  );
 }

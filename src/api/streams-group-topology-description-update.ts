@@ -1,11 +1,18 @@
 /** StreamsGroupTopologyDescriptionUpdate, version 0: refused, as in Apache Kafka without a plug-in for descriptions. */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
-import { refusalOf } from './refusals/table.ts';
+import { buildErrorResponse } from './refusals/table.ts';
 
-const NO_PLUG_IN = 'The broker has no streams group topology description plugin configured.';
+const NO_PLUGIN_MESSAGE = 'The broker has no streams group topology description plugin configured.';
 
 export const streamsGroupTopologyDescriptionUpdate: Handler<'streamsGroupTopologyDescriptionUpdate'> = (
   request,
   { apiVersion },
-) => refusalOf('streamsGroupTopologyDescriptionUpdate', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NO_PLUG_IN);
+) =>
+  buildErrorResponse(
+    'streamsGroupTopologyDescriptionUpdate',
+    request,
+    ErrorCode.UNSUPPORTED_VERSION,
+    apiVersion,
+    NO_PLUGIN_MESSAGE,
+  );

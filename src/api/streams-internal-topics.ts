@@ -4,56 +4,59 @@ import { messageOf } from '../basics/thrown.ts';
 import type { InternalTopic } from '../machine/group/streams-input.ts';
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Response } from './context.ts';
-import { textOf } from './shared/error-text.ts';
+import type { RequestContext, Response } from './context.ts';
+import { getDefaultErrorMessage } from './shared/error-text.ts';
 
 type StreamsResponse = Response<'streamsGroupHeartbeat'>;
-type TopicCreations = Awaited<ReturnType<Context['groups']['streams']>>['creations'];
+type TopicCreations = Awaited<ReturnType<RequestContext['groups']['streams']>>['creations'];
 
-const MISSING_INTERNAL_TOPICS = 3;
-const MOST_EXPLAINED = 3;
+const MISSING_INTERNAL_TOPICS_STATUS = 3;
+const MAX_LISTED_FAILURES = 3;
 
 /** Starts to create missing topics, but does not wait. Members get their tasks with a later heartbeat. */
-export function withInternalTopics(
+export function startInternalTopicCreation(
   response: StreamsResponse,
   topics: readonly InternalTopic[],
-  creations: TopicCreations,
-  context: Context,
+  creationTracker: TopicCreations,
+  context: RequestContext,
 ): StreamsResponse {
-  const denied = deniedTopics(topics, context);
-  if (denied.length > 0) return explained(response, `Unauthorized to CREATE on topics ${denied.join(', ')}.`);
+  const deniedNames = findDeniedTopics(topics, context);
+  if (deniedNames.length > 0) return appendStatusDetail(response, `Unauthorized to CREATE on topics ${deniedNames.join(', ')}.`);
   const nowMs = context.clock.now();
-  const begun = creations.begin(topics, nowMs);
+  const startedTopics = creationTracker.begin(topics, nowMs);
   // The next heartbeat returns the failure. After that, the creation is retried.
-  const untilMs = nowMs + 2 * response.heartbeatIntervalMs;
-  if (begun.length > 0) void context.partitions.track(create(begun, creations, untilMs, context));
-  const failures = [...creations.failures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
+  const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
+  if (startedTopics.length > 0)
+    void context.partitions.track(createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context));
+  const failures = [...creationTracker.failures(topics, nowMs)].map(([name, message]) => `${name} (${message})`);
   if (failures.length === 0) return response;
-  return explained(response, `Creation failed: ${firstNames(failures, MOST_EXPLAINED)}.`);
+  return appendStatusDetail(response, `Creation failed: ${firstNames(failures, MAX_LISTED_FAILURES)}.`);
 }
 
-function deniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: Context): readonly string[] {
+function findDeniedTopics(topics: readonly InternalTopic[], { authorizer, requester }: RequestContext): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
-  const occasion = { request: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
+  const auditInfo = { request: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
-  if (authorizer.allowed(requester, CREATE, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0) return [];
+  if (authorizer.filterAllowed(requester, CREATE, ResourceType.CLUSTER, [CLUSTER_NAME], auditInfo).size > 0) return [];
   const names = topics.map(({ name }) => name);
-  const allowed = authorizer.allowed(requester, CREATE, ResourceType.TOPIC, names, { ...occasion, kind: 'unlogged' });
-  return names.filter((name) => !allowed.has(name));
+  const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, { ...auditInfo, kind: 'unlogged' });
+  return names.filter((name) => !allowedNames.has(name));
 }
 
-function explained(response: StreamsResponse, why: string): StreamsResponse {
-  const status = (response.status ?? []).map((one) =>
-    one.statusCode === MISSING_INTERNAL_TOPICS ? { ...one, statusDetail: `${one.statusDetail}; ${why}` } : one,
+function appendStatusDetail(response: StreamsResponse, detail: string): StreamsResponse {
+  const status = (response.status ?? []).map((statusEntry) =>
+    statusEntry.statusCode === MISSING_INTERNAL_TOPICS_STATUS
+      ? { ...statusEntry, statusDetail: `${statusEntry.statusDetail}; ${detail}` }
+      : statusEntry,
   );
   return { ...response, status };
 }
 
-async function create(
+async function createInternalTopics(
   topics: readonly InternalTopic[],
-  creations: TopicCreations,
-  untilMs: number,
-  context: Context,
+  creationTracker: TopicCreations,
+  failureExpiryMs: number,
+  context: RequestContext,
 ): Promise<void> {
   const request = {
     topics: topics.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
@@ -66,20 +69,20 @@ async function create(
     timeoutMs: context.configs.int('request.timeout.ms'),
     validateOnly: false,
   };
-  const mayChangePartitions = context.charge?.mutations(true).apply;
-  const ended = new Set<string>();
+  const mayChangePartitions = context.quotaCharge?.mutations(true).apply;
+  const finishedNames = new Set<string>();
   try {
-    const answer = await context.controller.submit('createTopics', request, {
+    const results = await context.controller.submit('createTopics', request, {
       requester: context.requester,
       mayChangePartitions,
     });
-    for (const { name = '', errorCode, errorMessage } of answer) {
-      ended.add(name ?? '');
-      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) creations.ended(name ?? '');
-      else creations.ended(name ?? '', errorMessage || textOf(errorCode), untilMs);
+    for (const { name = '', errorCode, errorMessage } of results) {
+      finishedNames.add(name ?? '');
+      if ((errorCode ?? ErrorCode.NONE) === ErrorCode.NONE) creationTracker.ended(name ?? '');
+      else creationTracker.ended(name ?? '', errorMessage || getDefaultErrorMessage(errorCode), failureExpiryMs);
     }
   } catch (failure) {
     const message = messageOf(failure);
-    for (const { name } of topics) if (!ended.has(name)) creations.ended(name, message, untilMs);
+    for (const { name } of topics) if (!finishedNames.has(name)) creationTracker.ended(name, message, failureExpiryMs);
   }
 }

@@ -7,15 +7,15 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
 
-const PROTOCOL_DEMANDED_FROM_VERSION = 5;
+const PROTOCOL_REQUIRED_FROM_VERSION = 5;
 
 export const syncGroup: Handler<'syncGroup'> = (request, context) => {
-  if (isWithoutProtocol(request, context.apiVersion)) {
+  if (isRequiredProtocolMissing(request, context.apiVersion)) {
     return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: Buffer.alloc(0) };
   }
   return context.groups.syncGroup(request);
 };
 
-export function isWithoutProtocol({ protocolType, protocolName }: Request<'syncGroup'>, apiVersion: number): boolean {
-  return apiVersion >= PROTOCOL_DEMANDED_FROM_VERSION && (protocolType === null || protocolName === null);
+export function isRequiredProtocolMissing({ protocolType, protocolName }: Request<'syncGroup'>, apiVersion: number): boolean {
+  return apiVersion >= PROTOCOL_REQUIRED_FROM_VERSION && (protocolType === null || protocolName === null);
 }

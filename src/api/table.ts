@@ -2,7 +2,7 @@
 import type { ApiName } from '../wire/generated/apis.ts';
 import { SERVER_APIS } from '../wire/generated/server-apis.ts';
 import { servedApi, type ServedApis } from '../wire/header.ts';
-import type { Context, HandlerTable } from './context.ts';
+import type { RequestContext, HandlerTable } from './context.ts';
 import { addOffsetsToTxn } from './add-offsets-to-txn.ts';
 import { addPartitionsToTxn } from './add-partitions-to-txn.ts';
 import { addRaftVoter } from './add-raft-voter.ts';
@@ -68,7 +68,7 @@ import { removeRaftVoter } from './remove-raft-voter.ts';
 import { renewDelegationToken } from './renew-delegation-token.ts';
 import { saslAuthenticate } from './sasl-authenticate.ts';
 import { saslHandshake } from './sasl-handshake.ts';
-import { ofProtocol } from './shared/group-protocols.ts';
+import { requireGroupProtocol } from './shared/group-protocols.ts';
 import { shareAcknowledge } from './share-acknowledge.ts';
 import { shareFetch } from './share-fetch.ts';
 import { shareGroupDescribe } from './share-group-describe.ts';
@@ -84,10 +84,12 @@ import { updateFeatures } from './update-features.ts';
 import { writeShareGroupState } from './write-share-group-state.ts';
 import { writeTxnMarkers } from './write-txn-markers.ts';
 
-const NONE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as { readonly [N in ApiName]: null };
+const EMPTY_HANDLER_TABLE = Object.fromEntries(Object.keys(SERVER_APIS).map((name) => [name, null])) as {
+  readonly [N in ApiName]: null;
+};
 
 export const HANDLERS: HandlerTable = {
-  ...NONE,
+  ...EMPTY_HANDLER_TABLE,
   addOffsetsToTxn,
   addPartitionsToTxn,
   addRaftVoter,
@@ -95,11 +97,11 @@ export const HANDLERS: HandlerTable = {
   alterConfigs,
   alterPartitionReassignments,
   alterReplicaLogDirs,
-  alterShareGroupOffsets: ofProtocol('share', 'alterShareGroupOffsets', alterShareGroupOffsets),
+  alterShareGroupOffsets: requireGroupProtocol('share', 'alterShareGroupOffsets', alterShareGroupOffsets),
   alterUserScramCredentials,
   apiVersions,
-  consumerGroupDescribe: ofProtocol('consumer', 'consumerGroupDescribe', consumerGroupDescribe),
-  consumerGroupHeartbeat: ofProtocol('consumer', 'consumerGroupHeartbeat', consumerGroupHeartbeat),
+  consumerGroupDescribe: requireGroupProtocol('consumer', 'consumerGroupDescribe', consumerGroupDescribe),
+  consumerGroupHeartbeat: requireGroupProtocol('consumer', 'consumerGroupHeartbeat', consumerGroupHeartbeat),
   createAcls,
   createDelegationToken,
   createPartitions,
@@ -107,7 +109,7 @@ export const HANDLERS: HandlerTable = {
   deleteAcls,
   deleteGroups,
   deleteRecords,
-  deleteShareGroupOffsets: ofProtocol('share', 'deleteShareGroupOffsets', deleteShareGroupOffsets),
+  deleteShareGroupOffsets: requireGroupProtocol('share', 'deleteShareGroupOffsets', deleteShareGroupOffsets),
   deleteShareGroupState,
   deleteTopics,
   describeAcls,
@@ -155,11 +157,11 @@ export const HANDLERS: HandlerTable = {
   saslHandshake,
   shareAcknowledge,
   shareFetch,
-  shareGroupDescribe: ofProtocol('share', 'shareGroupDescribe', shareGroupDescribe),
-  shareGroupHeartbeat: ofProtocol('share', 'shareGroupHeartbeat', shareGroupHeartbeat),
-  streamsGroupDescribe: ofProtocol('streams', 'streamsGroupDescribe', streamsGroupDescribe),
-  streamsGroupHeartbeat: ofProtocol('streams', 'streamsGroupHeartbeat', streamsGroupHeartbeat),
-  streamsGroupTopologyDescriptionUpdate: ofProtocol(
+  shareGroupDescribe: requireGroupProtocol('share', 'shareGroupDescribe', shareGroupDescribe),
+  shareGroupHeartbeat: requireGroupProtocol('share', 'shareGroupHeartbeat', shareGroupHeartbeat),
+  streamsGroupDescribe: requireGroupProtocol('streams', 'streamsGroupDescribe', streamsGroupDescribe),
+  streamsGroupHeartbeat: requireGroupProtocol('streams', 'streamsGroupHeartbeat', streamsGroupHeartbeat),
+  streamsGroupTopologyDescriptionUpdate: requireGroupProtocol(
     'streams',
     'streamsGroupTopologyDescriptionUpdate',
     streamsGroupTopologyDescriptionUpdate,
@@ -173,10 +175,13 @@ export const HANDLERS: HandlerTable = {
   writeTxnMarkers,
 };
 
-export function advertisedApis(handlers: HandlerTable, served?: ServedApis): ReturnType<Context['advertisedApis']> {
+export function listAdvertisedApis(
+  handlers: HandlerTable,
+  servedApisByKey?: ServedApis,
+): ReturnType<RequestContext['advertisedApis']> {
   return (Object.keys(handlers) as ApiName[])
     .filter((name) => handlers[name] !== null)
-    .map((name) => (served?.get(SERVER_APIS[name].key) ?? servedApi(SERVER_APIS[name].key))?.advertised)
+    .map((name) => (servedApisByKey?.get(SERVER_APIS[name].key) ?? servedApi(SERVER_APIS[name].key))?.advertised)
     .filter((range) => range !== undefined)
     .map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion }))
     .sort((a, b) => a.apiKey - b.apiKey);

@@ -5,51 +5,65 @@
  * ids (6). From version 5 on, the broker adds the group's partition of `__consumer_offsets` to the transaction (KIP-890).
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Partition, Request, VerificationSupport } from './context.ts';
-import { claimOf } from './shared/producer-claim.ts';
-import { OffsetTopics, readableTopics } from './shared/offset-topics.ts';
+import type { RequestContext, Handler, Partition, Request, VerificationSupport } from './context.ts';
+import { toTransactionalProducer } from './shared/producer-claim.ts';
+import { OffsetCommitTopics, createReadableTopicsFilter } from './shared/offset-topics.ts';
 import { NO_SEQUENCE } from '../wire/record-batch.ts';
 
-const LOADING_FROM_VERSION = 2;
-const ABORTABLE_FROM_VERSION = 4;
-const ADDS_FROM_VERSION = 5;
+const LOAD_IN_PROGRESS_ERROR_FROM_VERSION = 2;
+const ABORTABLE_ERROR_FROM_VERSION = 4;
+const IMPLICIT_ADD_PARTITION_FROM_VERSION = 5;
 const TOPIC_IDS_FROM_VERSION = 6;
 
 export const txnOffsetCommit: Handler<'txnOffsetCommit'> = async (request, context) => {
   const { groups, image, apiVersion } = context;
-  const byId = apiVersion >= TOPIC_IDS_FROM_VERSION;
-  const asked = new OffsetTopics(request.topics, image, byId, readableTopics(context, 'TxnOffsetCommit'));
-  if (asked.existing.length > 0) {
-    const topics = asked.existing;
+  const usesTopicIds = apiVersion >= TOPIC_IDS_FROM_VERSION;
+  const requestedTopics = new OffsetCommitTopics(
+    request.topics,
+    image,
+    usesTopicIds,
+    createReadableTopicsFilter(context, 'TxnOffsetCommit'),
+  );
+  if (requestedTopics.existingTopics.length > 0) {
+    const topics = requestedTopics.existingTopics;
     const response = await groups.commitInTransaction({ ...request, topics }, apiVersion, (partition) =>
-      verify(request, partition, context),
+      verifyTransaction(request, partition, context),
     );
-    const answered = response.topics.map((topic) => ({
+    const topicResults = response.topics.map((topic) => ({
       ...topic,
-      partitions: topic.partitions.map((one) => ({ ...one, errorCode: asVersion(one.errorCode, apiVersion) })),
+      partitions: topic.partitions.map((partitionResult) => ({
+        ...partitionResult,
+        errorCode: adaptErrorToVersion(partitionResult.errorCode, apiVersion),
+      })),
     }));
     // Topics need to be merged only if some of them were refused here.
-    if (asked.allExist) return { throttleTimeMs: 0, topics: answered.map((topic) => asked.named(topic)) };
-    for (const topic of answered) {
-      for (const { partitionIndex, errorCode } of topic.partitions) asked.answer(topic, partitionIndex, errorCode);
+    if (requestedTopics.areAllAccepted)
+      return { throttleTimeMs: 0, topics: topicResults.map((topic) => requestedTopics.withNameOrId(topic)) };
+    for (const topic of topicResults) {
+      for (const { partitionIndex, errorCode } of topic.partitions)
+        requestedTopics.addPartitionResult(topic, partitionIndex, errorCode);
     }
   }
-  return { throttleTimeMs: 0, topics: asked.answers() };
+  return { throttleTimeMs: 0, topics: requestedTopics.buildTopicResponses() };
 };
 
-async function verify(request: Request<'txnOffsetCommit'>, partition: Partition, context: Context) {
-  const wanted = [{ partition, baseSequence: NO_SEQUENCE }];
-  const [verified] = await context.transactionVerifier.verify(claimOf(request), supportOf(context.apiVersion), wanted);
-  if (verified === undefined) throw new Error('the verification of one partition returned no result');
-  return verified;
+async function verifyTransaction(request: Request<'txnOffsetCommit'>, partition: Partition, context: RequestContext) {
+  const partitionsToVerify = [{ partition, baseSequence: NO_SEQUENCE }];
+  const [verification] = await context.transactionVerifier.verify(
+    toTransactionalProducer(request),
+    getVerificationSupport(context.apiVersion),
+    partitionsToVerify,
+  );
+  if (verification === undefined) throw new Error('the verification of one partition returned no result');
+  return verification;
 }
 
-function supportOf(apiVersion: number): VerificationSupport {
-  if (apiVersion >= ADDS_FROM_VERSION) return 'adds';
-  return apiVersion >= ABORTABLE_FROM_VERSION ? 'abortable' : 'none';
+function getVerificationSupport(apiVersion: number): VerificationSupport {
+  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'adds';
+  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortable' : 'none';
 }
 
-function asVersion(errorCode: number, apiVersion: number): number {
+function adaptErrorToVersion(errorCode: number, apiVersion: number): number {
   const isLoading = errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
-  return apiVersion < LOADING_FROM_VERSION && isLoading ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
+  return apiVersion < LOAD_IN_PROGRESS_ERROR_FROM_VERSION && isLoading ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
 }

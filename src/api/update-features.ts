@@ -10,7 +10,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Response } from './context.ts';
 
-const LAST_WITH_RESULTS = 1;
+const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
   const release = context.olderRelease?.behaviour.hasFeatureLevels ? context.olderRelease : undefined;
@@ -19,8 +19,8 @@ export const updateFeatures: Handler<'updateFeatures'> = async (request, context
     const errorMessage = `The update failed for all features since the following feature had an error: ${message}`;
     return { throttleTimeMs: 0, errorCode: error, errorMessage, results: [] };
   }
-  const updated = context.apiVersion <= LAST_WITH_RESULTS ? request.featureUpdates : [];
-  const results = updated.map(({ feature }): (Response<'updateFeatures'>['results'] & {})[number] => {
+  const reportedUpdates = context.apiVersion <= LAST_VERSION_WITH_RESULTS ? request.featureUpdates : [];
+  const results = reportedUpdates.map(({ feature }): (Response<'updateFeatures'>['results'] & {})[number] => {
     return { feature, errorCode: ErrorCode.NONE, errorMessage: 'NONE' };
   });
   return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, results };

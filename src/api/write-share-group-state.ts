@@ -2,4 +2,4 @@
 import type { Handler } from './context.ts';
 
 export const writeShareGroupState: Handler<'writeShareGroupState'> = async (request, context) =>
-  (await context.shareCoordinator()).write(request);
+  (await context.loadShareCoordinator()).write(request);

@@ -9,11 +9,11 @@
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import type { Context, Handler, Request, Response } from './context.ts';
+import type { RequestContext, Handler, Request, Response } from './context.ts';
 
 type Marker = Request<'writeTxnMarkers'>['markers'][number];
 
-interface Result {
+interface MarkerWriteResult {
   readonly producerId: bigint;
   readonly name: string;
   readonly partitionIndex: number;
@@ -21,20 +21,20 @@ interface Result {
 }
 
 export const writeTxnMarkers: Handler<'writeTxnMarkers'> = async (request, context) => {
-  context.charge?.exempt();
-  const written = await Promise.all(request.markers.map((marker) => write(marker, context)));
-  return { markers: [...byProducer(written.flat())] };
+  context.quotaCharge?.exempt();
+  const writeResults = await Promise.all(request.markers.map((marker) => writeMarker(marker, context)));
+  return { markers: [...groupResultsByProducer(writeResults.flat())] };
 };
 
-function write(marker: Marker, { transactionMarkers }: Context): Promise<Result[]> {
+function writeMarker(marker: Marker, { transactionMarkers }: RequestContext): Promise<MarkerWriteResult[]> {
   const { producerId, producerEpoch, coordinatorEpoch, transactionVersion, transactionResult: committed } = marker;
-  const end = { producerId: Number(producerId), producerEpoch, coordinatorEpoch, committed, transactionVersion };
+  const endTransactionMarker = { producerId: Number(producerId), producerEpoch, coordinatorEpoch, committed, transactionVersion };
   return Promise.all(
-    [...partitionsOf(marker)].flatMap(([name, indexes]) =>
-      [...indexes].map(async (partitionIndex): Promise<Result> => {
-        const isHeld = Number.isSafeInteger(end.producerId);
-        const errorCode = isHeld
-          ? await transactionMarkers.write(name, partitionIndex, end)
+    [...groupPartitionsByTopic(marker)].flatMap(([name, indexes]) =>
+      [...indexes].map(async (partitionIndex): Promise<MarkerWriteResult> => {
+        const isSafeProducerId = Number.isSafeInteger(endTransactionMarker.producerId);
+        const errorCode = isSafeProducerId
+          ? await transactionMarkers.write(name, partitionIndex, endTransactionMarker)
           : ErrorCode.INVALID_PRODUCER_ID_MAPPING;
         return { producerId, name, partitionIndex, errorCode };
       }),
@@ -42,21 +42,23 @@ function write(marker: Marker, { transactionMarkers }: Context): Promise<Result[
   );
 }
 
-function partitionsOf({ topics }: Marker): ReadonlyMap<string, ReadonlySet<number>> {
-  const byTopic = new Map<string, Set<number>>();
+function groupPartitionsByTopic({ topics }: Marker): ReadonlyMap<string, ReadonlySet<number>> {
+  const partitionsByTopic = new Map<string, Set<number>>();
   for (const { name, partitionIndexes } of topics)
-    byTopic.set(name, new Set([...(byTopic.get(name) ?? []), ...partitionIndexes]));
-  return byTopic;
+    partitionsByTopic.set(name, new Set([...(partitionsByTopic.get(name) ?? []), ...partitionIndexes]));
+  return partitionsByTopic;
 }
 
 /** Lists each producer once. If a partition has several errors, the last error is returned. */
-function* byProducer(results: readonly Result[]): Iterable<Response<'writeTxnMarkers'>['markers'][number]> {
-  const producers = new Map<bigint, Map<string, Map<number, ErrorCode>>>();
+function* groupResultsByProducer(
+  results: readonly MarkerWriteResult[],
+): Iterable<Response<'writeTxnMarkers'>['markers'][number]> {
+  const resultsByProducerId = new Map<bigint, Map<string, Map<number, ErrorCode>>>();
   for (const { producerId, name, partitionIndex, errorCode } of results) {
-    const topics = getOrAdd(producers, producerId, () => new Map());
+    const topics = getOrAdd(resultsByProducerId, producerId, () => new Map());
     getOrAdd(topics, name, () => new Map()).set(partitionIndex, errorCode);
   }
-  for (const [producerId, topics] of producers) {
+  for (const [producerId, topics] of resultsByProducerId) {
     yield {
       producerId,
       topics: [...topics].map(([name, partitions]) => ({

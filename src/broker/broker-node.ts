@@ -1,6 +1,6 @@
 /** Starts, restarts, forks and stops one node in this process, with its HTTP servers. Programs get it as a `Broker`. */
 import { basename } from 'node:path';
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import { administeredRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
 import { Faults } from '../lab/faults.ts';
@@ -144,7 +144,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
       const olderRelease =
         options.like === undefined
           ? undefined
-          : (imitation?.release ?? (await import('../api/older/release.ts')).olderReleaseOf(options.like));
+          : (imitation?.release ?? (await import('../api/older/release.ts')).parseOlderRelease(options.like));
       const defaults = olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true };
       const worstCase = options.worstCase
         ? (await import('./laboratory/worst-case.ts')).worstCaseOf(options, machine.clock, olderRelease)
@@ -163,7 +163,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
           { imitatedBrokers: imitation?.brokers },
         );
       const settings = settingsWith([]);
-      const log = loggers.of('kafka.server.BrokerServer');
+      const log = loggers.getLogger('kafka.server.BrokerServer');
       for (const warning of settings.warnings) log.warn(warning);
       if (settings.whyAlone !== undefined)
         log.warn(`${settings.whyAlone}. ${(await import('./settings/joining-advice.ts')).joiningAdvice(settings, sources)}`);
@@ -239,7 +239,7 @@ export class BrokerNode implements BrokerTarget, OwnTarget {
     }
   }
 
-  get ids(): Pick<Services, 'nodeId' | 'clusterId'> {
+  get ids(): Pick<BrokerServices, 'nodeId' | 'clusterId'> {
     return this.running.services;
   }
 

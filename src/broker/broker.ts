@@ -4,7 +4,7 @@
  *     await using broker = await Broker.start({ port: 0, topics: { orders: 3 } });
  *     new Kafka({ brokers: [broker.bootstrapServers] });
  */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { Faults } from '../lab/faults.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
@@ -110,7 +110,7 @@ export class Broker extends TestKafka {
   }
 
   /** @internal */
-  get services(): Services {
+  get services(): BrokerServices {
     return this.#target.own('services').running.services;
   }
 

@@ -5,8 +5,8 @@
  * requests. Shutdown runs in reverse order, and records the clean shutdown last. If a startup step fails, the previous steps are
  * reverted.
  */
-import type { Services } from '../api/context.ts';
-import { advertisedApis, HANDLERS } from '../api/table.ts';
+import type { BrokerServices } from '../api/context.ts';
+import { listAdvertisedApis, HANDLERS } from '../api/table.ts';
 import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoordinators } from '../host/coordinators.ts';
 import { shareSettingsOf } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
@@ -80,7 +80,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
   checkCordons(settings);
   checkRequirements(settings);
   const configured = parseListenerConfigs(settings);
-  for (const warning of foreignListeners(settings, configured)) loggers.of('kafka.network.SocketServer').warn(warning);
+  for (const warning of foreignListeners(settings, configured)) loggers.getLogger('kafka.network.SocketServer').warn(warning);
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
   const authorizers =
     settings.string('authorizer.class.name') === ''
@@ -96,7 +96,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
       clock: world.clock,
       graceClock: options.graceClock,
       settings,
-      log: loggers.of('kafka.network.SocketServer'),
+      log: loggers.getLogger('kafka.network.SocketServer'),
       interceptor: interception,
       apis: olderRelease && (olderCluster?.withVersionsOfPeers(olderRelease.apis) ?? olderRelease.apis),
     });
@@ -119,12 +119,12 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const reporting = { ...options, onWaiting, onStopStep: (step: string) => slowStop?.begin(step) };
     const { services, metadata, telemetry, leave, elsewhere } = await openServices(reporting, listening, undo);
     const { controller } = services;
-    const otherLevels = olderRelease?.levelsWarning(services.image.features);
-    if (otherLevels !== undefined) loggers.of('kafka.server.BrokerServer').warn(otherLevels);
+    const otherLevels = olderRelease?.buildFeatureLevelsWarning(services.image.features);
+    if (otherLevels !== undefined) loggers.getLogger('kafka.server.BrokerServer').warn(otherLevels);
     if (metadata.isOnlyVoter) quorum?.serveAlone(services, metadata, undo);
     if (!isMember(settings) && settings.optional('delegation.token.secret.key')) {
       const { removeExpiredTokens } = await import('./security/delegation-tokens.ts');
-      const log = loggers.of('kafka.server.BrokerServer');
+      const log = loggers.getLogger('kafka.server.BrokerServer');
       metadata.whileActive(() => removeExpiredTokens({ controller: metadata, settings, clock: world.clock, log }));
     }
     followConfigs(services, options, listeners, securities);
@@ -148,7 +148,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     let isStopped = false;
     if ((!metadata.isOnlyVoter || !isBroker(settings)) && options.topics.length > 0) {
       const { createClusterTopics } = await import('./clusters/cluster-topics.ts');
-      const log = loggers.of('kafka.server.BrokerServer');
+      const log = loggers.getLogger('kafka.server.BrokerServer');
       await createClusterTopics({ controller, clock: world.clock, log, isStopped: () => isStopped }, options.topics);
     }
     if (isBroker(settings)) worstCase?.start();
@@ -156,7 +156,7 @@ export async function compose(options: CompositionOptions): Promise<RunningBroke
     const stop = async (): Promise<void> => {
       isStopped = true;
       worstCase?.suspend();
-      const log = loggers.of('kafka.server.BrokerServer');
+      const log = loggers.getLogger('kafka.server.BrokerServer');
       const level = options.ownsProcess === true ? 'warn' : 'info';
       const steps = new SlowStop(options.graceClock ?? world.clock, (sentence) => log[level](sentence));
       slowStop = steps;
@@ -218,18 +218,18 @@ async function openControllerListener(
   } catch (error) {
     if (!isBroker(settings) || namesSeveralControllers(settings)) throw error;
     // The only voter can serve clients without its controller listener.
-    loggers.of('kafka.network.SocketServer').warn(`no other broker can join: ${messageOf(error)}`);
+    loggers.getLogger('kafka.network.SocketServer').warn(`no other broker can join: ${messageOf(error)}`);
     return undefined;
   }
 }
 
 function followConfigs(
-  { controller, image, configs }: Services,
+  { controller, image, configs }: BrokerServices,
   { loggers }: CompositionOptions,
   listeners: Listeners,
   securities: Securities,
 ): void {
-  const log = loggers.of('kafka.network.SocketServer');
+  const log = loggers.getLogger('kafka.network.SocketServer');
   const configure = (): void => {
     listeners.configure(configs).catch((error: unknown) => log.error('connection limits are unchanged', { error }));
   };
@@ -262,11 +262,11 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   );
   const createInternal = internalTopics(
     controller,
-    loggers.of('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
+    loggers.getLogger('org.apache.kafka.server.DefaultAutoTopicCreationManager'),
     createBrokerMutationQuota(ofNode.quotas, nodeId, clock),
   );
   const createInternalTopic: typeof createInternal = (topic) => partitions.track(createInternal(topic));
-  const coordinatorsLog = loggers.of(COORDINATORS);
+  const coordinatorsLog = loggers.getLogger(COORDINATORS);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>
     coordinatorsLog.error(`the groups or transactions in ${name} cannot be loaded`, { error });
   const { elsewhere, leave } = storage;
@@ -279,15 +279,15 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     elsewhere,
     createInternalTopic,
     onLoadFailure,
-    onLost: (_groupId, reason) => loggers.of('kafka.server.BrokerServer').error(reason),
+    onLost: (_groupId, reason) => loggers.getLogger('kafka.server.BrokerServer').error(reason),
   });
   const parts = { ...storage, shareState: shareGroups.state, createInternalTopic, onLoadFailure, nextProducerId };
   const coordinators = coordinatorsOver(options, parts);
   undo.push(() => stopCoordinators(coordinators));
   undo.push(() => shareGroups.stop());
   if (isBroker(settings) && metadata.isOnlyVoter)
-    await createTopics(controller, topicsOfOneBroker(options.topics, loggers.of('kafka.server.BrokerServer')));
-  const log = loggers.of('org.apache.kafka.storage.internals.log.LogCleaner');
+    await createTopics(controller, topicsOfOneBroker(options.topics, loggers.getLogger('kafka.server.BrokerServer')));
+  const log = loggers.getLogger('org.apache.kafka.storage.internals.log.LogCleaner');
   const compaction = startCompaction({ world, settings, directories: directories.all, log, configs });
   undo.push(() => compaction.stop());
   const fetchSessions = new FetchSessions({
@@ -307,25 +307,25 @@ async function openServices(options: CompositionOptions, listening: Listening, u
   const telemetry = new ClientTelemetry(clock, () => services);
   const threads = new Map<string, WorkThread<unknown, unknown>>();
   undo.push(() => threads.forEach((thread) => thread.end()));
-  const services: Services = {
+  const services: BrokerServices = {
     ...ofNode,
     configs,
-    controllers: () => [],
+    getControllerEndpoints: () => [],
     schemas: {},
     partitions,
     logDirectories: directories.all,
     fetchSessions,
     ...coordinators,
-    shareCoordinator: shareGroups.coordinator,
+    loadShareCoordinator: shareGroups.coordinator,
     shareStateTopic: () => shareSettingsOf(settings).topic,
-    shareState: shareGroups.state,
-    sharePartitions: shareGroups.partitions,
+    loadSharePersister: shareGroups.state,
+    loadSharePartitions: shareGroups.partitions,
     nextProducerId,
     endpointOf: createEndpointLookup({ nodeId, rack, image, advertisedByListener: listening.addresses.advertisedByListener }),
-    threadFor: <Work, Result>(kind: string) =>
+    getWorkerThread: <Work, Result>(kind: string) =>
       getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock)) as WorkThread<Work, Result>,
-    clientMetrics: () => telemetry.load(),
-    advertisedApis: telemetry.advertising(olderRelease?.advertisedApis ?? advertisedApis(HANDLERS)),
+    loadClientMetrics: () => telemetry.load(),
+    advertisedApis: telemetry.advertising(olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS)),
   };
   return { services, metadata, telemetry, leave, elsewhere };
 }
@@ -340,7 +340,7 @@ function coordinatorsOver(
   { controller, partitions, configs, elsewhere, ...parts }: CoordinatorParts,
 ): Coordinators {
   const { image } = controller;
-  const markers = loggers.of('kafka.coordinator.transaction.TransactionMarkerChannelManager');
+  const markers = loggers.getLogger('kafka.coordinator.transaction.TransactionMarkerChannelManager');
   const coordinators = startCoordinators({
     ...parts,
     clock: world.clock,
@@ -353,7 +353,7 @@ function coordinatorsOver(
     elsewhere,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     older: olderRelease?.behaviour,
-    onRefusedProtocol: refusedProtocols(image, loggers.of(COORDINATORS), olderRelease),
+    onRefusedProtocol: refusedProtocols(image, loggers.getLogger(COORDINATORS), olderRelease),
     onFenced: (transactionalId, topic, index, error) => {
       // A former coordinator writes markers until it learns of its successor, which completes the transaction. The producer
       // epoch is checked first, so its error may have the same cause. Otherwise it means that the transaction cannot end.

@@ -18,7 +18,7 @@ import {
   ROOT_LOGGER,
 } from '../config/logger-names.ts';
 import type { Clock } from '../world/clock.ts';
-import type { Answer, Dispatch } from '../server/dispatch.ts';
+import type { ResponseChunks, Dispatch } from '../server/dispatch.ts';
 import type { Facts, Logger, LogLevel } from '../server/logger.ts';
 
 const rankOf = (level: LoggerLevel): number => LOGGER_LEVELS.indexOf(level);
@@ -43,7 +43,7 @@ export class Loggers implements LoggerLevels {
   }
 
   /** Escapes sentences, because they contain the text of clients, and the logger of a program may print them as they are. */
-  of(name: LoggerName): Logger {
+  getLogger(name: LoggerName): Logger {
     const lines = this.#lines;
     const ranks = this.#ranks;
     return {
@@ -59,25 +59,25 @@ export class Loggers implements LoggerLevels {
     return this.#ranks[name] >= rankOf(level);
   }
 
-  levels(): ReadonlyMap<string, string> {
+  getLevels(): ReadonlyMap<string, string> {
     return new Map(allLoggers().map((name) => [name, this.#levelOf(name)]));
   }
 
-  change(name: string, level: string | null): void {
+  setLevel(name: string, level: string | null): void {
     if (!isLoggerName(name) || !(level === null || isLoggerLevel(level)))
       throw new Error(`logger ${name} cannot have the level ${level}; changes have to be validated first`);
     this.#setLevel(name, level);
-    this.of('kafka.server.ConfigAdminManager').warn(`the level of the logger ${name} is ${this.#levelOf(name)} now`);
+    this.getLogger('kafka.server.ConfigAdminManager').warn(`the level of the logger ${name} is ${this.#levelOf(name)} now`);
   }
 
   /** Wraps `dispatch` to log each answered request while kafka.request.logger is at DEBUG. */
   logRequests(dispatch: Dispatch, clock: Pick<Clock, 'monotonic'>): Dispatch {
-    const log = this.of(REQUEST_LOGGER);
+    const log = this.getLogger(REQUEST_LOGGER);
     const ranks = this.#ranks;
     return (head, connection, isLate) => {
       if (ranks[REQUEST_LOGGER] < DEBUG) return dispatch(head, connection, isLate);
       const startedMs = clock.monotonic();
-      const tell = (answer: Answer): Answer => {
+      const tell = (answer: ResponseChunks): ResponseChunks => {
         const { apiVersion: version, correlationId, clientId, served } = head;
         const sizeInBytes = answer?.reduce((sum, chunk) => sum + chunk.length, 0) ?? 0;
         const totalMs = Math.round((clock.monotonic() - startedMs) * 1000) / 1000;

@@ -1,5 +1,5 @@
 /** The services that do not depend on partitions or coordinators. The handlers of a controller listener need no others. */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import { ConfigsInForce } from '../config/in-force.ts';
 import { configLayers } from '../config/sources.ts';
 import { reliableFeatures, SUPPORTED_FEATURES } from '../machine/metadata/features.ts';
@@ -8,7 +8,7 @@ import { createClientQuotas } from '../server/quotas.ts';
 
 export function nodeServices(
   { world, settings, loggers, olderRelease }: StorageOptions,
-  { clusterId, controller, authorizer }: Pick<Services, 'clusterId' | 'controller' | 'authorizer'>,
+  { clusterId, controller, authorizer }: Pick<BrokerServices, 'clusterId' | 'controller' | 'authorizer'>,
 ) {
   const { image, nodeId } = controller;
   return {
@@ -28,9 +28,9 @@ export function nodeServices(
       const stored = reliableFeatures(image, controller.kraftVersion);
       return olderRelease?.finalizedFeatures(stored) ?? stored;
     },
-    addressOf: (host: string) => world.network.addressOf(host),
+    resolveHost: (host: string) => world.network.addressOf(host),
     olderRelease,
-  } satisfies Partial<Services>;
+  } satisfies Partial<BrokerServices>;
 }
 
-export type NodeServices = Pick<Services, keyof ReturnType<typeof nodeServices>>;
+export type NodeServices = Pick<BrokerServices, keyof ReturnType<typeof nodeServices>>;

@@ -20,7 +20,7 @@ export function refusedProtocols(image: MetadataImage, log: Logger, release?: Ol
     const level = (release?.features.get(feature) ?? SUPPORTED_FEATURES.get(feature))?.max ?? 0;
     const stored = image.featureLevel(feature);
     const remedy =
-      (release?.levelInForce(feature, stored) ?? stored) > 0
+      (release?.getEffectiveFeatureLevel(feature, stored) ?? stored) > 0
         ? `add '${protocol}' to group.coordinator.rebalance.protocols`
         : `run kafka-features --bootstrap-server HOST:PORT upgrade --feature ${feature}=${level}`;
     const client = protocol === 'share' ? 'a share consumer' : `a client with group.protocol=${protocol}`;

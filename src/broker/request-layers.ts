@@ -1,7 +1,7 @@
 /** The layers between a connection and the handlers. A layer that the settings do not need is neither loaded nor called. */
 import type { Authorizer } from '../api/authorizer.ts';
-import type { HandlerTable, Services } from '../api/context.ts';
-import type { Dispatch, Layer } from '../api/dispatching.ts';
+import type { HandlerTable, BrokerServices } from '../api/context.ts';
+import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import { HANDLERS } from '../api/table.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
 import { createDispatch, type ForwardToController } from '../server/dispatch.ts';
@@ -14,12 +14,12 @@ import { LongTurns } from './long-turns.ts';
 import type { StoreCheck } from './security/tls-changes.ts';
 import type { Undo } from './undo.ts';
 
-type Decoding = (services: Services) => Dispatch;
+type Decoding = (services: BrokerServices) => Dispatch;
 
 /** A request passes all `aroundDispatch`, then all `aroundDecoding`, and then all `aroundHandlers`. */
 interface RequestLayer {
   /** Sees the request and the response as bytes. */
-  readonly aroundDispatch?: Layer;
+  readonly aroundDispatch?: DispatchMiddleware;
   /** May also replace the services that the handlers get. */
   readonly aroundDecoding?: (next: Decoding) => Decoding;
   /** Sees the decoded request and response. */
@@ -29,7 +29,7 @@ interface RequestLayer {
 type RequestLayers = readonly (RequestLayer | undefined)[];
 
 interface Parts {
-  readonly services: Services;
+  readonly services: BrokerServices;
   readonly listeners: Listeners;
   readonly securities: ReadonlyMap<string, ListenerSecurity>;
   readonly interception: Interceptor;
@@ -48,7 +48,7 @@ interface Dispatches {
 
 const ALLOWS_ALL: Authorizer = {
   allowsAll: true,
-  allowed: (_requester, _operation, _type, names) => new Set(names),
+  filterAllowed: (_requester, _operation, _type, names) => new Set(names),
   allowsAny: () => true,
 };
 
@@ -68,11 +68,11 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
     { aroundDispatch: (next) => loggers.logRequests(next, world.clock) },
     worstCase && { aroundDecoding: (next) => (given) => worstCase.forClients(given, next) },
     // Here `createDispatch` forwards the request to the controller, or decodes it and applies the quotas.
-    acls && { aroundHandlers: acls.guardedHandlers },
+    acls && { aroundHandlers: acls.wrapHandlersInGuards },
     // Notes what the client has asked, for explanations.
     { aroundHandlers: (next) => interception.wrapHandlers(next) },
     olderCluster && { aroundHandlers: (next) => olderCluster.advertisingToPeers(next, HANDLERS) },
-    olderRelease && { aroundHandlers: (next) => olderRelease.handlers(next) },
+    olderRelease && { aroundHandlers: (next) => olderRelease.extendHandlers(next) },
     keyStores,
   ];
 
@@ -90,7 +90,7 @@ export async function layeredDispatches(options: StorageOptions, parts: Parts): 
 }
 
 /** Applies `aroundHandlers` and `aroundDecoding`. */
-function innerDispatch(layers: RequestLayers, services: Services, forward: ForwardToController | undefined): Dispatch {
+function innerDispatch(layers: RequestLayers, services: BrokerServices, forward: ForwardToController | undefined): Dispatch {
   const handlers = layers.reduceRight<HandlerTable>((next, layer) => layer?.aroundHandlers?.(next) ?? next, HANDLERS);
   const decoding: Decoding = (given) => createDispatch(handlers, given, forward);
   return layers.reduceRight((next, layer) => layer?.aroundDecoding?.(next) ?? next, decoding)(services);
@@ -99,7 +99,7 @@ function innerDispatch(layers: RequestLayers, services: Services, forward: Forwa
 function watchTurns(meter: TurnMeter, { loggers }: StorageOptions, { listeners, undo }: Parts): LongTurns {
   const turns = new LongTurns({
     meter,
-    log: loggers.of('kafka.server.BrokerServer'),
+    log: loggers.getLogger('kafka.server.BrokerServer'),
     activeApis: (withinMs) => [...listeners.connections].flatMap((connection) => connection.getActiveApi(withinMs) ?? []),
   });
   undo.push(turns.stop);

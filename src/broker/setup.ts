@@ -40,7 +40,7 @@ export async function securedBy(
 export function loggersOf({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
   const lines = log ?? createLogger(clock, (line) => void process.stderr.write(line));
   const loggers = new Loggers(lines, logLevel ?? (log === undefined ? 'warn' : 'debug'));
-  onDescriptorShortage((sentence) => loggers.of('kafka.server.BrokerServer').warn(sentence));
+  onDescriptorShortage((sentence) => loggers.getLogger('kafka.server.BrokerServer').warn(sentence));
   return loggers;
 }
 

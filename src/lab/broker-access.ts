@@ -1,5 +1,5 @@
 /** The parts of the broker that the laboratory uses. */
-import type { Dispatch, Layer, MutableConnection } from '../api/dispatching.ts';
+import type { Dispatch, DispatchMiddleware, MutableConnection } from '../api/dispatching.ts';
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { Elsewhere } from '../host/coordinators.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -44,7 +44,7 @@ export interface BrokerAccess extends Measured {
 
 export interface RunningBroker extends MeasuredParts {
   /** The returned function removes the layer. `isOutermost`: the layer sees the same responses as clients. */
-  intercept(layer: Layer, isOutermost?: boolean): () => void;
+  intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
   connections(): Iterable<ClientConnection>;
   readonly clientErrors: ClientErrors;
   /** Set only with `--like FILE`. */

@@ -1,5 +1,5 @@
 /** What a client has asked on a connection. `explain`, resets and the advancing of the clock use these notes. */
-import type { Context, Handler, HandlerTable, Request, Response } from '../api/context.ts';
+import type { RequestContext, Handler, HandlerTable, Request, Response } from '../api/context.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -85,7 +85,7 @@ export function takingNotes(handlers: HandlerTable): HandlerTable {
 
 function noting<N extends ApiName>(
   handler: Handler<N> | null,
-  note: (notes: Notes, request: Request<N>, context: Context) => void,
+  note: (notes: Notes, request: Request<N>, context: RequestContext) => void,
 ): Handler<N> | null {
   if (handler === null) return null;
   return (request, context) => {

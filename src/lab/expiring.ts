@@ -1,5 +1,5 @@
 /** Counts the records of this broker that retention and compaction may delete, from the segments of its logs. */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { ConfigsByResource } from '../config/sources.ts';
 import { logConfigOf } from '../host/metadata/topic-log-config.ts';
 import { type Expiry, expiringIn, type LedTopic } from '../inspect/expiring.ts';
@@ -9,7 +9,7 @@ import type { Partition } from '../partition/partition.ts';
 import { ledPartitions } from './sources/own-source.ts';
 
 /** Counts the records in the partitions that this broker leads. */
-export function expiringRecords(expiry: Expiry, services: Services) {
+export function expiringRecords(expiry: Expiry, services: BrokerServices) {
   const { image, nodeId, settings } = services;
   const topics = [...image.topicsByName.keys()].map((topic): LedTopic => {
     const configIn = (configs: ConfigsByResource): LogConfig => logConfigOf(configs, nodeId, settings, topic);

@@ -1,7 +1,7 @@
 /** Explains why consumers get no records, groups keep rebalancing, or transactions stay open, as this broker sees it. */
 import type { Kafka } from '../client/kafka.ts';
 import { kafkaOf } from './own-broker.ts';
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import { BASES, explained, type Explanation, openingOf } from '../inspect/explain/cause.ts';
@@ -87,13 +87,13 @@ function insightOf(running: RunningBroker, kafka: Kafka, pause: Pause, requests:
 }
 
 /** For a topic, returns this broker, because every broker can explain topics. */
-function coordinatorOf({ group, transactionalId }: Question, { image, groups, transactions, nodeId }: Services): number {
+function coordinatorOf({ group, transactionalId }: Question, { image, groups, transactions, nodeId }: BrokerServices): number {
   if (group !== undefined) return image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? nodeId;
   if (transactionalId === undefined) return nodeId;
   return image.partition(TRANSACTION_TOPIC, transactions.topic.partitionOf(transactionalId))?.leader ?? nodeId;
 }
 
-export const isKnownElsewhere = (question: Question, services: Services): boolean =>
+export const isKnownElsewhere = (question: Question, services: BrokerServices): boolean =>
   ![services.nodeId, NO_LEADER].includes(coordinatorOf(question, services));
 
 /** Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the others unnecessary. */

@@ -1,9 +1,9 @@
 /** Holds requests back while something changes that clients must not see half done. */
-import type { Layer } from '../api/dispatching.ts';
+import type { DispatchMiddleware } from '../api/dispatching.ts';
 import type { RequestHead } from '../wire/header.ts';
 
 export interface Gate {
-  readonly layer: Layer;
+  readonly layer: DispatchMiddleware;
   /** Lets the held requests continue, in their order. Remove the layer first. */
   open(): void;
 }
@@ -12,7 +12,7 @@ export interface Gate {
 export function gate(passes: (head: RequestHead) => boolean): Gate {
   let open = (): void => undefined;
   const opened = new Promise<void>((resolve) => (open = resolve));
-  const layer: Layer = (next) => async (head, connection, isLate) => {
+  const layer: DispatchMiddleware = (next) => async (head, connection, isLate) => {
     if (!passes(head)) await opened;
     return next(head, connection, isLate);
   };

@@ -1,6 +1,6 @@
 /** Takes notes about clients, and runs the layers that tests add and remove while the broker runs. */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
-import type { Dispatch, Layer } from '../api/dispatching.ts';
+import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interceptor.ts';
 import type { RequestHead } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
@@ -12,7 +12,7 @@ const MOST_LEFT_MEMBERS = 1000;
 
 export class Interception implements Interceptor {
   readonly clientErrors: ClientErrors;
-  readonly #layers = new Set<{ readonly layer: Layer; readonly isOutermost: boolean }>();
+  readonly #layers = new Set<{ readonly layer: DispatchMiddleware; readonly isOutermost: boolean }>();
   /** Applies a change of the layers. */
   #wrap = (): void => undefined;
   /** The members whose clients have closed their connection, the latest last. */
@@ -23,7 +23,7 @@ export class Interception implements Interceptor {
   }
 
   /** The latest layer sees a request first, but `isOutermost` layers stay in front. The returned function removes it. */
-  add(layer: Layer, isOutermost = false): () => void {
+  add(layer: DispatchMiddleware, isOutermost = false): () => void {
     const entry = { layer, isOutermost };
     this.#layers.add(entry);
     this.#wrap();

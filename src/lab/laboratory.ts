@@ -1,5 +1,5 @@
 /** The functions with which a test controls and inspects a broker. Each feature is loaded when it is first used. */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { Ask, Kafka } from '../client/kafka.ts';
 import { askOf, kafkaOf, kafkaOfAny } from './own-broker.ts';
 import type { Explanation, Question } from './explain.ts';
@@ -74,7 +74,7 @@ export class Laboratory {
   }
 
   /** For reading. */
-  get services(): Services {
+  get services(): BrokerServices {
     return this.running.services;
   }
 

@@ -3,7 +3,7 @@
  * same validation, limits, errors and defaults, and forwards them to the controller if necessary. Only ListOffsets requests and
  * those in `ELSEWHERE` are sent to other brokers.
  */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Elsewhere, ElsewhereApi } from '../host/coordinators.ts';
@@ -23,7 +23,7 @@ import { type Answer, type Ask, type Draft, type Kafka, versionOf } from '../cli
 import { missing } from '../client/refused.ts';
 
 export interface OwnBroker {
-  readonly services: Services;
+  readonly services: BrokerServices;
   /** Processes the broker's own requests, without ACLs. */
   ownDispatch(): Dispatch;
   /** Sends requests to other brokers. Absent on a single broker. */
@@ -67,7 +67,7 @@ const referralTo = (brokerId: number, reason: string, error?: ProtocolError): Re
   new Refusal('unavailable', `${reason}; send the request to it`, error, { referral: { brokerId, reason } });
 
 /** Throws if there are no groups, or if another broker coordinates this one. */
-export function checkCoordinator(groupId: string, { groups: { topic }, image, nodeId }: Services): void {
+export function checkCoordinator(groupId: string, { groups: { topic }, image, nodeId }: BrokerServices): void {
   if (!topic.exists) throw missing(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
   const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
   if (id !== nodeId && id >= 0) throw referralTo(id, `broker ${id} coordinates group ${groupId}`);
@@ -171,7 +171,7 @@ export async function bytesOf(chunk: Chunk): Promise<Buffer> {
  * The connection to which the broker's own requests belong. Quotas do not mute this connection. Its address is the broker's
  * registered address.
  */
-function connectionOf({ image, nodeId }: Services): MutableConnection {
+function connectionOf({ image, nodeId }: BrokerServices): MutableConnection {
   const [endpoint] = image.brokers.get(nodeId)?.endpoints ?? [];
   const { name: listenerName, host: localHost, port: localPort } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
   const securityProtocol = SecurityProtocol.PLAINTEXT;
@@ -187,7 +187,7 @@ function connectionOf({ image, nodeId }: Services): MutableConnection {
     clientSoftwareName: '',
     clientSoftwareVersion: '',
     closed: false,
-    loopWork: new LoopWork(),
+    eventLoopWork: new LoopWork(),
     onClosed: () => () => undefined,
     mute: () => undefined,
     destroy: () => undefined,

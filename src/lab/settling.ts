@@ -11,8 +11,8 @@
  * `Broker`, `Cluster` and the control interface call this before they read state. New work of this kind needs a step here.
  */
 import { within } from '../world/pause.ts';
-import type { Services } from '../api/context.ts';
-import { caughtUp } from '../api/shared/caught-up.ts';
+import type { BrokerServices } from '../api/context.ts';
+import { waitForMetadataCatchUp } from '../api/shared/caught-up.ts';
 import { counted } from '../basics/plural.ts';
 import { firstNames } from '../basics/shortened.ts';
 import { sleep } from '../basics/sleep.ts';
@@ -65,13 +65,13 @@ export function warningOf(unfinished: readonly string[]): string | undefined {
 type Check = () => readonly string[] | Promise<readonly string[]>;
 
 export class Settling implements SettlingNode {
-  readonly #services: () => Services;
+  readonly #services: () => BrokerServices;
   readonly #clock: Clock;
   readonly #worstCase: () => WorstCase | undefined;
   #overdue: ReadonlySet<string> = new Set();
 
   /** `clock`: the machine's real time. */
-  constructor(services: () => Services, clock: Clock, worstCase: () => WorstCase | undefined = () => undefined) {
+  constructor(services: () => BrokerServices, clock: Clock, worstCase: () => WorstCase | undefined = () => undefined) {
     this.#worstCase = worstCase;
     this.#services = services;
     this.#clock = clock;
@@ -87,7 +87,7 @@ export class Settling implements SettlingNode {
 
   /** Call it after a test function has changed the metadata. Resolves with false if the broker lacks the change. */
   async catchUp(): Promise<boolean> {
-    const ask = () => caughtUp(this.#services());
+    const ask = () => waitForMetadataCatchUp(this.#services());
     return (await (this.#worstCase()?.withoutMetadataDelays(ask) ?? ask())) !== false;
   }
 
@@ -120,11 +120,11 @@ export class Settling implements SettlingNode {
 }
 
 /** `stuck` gets the work for which no wait helps. */
-type Step = (services: Services, awaited: SettlingScope, stuck: Set<string>) => Check;
+type Step = (services: BrokerServices, awaited: SettlingScope, stuck: Set<string>) => Check;
 
 const isAwaited = (name: string, { topic = name }: SettlingScope): boolean => name === topic || INTERNAL_TOPICS.has(name);
 
-const committedOffsetOf = ({ controller }: Services): number =>
+const committedOffsetOf = ({ controller }: BrokerServices): number =>
   controller.isClosed ? controller.appliedOffset : controller.log.highWatermark;
 
 const metadata: Step = (services, { metadataOffset = 0 }) => {
@@ -170,7 +170,7 @@ const deadLetters: Step = (services) => {
   let begun: readonly Promise<unknown>[] | undefined;
   return async () => {
     if (!services.image.topicsByName.has(SHARE_STATE_TOPIC)) return [];
-    const { archiving } = await services.sharePartitions();
+    const { archiving } = await services.loadSharePartitions();
     begun = (begun ?? [...archiving]).filter((one) => archiving.has(one));
     return begun.length === 0
       ? []

@@ -1,5 +1,5 @@
 /** Metrics of the cluster's metadata: its current state, and counters of changes. */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { PartitionImage } from '../machine/metadata/topic-image.ts';
 import type { Exposition } from './exposition.ts';
@@ -22,7 +22,7 @@ export class ClusterChanges {
     }
   }
 
-  write(services: Services, to: Exposition): void {
+  write(services: BrokerServices, to: Exposition): void {
     to.add(REPLICA_METRICS.isrShrinks, this.#isrShrinks);
     to.add(REPLICA_METRICS.isrExpands, this.#isrExpands);
     if (isController(services)) to.add(CONTROLLER_METRICS.uncleanElections, this.#uncleanElections);
@@ -33,10 +33,10 @@ function isUnclean({ leader }: PartitionImage, previous: PartitionImage): boolea
   return leader !== NO_LEADER && leader !== previous.leader && !previous.isr.includes(leader) && !previous.elr.includes(leader);
 }
 
-const isController = ({ settings }: Services): boolean => settings.list('process.roles').includes('controller');
+const isController = ({ settings }: BrokerServices): boolean => settings.list('process.roles').includes('controller');
 
 /** Yields after each topic, so that other work can run. */
-export function* writeCluster(services: Services, to: Exposition): Generator<undefined> {
+export function* writeCluster(services: BrokerServices, to: Exposition): Generator<undefined> {
   if (!isController(services)) return;
   const { image, controller } = services;
   let offline = 0;

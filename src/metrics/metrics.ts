@@ -4,8 +4,8 @@
  * A broker that nobody scrapes pays nothing: the first scrape installs the layer that counts requests (`request-times.ts`), and
  * the callbacks that count records (`partition/traffic.ts`).
  */
-import type { ConnectionInfo, Services } from '../api/context.ts';
-import type { Layer } from '../api/dispatching.ts';
+import type { ConnectionInfo, BrokerServices } from '../api/context.ts';
+import type { DispatchMiddleware } from '../api/dispatching.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Vitals } from '../world/vitals.ts';
@@ -28,11 +28,11 @@ export interface Measured {
 }
 
 export interface MeasuredParts {
-  readonly services: Services;
+  readonly services: BrokerServices;
   readonly listeners: readonly { readonly name: string }[];
   readonly telemetry: Telemetry;
   /** Passes all client requests through a layer, until the returned function is called. */
-  intercept(layer: Layer): () => void;
+  intercept(layer: DispatchMiddleware): () => void;
   connections(): Iterable<ConnectionInfo>;
 }
 
@@ -98,12 +98,12 @@ export class Metrics {
   }
 }
 
-function writeDirectories({ logDirectories }: Services, to: Exposition): void {
+function writeDirectories({ logDirectories }: BrokerServices, to: Exposition): void {
   to.add(DIRECTORY_METRICS.offline, logDirectories.filter(({ failure }) => failure !== undefined).length);
   to.add(DIRECTORY_METRICS.cordoned, logDirectories.filter(({ isCordoned }) => isCordoned).length);
 }
 
-async function writeGroups({ groups }: Services, to: Exposition): Promise<void> {
+async function writeGroups({ groups }: BrokerServices, to: Exposition): Promise<void> {
   const { errorCode, groups: listed } = await groups.listGroups({ statesFilter: [], typesFilter: [] });
   // Some partitions of the coordinator may still be loading.
   if (errorCode !== ErrorCode.NONE) return;

@@ -1,5 +1,5 @@
 /** Metrics of each replica on this broker, and their totals. */
-import type { Services } from '../api/context.ts';
+import type { BrokerServices } from '../api/context.ts';
 import type { Log } from '../log/log.ts';
 import type { Partition } from '../partition/partition.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -20,7 +20,7 @@ function labelsFor(partition: Partition): string {
 
 /** Yields after each partition, so that other work can run: there may be tens of thousands. */
 export function* writePartitions(
-  { partitions, image, controller, fetchSessions }: Services,
+  { partitions, image, controller, fetchSessions }: BrokerServices,
   to: Exposition,
 ): Generator<undefined> {
   const all = { partitions: 0, leaders: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0, reassigning: 0 };

@@ -1,5 +1,5 @@
 /** Counts requests and measures their times, like Apache Kafka's RequestMetrics. */
-import type { Dispatch, Layer } from '../api/dispatching.ts';
+import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
 import type { ServedApi } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Exposition, labelsOf, type Metric } from './exposition.ts';
@@ -33,7 +33,7 @@ export class RequestTimes {
     this.#isFollower = true;
   }
 
-  readonly layer: Layer = (next: Dispatch): Dispatch => {
+  readonly layer: DispatchMiddleware = (next: Dispatch): Dispatch => {
     const clock = this.#clock;
     return (head, connection, isLate) => {
       const begunMs = clock.monotonic();

@@ -94,7 +94,7 @@ export class StandardAuthorizer {
     index.add(added);
   }
 
-  allowed(
+  filterAllowed(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
@@ -135,7 +135,7 @@ export class StandardAuthorizer {
   /** An ALLOW does not count if a DENY applies to the same name or to a prefix of it. */
   #allowsAny(requester: Requester, operation: AclOperation, resourceType: ResourceType, occasion?: Occasion): boolean {
     const filtering = { request: occasion?.request ?? 'unknown', kind: 'filter' } as const;
-    if (this.allowed(requester, operation, resourceType, [ANY_NAME], filtering).size > 0) return true;
+    if (this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filtering).size > 0) return true;
     const identity = this.#identityOf(requester);
     const index = this.#byType.get(resourceType);
     if (index === undefined) return false;

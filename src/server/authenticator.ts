@@ -5,14 +5,14 @@
  * Source: Apache Kafka 4.4's SaslServerAuthenticator. This class keeps the order of its checks, which determines which failures
  * get a response, and which responses are delayed to slow down password guessing.
  */
-import { refusalOf } from '../api/refusals/table.ts';
+import { buildErrorResponse } from '../api/refusals/table.ts';
 import type { ListenerSasl } from '../security/sasl.ts';
 import type { Authentication, Identity } from '../security/sasl/authentication.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { type RequestHead, readHead, responseFrame, type ServedApis, servedApi } from '../wire/header.ts';
 import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import { Reader } from '../wire/reader.ts';
-import type { Answer, Dispatch, MutableConnection } from './dispatch.ts';
+import type { ResponseChunks, Dispatch, MutableConnection } from './dispatch.ts';
 
 export interface AuthenticatorOptions {
   readonly sasl: ListenerSasl;
@@ -25,7 +25,7 @@ export interface AuthenticatorOptions {
 
 /** The response, and what happens after it. A `failure` closes the connection, immediately or after the delay for failures. */
 export interface AuthenticationStepResult {
-  readonly response: Answer;
+  readonly response: ResponseChunks;
   readonly failure?: { readonly reason: string; readonly isDelayed: boolean };
 }
 
@@ -60,7 +60,7 @@ export class Authenticator {
         `${api.name} arrived before SaslHandshake; does the client's security.protocol match the listener?`,
       );
     if (!this.#isApiVersionsAllowed) throw new ProtocolViolation('ApiVersions arrived where only SaslHandshake is allowed');
-    const onResponse = (response: Answer): AuthenticationStepResult => {
+    const onResponse = (response: ResponseChunks): AuthenticationStepResult => {
       this.#isApiVersionsAllowed = readErrorCode(response) !== ErrorCode.NONE;
       return { response };
     };
@@ -95,7 +95,7 @@ export class Authenticator {
       : this.#buildStepResult(head, response);
   }
 
-  #buildStepResult({ served: apiEntry, apiVersion }: RequestHead, response: Answer): AuthenticationStepResult {
+  #buildStepResult({ served: apiEntry, apiVersion }: RequestHead, response: ResponseChunks): AuthenticationStepResult {
     const { failure, reason } = this.authentication;
     // A layer, such as an injected fault, may have replaced the response by an error.
     if (failure === undefined && readErrorCode(response, apiVersion >= apiEntry.api.flexibleFrom) !== ErrorCode.NONE)
@@ -105,17 +105,17 @@ export class Authenticator {
   }
 }
 
-function buildIllegalStateResponse({ served: apiEntry, apiVersion, correlationId, body }: RequestHead): Answer {
+function buildIllegalStateResponse({ served: apiEntry, apiVersion, correlationId, body }: RequestHead): ResponseChunks {
   const request = apiEntry.api.readRequest(body, apiVersion);
-  const errorResponse = refusalOf(apiEntry.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
+  const errorResponse = buildErrorResponse(apiEntry.name, request, ErrorCode.ILLEGAL_SASL_STATE, apiVersion);
   return responseFrame(apiEntry.api, apiVersion, correlationId, errorResponse);
 }
 
-const buildDelayedFailure = (reason: string, response?: Answer): AuthenticationStepResult => ({
+const buildDelayedFailure = (reason: string, response?: ResponseChunks): AuthenticationStepResult => ({
   response,
   failure: { reason, isDelayed: true },
 });
 
 /** The error code follows the size, the correlation id, and the tagged fields of a flexible header. */
-const readErrorCode = (response: Answer = [], isFlexible = false): number =>
+const readErrorCode = (response: ResponseChunks = [], isFlexible = false): number =>
   (response[0] as Buffer).readInt16BE(isFlexible ? 9 : 8);

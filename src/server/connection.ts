@@ -31,7 +31,7 @@ import type { Clock, Timer } from '../world/clock.ts';
 import type { Chunk, StorageFailure } from '../world/files.ts';
 import type { Connection } from '../world/network.ts';
 import { APIS_SERVED_DURING_SHUTDOWN, buildProduceTimeoutResponse } from './stopping.ts';
-import type { Answer, Dispatch } from './dispatch.ts';
+import type { ResponseChunks, Dispatch } from './dispatch.ts';
 import { type ClosedConnectionLogger, describeNonKafkaPeer, isNonKafkaProtocol } from './closed-clients.ts';
 import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
@@ -76,7 +76,7 @@ interface ReceivedRequest {
   readonly isDuringShutdown: boolean;
   /** `appended`: a Produce request waits only for its write or for replicas. */
   state: 'running' | 'appended' | 'done';
-  responseChunks: Answer;
+  responseChunks: ResponseChunks;
   isResponseWithheld?: true;
 }
 
@@ -130,7 +130,7 @@ export class ClientConnection implements SessionClient {
   readonly remotePort: number;
   requester: Requester;
   closed = false;
-  readonly loopWork = new LoopWork();
+  readonly eventLoopWork = new LoopWork();
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */
@@ -166,7 +166,7 @@ export class ClientConnection implements SessionClient {
   #hasReceivedFrame = false;
   #maxPipelinedRequests = MAX_PIPELINED_PRODUCE_REQUESTS;
   #clientCloseState: ClientCloseState | undefined;
-  /** See `closeWithClient`. */
+  /** See `closeWhenClientLeaves`. */
   #withheldRequestCount = 0;
   /** Set if a later request has failed. The connection closes after the response to this one. */
   #lastRequestBeforeClose: ReceivedRequest | undefined;
@@ -251,7 +251,7 @@ export class ClientConnection implements SessionClient {
     return () => void this.#closeListeners.delete(listener);
   }
 
-  closeWithClient(): () => void {
+  closeWhenClientLeaves(): () => void {
     this.#withheldRequestCount++;
     this.#scheduleProcessing();
     return () => void this.#withheldRequestCount--;
@@ -297,7 +297,7 @@ export class ClientConnection implements SessionClient {
     return frame;
   }
 
-  send(responseChunks: Answer): void {
+  send(responseChunks: ResponseChunks): void {
     if (responseChunks !== undefined) this.#enqueueResponse(responseChunks);
     this.#scheduleProcessing();
   }
@@ -513,7 +513,7 @@ export class ClientConnection implements SessionClient {
   #dispatchRequest(request: ReceivedRequest): void {
     this.clientId = request.head.clientId;
     this.api = request.head.served.name;
-    let responseChunks: Answer | Promise<Answer>;
+    let responseChunks: ResponseChunks | Promise<ResponseChunks>;
     try {
       responseChunks = this.#dispatch(request.head, this, request.isDuringShutdown);
     } catch (error) {
@@ -530,7 +530,7 @@ export class ClientConnection implements SessionClient {
     }
   }
 
-  #completeRequest(request: ReceivedRequest, responseChunks: Answer): void {
+  #completeRequest(request: ReceivedRequest, responseChunks: ResponseChunks): void {
     if (this.closed) return;
     request.state = 'done';
     request.responseChunks = responseChunks;

@@ -8,10 +8,17 @@
  *
  * A client that exceeds its quota gets a throttle time, and its connection is muted for that time (KIP-219).
  */
-import { type ConnectionInfo, type Context, type Handler, type HandlerTable, NO_REPLY, type Services } from '../api/context.ts';
-import type { Answer, Dispatch, MutableConnection } from '../api/dispatching.ts';
-import { refusalOf } from '../api/refusals/table.ts';
-import { unsupportedVersion } from '../api/refusals/unsupported-version.ts';
+import {
+  type ConnectionInfo,
+  type RequestContext,
+  type Handler,
+  type HandlerTable,
+  NO_REPLY,
+  type BrokerServices,
+} from '../api/context.ts';
+import type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatching.ts';
+import { buildErrorResponse } from '../api/refusals/table.ts';
+import { respondToUnsupportedVersion } from '../api/refusals/unsupported-version.ts';
 import { ControllerUnavailable } from '../host/metadata/controller.ts';
 import { RequestCharge } from '../machine/quota/client-quotas.ts';
 import type { ApiName, ApiTypes } from '../wire/generated/apis.ts';
@@ -21,34 +28,35 @@ import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import type { Requester } from '../wire/requester.ts';
 import { createShutdownHandlers } from './stopping.ts';
 
-export type { Answer, Dispatch, MutableConnection } from '../api/dispatching.ts';
+export type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatching.ts';
 
 type HandlerReply = Awaited<ReturnType<Handler<ApiName>>>;
 
-export type ForwardToController = (head: RequestHead, connection: MutableConnection) => Promise<Answer>;
+export type ForwardToController = (head: RequestHead, connection: MutableConnection) => Promise<ResponseChunks>;
 
 /** `forward` is set on brokers whose controller is another node. */
-export function createDispatch(handlers: HandlerTable, services: Services, forward?: ForwardToController): Dispatch {
+export function createDispatch(handlers: HandlerTable, services: BrokerServices, forward?: ForwardToController): Dispatch {
   const createContext = createContextFactory(services);
   const { quotas, clock } = services;
   const dispatchWithQuota = (
     head: RequestHead,
     connection: MutableConnection,
     handler: Handler<ApiName>,
-  ): Answer | Promise<Answer> => {
+  ): ResponseChunks | Promise<ResponseChunks> => {
     const client = { user: connection.requester.principal.name, clientId: head.clientId };
     const quotaCharge = new RequestCharge(quotas, client, () => clock.monotonic());
     const request = head.served.api.readRequest(head.body, head.apiVersion);
     const reply = handler(request, createContext(head, connection, quotaCharge));
     quotaCharge.pause();
-    const respond = (resolvedReply: HandlerReply): Answer => throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
+    const respond = (resolvedReply: HandlerReply): ResponseChunks =>
+      throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
     if (!(reply instanceof Promise)) return respond(reply);
     return reply.then(respond, (error: unknown) => respond(toControllerErrorResponse(error, head, request)));
   };
   return (head, connection, isDuringShutdown = false) => {
     const { served: servedApi, apiVersion } = head;
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion)
-      return unsupportedVersion(head, services.olderRelease);
+      return respondToUnsupportedVersion(head, services.olderRelease);
     const handler = (isDuringShutdown ? createShutdownHandlers(handlers) : handlers)[servedApi.name] as Handler<ApiName> | null;
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) return services.partitions.track(forward(head, connection));
@@ -70,21 +78,21 @@ function toControllerErrorResponse(
   { served: servedApi, apiVersion }: RequestHead,
   request: ApiTypes[ApiName]['request'],
 ): HandlerReply {
-  if (error instanceof ControllerUnavailable) return refusalOf(servedApi.name, request, error.error, apiVersion);
+  if (error instanceof ControllerUnavailable) return buildErrorResponse(servedApi.name, request, error.error, apiVersion);
   throw error;
 }
 
 /** Contexts inherit the services through their prototype, so that a request allocates only a small object. */
 function createContextFactory(
-  services: Services,
-): (head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => Context {
+  services: BrokerServices,
+): (head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) => RequestContext {
   class PerRequestContext {
     readonly apiVersion: number;
     readonly correlationId: number;
     readonly clientId: string;
     readonly connection: ConnectionInfo;
     readonly requester: Requester;
-    readonly charge: RequestCharge | undefined;
+    readonly quotaCharge: RequestCharge | undefined;
 
     constructor(head: RequestHead, connection: MutableConnection, quotaCharge: RequestCharge | undefined) {
       this.apiVersion = head.apiVersion;
@@ -92,7 +100,7 @@ function createContextFactory(
       this.clientId = head.clientId;
       this.connection = connection;
       this.requester = connection.requester;
-      this.charge = quotaCharge;
+      this.quotaCharge = quotaCharge;
     }
 
     get principal(): Requester['principal'] {
@@ -100,10 +108,10 @@ function createContextFactory(
     }
   }
   Object.setPrototypeOf(PerRequestContext.prototype, services);
-  return (head, connection, quotaCharge) => new PerRequestContext(head, connection, quotaCharge) as unknown as Context;
+  return (head, connection, quotaCharge) => new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
 }
 
-function encodeReply(head: RequestHead, reply: HandlerReply): Answer {
+function encodeReply(head: RequestHead, reply: HandlerReply): ResponseChunks {
   return reply === NO_REPLY ? undefined : responseFrame(head.served.api, head.apiVersion, head.correlationId, reply);
 }
 
@@ -113,7 +121,7 @@ function throttleAndEncodeReply(
   reply: HandlerReply,
   quotaCharge: RequestCharge,
   connection: MutableConnection,
-): Answer {
+): ResponseChunks {
   const produceThrottleMs = head.served.name === 'produce' ? quotaCharge.chargeProduced(head.body.buffer.length) : 0;
   if (reply === NO_REPLY) {
     connection.mute(produceThrottleMs);

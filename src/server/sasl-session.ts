@@ -7,7 +7,7 @@ import type { ServedApis } from '../wire/header.ts';
 import type { Principal } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
 import { Authenticator, type AuthenticationStepResult } from './authenticator.ts';
-import type { Answer, Dispatch, MutableConnection } from './dispatch.ts';
+import type { ResponseChunks, Dispatch, MutableConnection } from './dispatch.ts';
 
 /** The part of a connection that its SASL session uses. */
 export interface SessionClient extends MutableConnection {
@@ -18,7 +18,7 @@ export interface SessionClient extends MutableConnection {
   /** Starts to serve requests on behalf of the principal. */
   serve(principal: Principal, dispatch: Dispatch): void;
   nextFrame(): Buffer | undefined;
-  send(response: Answer): void;
+  send(response: ResponseChunks): void;
   /** Closes the connection immediately, and logs the error. */
   fail(error: unknown): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */

@@ -6,8 +6,8 @@
  * Invariant: these handlers use only data in memory, since all files may be closed already.
  */
 import { type Handler, type HandlerTable, NO_REPLY } from '../api/context.ts';
-import type { Answer } from '../api/dispatching.ts';
-import { aliveBrokers } from '../api/shared/partition-view.ts';
+import type { ResponseChunks } from '../api/dispatching.ts';
+import { listAliveBrokers } from '../api/shared/partition-view.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseDraft } from '../wire/generated/metadata.ts';
@@ -60,7 +60,7 @@ function buildFailedProduceResponse(
 }
 
 /** The response to a Produce request whose batches are appended, but still wait for replicas. Their outcome is unknown. */
-export function buildProduceTimeoutResponse({ served: servedApi, apiVersion, correlationId, body }: RequestHead): Answer {
+export function buildProduceTimeoutResponse({ served: servedApi, apiVersion, correlationId, body }: RequestHead): ResponseChunks {
   const request = servedApi.api.readRequest(body, apiVersion) as ProduceRequest;
   if (request.acks === 0) return undefined;
   return responseFrame(
@@ -82,7 +82,8 @@ function withoutLeaders(metadataHandler: Handler<'metadata'> | null): Handler<'m
     }));
     // The last broker is fenced by now. Apache Kafka stops answering then, and lists itself until then. A client that gets no
     // broker at all may forget every address.
-    const localEndpoint = aliveBrokers(context).length === 0 ? context.endpointOf(context.nodeId, context.connection) : undefined;
+    const localEndpoint =
+      listAliveBrokers(context).length === 0 ? context.endpointOf(context.nodeId, context.connection) : undefined;
     return { ...reply, topics, ...(localEndpoint && { brokers: [localEndpoint], controllerId: localEndpoint.nodeId }) };
   };
 }

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { alterReplicaLogDirs } from '../../src/api/alter-replica-log-dirs.ts';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { SmallBroker } from '../support/small-broker.ts';
 
@@ -24,7 +24,7 @@ describe('AlterReplicaLogDirs', () => {
       asked.push(`${topic}-${index} to ${path}`);
       return Promise.resolve(error);
     };
-    const partitions = { alterLogDir } as unknown as Context['partitions'];
+    const partitions = { alterLogDir } as unknown as RequestContext['partitions'];
     const request = broker.ask('alterReplicaLogDirs', alterReplicaLogDirs, version, { dirs: [...dirs] }, { partitions });
     await broker.turn();
     const { results } = request.answer;

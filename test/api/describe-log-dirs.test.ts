@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { describeLogDirs } from '../../src/api/describe-log-dirs.ts';
 import type { DescribeLogDirsRequestDraft } from '../../src/wire/generated/describe-log-dirs.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -15,7 +15,7 @@ describe('DescribeLogDirs', () => {
     await broker.append('orders', ['a'], 1);
   });
 
-  const ask = (topics: DescribeLogDirsRequestDraft['topics'], over: Partial<Context> = {}) =>
+  const ask = (topics: DescribeLogDirsRequestDraft['topics'], over: Partial<RequestContext> = {}) =>
     broker.ask('describeLogDirs', describeLogDirs, 5, { topics }, over).answer.results;
 
   it('returns all partitions with their sizes, and the disk space', () => {
@@ -50,7 +50,7 @@ describe('DescribeLogDirs', () => {
   });
 
   it('returns an error for an offline directory', () => {
-    const offline = { path: '/broken', failure: new Error('EIO') } as unknown as Context['logDirectories'][number];
+    const offline = { path: '/broken', failure: new Error('EIO') } as unknown as RequestContext['logDirectories'][number];
     expect(ask(null, { logDirectories: [offline] })).to.deep.equal([
       {
         errorCode: ErrorCode.KAFKA_STORAGE_ERROR,

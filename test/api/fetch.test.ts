@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { fetch } from '../../src/api/fetch.ts';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ClientQuotas, RequestCharge } from '../../src/machine/quota/client-quotas.ts';
@@ -72,7 +72,7 @@ describe('Fetch', () => {
   });
 
   const ask = (request: FetchRequestDraft, version = LATEST, charge?: RequestCharge): Asked<'fetch'> =>
-    broker.ask('fetch', fetch, version, request, { charge });
+    broker.ask('fetch', fetch, version, request, { quotaCharge: charge });
 
   describe('of many partitions', () => {
     const nine = Array.from({ length: 9 }, () => ({}));
@@ -382,7 +382,7 @@ describe('Fetch', () => {
   });
 
   it('refuses a topic that the client may not read', () => {
-    const authorizer = { allowsAll: false, allowed: () => new Set() } as unknown as Context['authorizer'];
+    const authorizer = { allowsAll: false, filterAllowed: () => new Set() } as unknown as RequestContext['authorizer'];
     const { answer } = broker.ask('fetch', fetch, LATEST, requestFor('orders', [{}]), { authorizer });
     expect(only(answer).errorCode).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   });
@@ -403,7 +403,7 @@ describe('Fetch', () => {
       const charge = { maxFetchBytes: 100, exempt: () => calls.push('exempt'), chargeFetched: () => void calls.push('charged') };
       const request = requestFor('orders', [{}], { maxWaitMs: 0, replicaState: { replicaId } });
       broker.ask('fetch', fetch, LATEST, request, {
-        charge: charge as unknown as RequestCharge,
+        quotaCharge: charge as unknown as RequestCharge,
         requester: { ...ANONYMOUS_REQUESTER, isNode },
       });
       expect(calls).to.deep.equal(expected);

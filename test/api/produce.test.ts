@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { produce } from '../../src/api/produce.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type {
@@ -327,12 +327,12 @@ describe('Produce', () => {
       batches: readonly Buffer[],
       { version = LATEST, acks = -1, topic = 'orders', services = {} } = {},
     ): Promise<number[]> {
-      const verify: Context['transactionVerifier']['verify'] = (_producer, _support, wanted) => {
+      const verify: RequestContext['transactionVerifier']['verify'] = (_producer, _support, wanted) => {
         verifications.push(wanted.map(({ partition }) => partition.index));
         return wanted.map(() => ({ error: verificationError, guard: undefined }));
       };
-      const loggers = { of: () => ({ warn: (line: string) => warnings.push(line) }) };
-      const context = { loggers, transactionVerifier: { verify }, ...services } as unknown as Context;
+      const loggers = { getLogger: () => ({ warn: (line: string) => warnings.push(line) }) };
+      const context = { loggers, transactionVerifier: { verify }, ...services } as unknown as RequestContext;
 
       const topicData = [
         { name: topic, topicId: idOf(topic), partitionData: batches.map((records, index) => ({ index, records })) },

@@ -1,7 +1,7 @@
 /** Dynamic log levels: the lines that are logged, and the levels that clients see. */
 import { expect } from 'chai';
 import { Broker } from '../../src/broker/broker.ts';
-import type { Answer, MutableConnection } from '../../src/server/dispatch.ts';
+import type { ResponseChunks, MutableConnection } from '../../src/server/dispatch.ts';
 import type { Logger } from '../../src/server/logger.ts';
 import { Loggers } from '../../src/broker/loggers.ts';
 import { APIS } from '../../src/wire/generated/apis.ts';
@@ -22,8 +22,8 @@ function collected(): { readonly lines: string[]; readonly log: Logger } {
 }
 
 /** Returns the levels of the lines that a logger writes, the most severe first. */
-function said(loggers: Loggers, lines: string[], name: Parameters<Loggers['of']>[0]): string {
-  const logger = loggers.of(name);
+function said(loggers: Loggers, lines: string[], name: Parameters<Loggers['getLogger']>[0]): string {
+  const logger = loggers.getLogger(name);
   lines.length = 0;
   for (const level of ['error', 'warn', 'info', 'debug'] as const) logger[level]('x');
   return lines.map((line) => line.split(' ')[0]).join(' ');
@@ -41,7 +41,7 @@ describe('Loggers', () => {
     it(`write at level ${level}: ${expected === '' ? 'nothing' : expected}`, () => {
       const { lines, log } = collected();
       const loggers = new Loggers(log, 'warn');
-      loggers.change('root', level);
+      loggers.setLevel('root', level);
       expect(said(loggers, lines, SOCKETS)).to.equal(expected);
     });
   }
@@ -49,11 +49,11 @@ describe('Loggers', () => {
   it('inherit the level of their nearest ancestor', () => {
     const { lines, log } = collected();
     const loggers = new Loggers(log, 'warn');
-    loggers.change('org.apache.kafka', 'INFO');
+    loggers.setLevel('org.apache.kafka', 'INFO');
     expect([said(loggers, lines, CLEANER), said(loggers, lines, SOCKETS)]).to.deep.equal(['error warn info', 'error warn']);
-    loggers.change(CLEANER, 'ERROR');
-    expect([said(loggers, lines, CLEANER), loggers.levels().get(CLEANER)]).to.deep.equal(['error', 'ERROR']);
-    loggers.change(CLEANER, null);
+    loggers.setLevel(CLEANER, 'ERROR');
+    expect([said(loggers, lines, CLEANER), loggers.getLevels().get(CLEANER)]).to.deep.equal(['error', 'ERROR']);
+    loggers.setLevel(CLEANER, null);
     expect(said(loggers, lines, CLEANER)).to.equal('error warn info');
   });
 
@@ -68,21 +68,24 @@ describe('Loggers', () => {
       ['state.change.logger', 'org.apache.kafka.storage.internals.log.LogManager'],
       ['org.apache.kafka.controller', 'org.apache.kafka.server.DefaultAutoTopicCreationManager'],
     ] as const) {
-      loggers.change(name, 'DEBUG');
-      expect([loggers.levels().get(name), said(loggers, lines, part)]).to.deep.equal(['DEBUG', 'error warn info debug']);
-      loggers.change(name, 'ERROR');
+      loggers.setLevel(name, 'DEBUG');
+      expect([loggers.getLevels().get(name), said(loggers, lines, part)]).to.deep.equal(['DEBUG', 'error warn info debug']);
+      loggers.setLevel(name, 'ERROR');
       expect(said(loggers, lines, part)).to.equal('error');
-      loggers.change(name, null);
-      expect([loggers.levels().get(name), said(loggers, lines, part)]).to.deep.equal(['WARN', 'error warn']);
+      loggers.setLevel(name, null);
+      expect([loggers.getLevels().get(name), said(loggers, lines, part)]).to.deep.equal(['WARN', 'error warn']);
     }
   });
 
   it('keep their level even if they control no part of the broker', () => {
     const loggers = new Loggers(collected().log, 'warn');
     const name = 'org.apache.kafka.timeline.SnapshotRegistry';
-    loggers.change(name, 'TRACE');
-    expect([loggers.levels().get(name), loggers.levels().get('org.apache.kafka.timeline')]).to.deep.equal(['TRACE', undefined]);
-    expect([...loggers.levels().values()].filter((level) => level !== 'WARN')).to.deep.equal(['TRACE']);
+    loggers.setLevel(name, 'TRACE');
+    expect([loggers.getLevels().get(name), loggers.getLevels().get('org.apache.kafka.timeline')]).to.deep.equal([
+      'TRACE',
+      undefined,
+    ]);
+    expect([...loggers.getLevels().values()].filter((level) => level !== 'WARN')).to.deep.equal(['TRACE']);
   });
 
   it('log each answered request if kafka.request.logger is at DEBUG', async () => {
@@ -90,11 +93,11 @@ describe('Loggers', () => {
     const loggers = new Loggers(log, 'debug');
     const head = { served: { api: APIS.metadata }, apiVersion: 12, correlationId: 7, clientId: 'c' } as unknown as RequestHead;
     const connection = { remoteHost: '127.0.0.1' } as MutableConnection;
-    const answers: Answer[] = [[Buffer.alloc(3)], undefined];
+    const answers: ResponseChunks[] = [[Buffer.alloc(3)], undefined];
     const ask = loggers.logRequests(() => Promise.resolve(answers.shift()), { monotonic: () => 0 });
     expect(await ask(head, connection)).to.deep.equal([Buffer.alloc(3)]);
     expect(lines).to.deep.equal([]);
-    loggers.change('kafka.request.logger', 'TRACE');
+    loggers.setLevel('kafka.request.logger', 'TRACE');
     lines.length = 0;
     expect(await ask(head, connection)).to.equal(undefined);
     expect(lines).to.deep.equal(['debug answered Metadata']);

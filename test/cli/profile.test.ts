@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { createAcl } from '../../src/admin/acls.ts';
 import { changeQuota } from '../../src/admin/quotas.ts';
-import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { Broker } from '../../src/broker/broker.ts';
 import { clientConfig, clientOf } from '../../src/cli/client/client-config.ts';
 import { profileAt } from '../../src/cli/profile/actions.ts';
@@ -309,7 +309,7 @@ describe('blumfeld profile', function () {
       brokerIds: async () => [1, 2, 3],
       takes: (name, version) => admin.takes(name, version),
     };
-    return parsed(profileText(await clusterProfile({ kafka: kafka as Kafka, isIam, imitationOf: olderReleaseOf }, ALL)));
+    return parsed(profileText(await clusterProfile({ kafka: kafka as Kafka, isIam, imitationOf: parseOlderRelease }, ALL)));
   }
 
   const withConfigs = (type: number, valuesOf: (nodeId: number) => Record<string, string | null>): Rewrites => ({
@@ -400,7 +400,7 @@ describe('blumfeld profile', function () {
   it('takes the oldest release during an upgrade', async () => {
     const { release, unknown } = await rewritten({
       apiVersions: (answer, nodeId) =>
-        nodeId === 2 ? { ...answer, apiKeys: [...olderReleaseOf('4.2').advertisedApis] } : answer,
+        nodeId === 2 ? { ...answer, apiKeys: [...parseOlderRelease('4.2').advertisedApis] } : answer,
     });
     expect([release, unknown.get('brokers.release')]).to.deep.equal([
       'kafka:4.2',

@@ -1,6 +1,6 @@
 /** The control interface for all brokers of a cluster. */
 import { expect } from 'chai';
-import type { Services } from '../../src/api/context.ts';
+import type { BrokerServices } from '../../src/api/context.ts';
 import { version } from '../../src/broker/version.ts';
 import type { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { Cluster } from '../../src/broker/cluster.ts';
@@ -51,13 +51,13 @@ describe('the control interface of a cluster', function () {
 
   it('answers a change of the metadata only when all brokers have it', async () => {
     const control = controlOf(() => cluster);
-    const [first, slow] = cluster.brokers.map(({ services }) => services) as [Services, Services];
+    const [first, slow] = cluster.brokers.map(({ services }) => services) as [BrokerServices, BrokerServices];
     const changes = [
       ['POST', 'topics', { name: 'late' }, ({ image }) => image.topicsByName.has('late')],
       ['POST', 'topics/late/partitions', { count: 2 }, ({ image }) => image.partition('late', 1) !== undefined],
       ['DELETE', 'topics/late', undefined, ({ image }) => !image.topicsByName.has('late')],
       ['PUT', 'users', { name: 'alice', password: 'secret' }, ({ image }) => image.scramCredentials.size === 1],
-    ] satisfies [Parameters<typeof control.ask>[0], string, unknown, (services: Services) => boolean][];
+    ] satisfies [Parameters<typeof control.ask>[0], string, unknown, (services: BrokerServices) => boolean][];
     for (const [method, path, body, isKnownTo] of changes) {
       const answered = control.ask(method, path, body).then(() => isKnownTo(slow));
       await (slow.controller as RemoteController).hold(async () => {

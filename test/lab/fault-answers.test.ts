@@ -3,9 +3,9 @@
  * whole request.
  */
 import { expect } from 'chai';
-import type { Services } from '../../src/api/context.ts';
-import type { Answer } from '../../src/api/dispatching.ts';
-import { refusalOf } from '../../src/api/refusals/table.ts';
+import type { BrokerServices } from '../../src/api/context.ts';
+import type { ResponseChunks } from '../../src/api/dispatching.ts';
+import { buildErrorResponse } from '../../src/api/refusals/table.ts';
 import { requestOf, responseOf } from '../../src/lab/decoding.ts';
 import { answerWithError } from '../../src/lab/faults/error-answers.ts';
 import type { Fault, FaultScope } from '../../src/lab/faults/fault.ts';
@@ -36,15 +36,20 @@ const served = BROKER_APIS.flatMap(({ key }): ServedApi[] => {
 const image = {
   topicsById: { get: (id: string) => (id === '' ? undefined : { name: id }) },
   topicsByName: { get: () => undefined },
-} as unknown as Services['image'];
-const services = { image, fetchSessions: { partitionsOf: () => [] } } as unknown as Services;
+} as unknown as BrokerServices['image'];
+const services = { image, fetchSessions: { partitionsOf: () => [] } } as unknown as BrokerServices;
 
 /** A broker that accepts every request. */
-const succeed = (head: RequestHead): Answer => {
+const succeed = (head: RequestHead): ResponseChunks => {
   const { name, api } = head.served;
   const request = requestOf(head) as never;
   if (name === 'produce' && (request as { readonly acks: number }).acks === 0) return undefined;
-  return responseFrame(api, head.apiVersion, head.correlationId, refusalOf(name, request, ErrorCode.NONE, head.apiVersion));
+  return responseFrame(
+    api,
+    head.apiVersion,
+    head.correlationId,
+    buildErrorResponse(name, request, ErrorCode.NONE, head.apiVersion),
+  );
 };
 
 function scopesOf(head: RequestHead): { readonly scopes: readonly FaultScope[]; readonly parts: readonly Part[] } {

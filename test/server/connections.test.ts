@@ -1,6 +1,6 @@
 /** Listeners and connections on a simulated network. The test controls the clock and the responses. */
 import { expect } from 'chai';
-import type { Answer, MutableConnection } from '../../src/server/dispatch.ts';
+import type { ResponseChunks, MutableConnection } from '../../src/server/dispatch.ts';
 import { Listeners } from '../../src/server/listeners.ts';
 import type { Facts, Logger } from '../../src/server/logger.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
@@ -22,7 +22,7 @@ interface Started {
   readonly api: string;
   readonly connection: MutableConnection;
   answer(bytes?: number): void;
-  send(answer: Answer): void;
+  send(answer: ResponseChunks): void;
   fail(error: Error): void;
 }
 
@@ -30,7 +30,7 @@ const turns = async (count = 20): Promise<void> => {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 };
 
-function answerOf(head: RequestHead, bytes: number): Answer {
+function answerOf(head: RequestHead, bytes: number): ResponseChunks {
   const body: Parameters<typeof head.served.api.writeResponse>[1] = { errorCode: 0, responses: [] };
   return responseFrame(head.served.api, head.apiVersion, head.correlationId, body).concat(bytes > 0 ? [Buffer.alloc(bytes)] : []);
 }
@@ -69,7 +69,7 @@ async function started(
   const serve = (): void =>
     listeners.serve(
       (head, connection) =>
-        new Promise<Answer>((resolve, reject) => {
+        new Promise<ResponseChunks>((resolve, reject) => {
           // As the handler does once it has appended. A request without an answer has not appended until the test says so.
           if (head.served.name === 'produce' && readProduceRequest(head.body, head.apiVersion).acks !== 0)
             connection.startNextProduce?.();
@@ -179,7 +179,7 @@ describe('Connections', () => {
       const client = network.connect(port);
       client.connection.write([1, 2].map((id) => requestFrame('produce', 9, id, { acks: 0, timeoutMs: 1, topicData: [] })));
       await turns();
-      if (isWithheld) requests[0]?.connection.closeWithClient?.();
+      if (isWithheld) requests[0]?.connection.closeWhenClientLeaves?.();
       client.connection.end();
       await turns();
       expect(requests).to.have.length(1);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
-import { type HandlerTable, NO_REPLY, type Services } from '../../src/api/context.ts';
+import { listAdvertisedApis, HANDLERS } from '../../src/api/table.ts';
+import { type HandlerTable, NO_REPLY, type BrokerServices } from '../../src/api/context.ts';
 import { ControllerUnavailable } from '../../src/host/metadata/controller.ts';
 import { createDispatch, type MutableConnection } from '../../src/server/dispatch.ts';
 import { ClientQuotas } from '../../src/machine/quota/client-quotas.ts';
@@ -23,9 +23,9 @@ const services = {
     ['share.version', { min: 0, max: 0 }],
   ]),
   finalizedFeatures: () => [{ name: 'metadata.version', level: 33 }],
-  advertisedApis: () => advertisedApis(HANDLERS),
+  advertisedApis: () => listAdvertisedApis(HANDLERS),
   quotas: { areSet: false },
-} as unknown as Services;
+} as unknown as BrokerServices;
 
 const connection = (): MutableConnection =>
   ({ clientSoftwareName: '', clientSoftwareVersion: '', requester: ANONYMOUS_REQUESTER }) as MutableConnection;
@@ -130,7 +130,7 @@ describe('The dispatch', () => {
       const info = { ...connection(), mute: (ms: number) => void muted.push(ms) };
       const clock = { monotonic: () => (nowMs += 10) };
       const ask = async (frame: Buffer, handlers: HandlerTable) => {
-        const charged = { ...services, clock, quotas } as unknown as Services;
+        const charged = { ...services, clock, quotas } as unknown as BrokerServices;
         return bytesOf((await createDispatch(handlers, charged)(readHead(frame.subarray(4)), info)) ?? []);
       };
       return { ask, muted };

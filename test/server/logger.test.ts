@@ -41,7 +41,7 @@ describe('A logger', () => {
     const calls: unknown[] = [];
     const note = (...call: unknown[]): void => void calls.push(call);
     const log = { error: note, warn: note, info: note, debug: note };
-    new Loggers(log, 'warn').of('kafka.server.BrokerServer').warn('client ä\0', { clientId: 'ä\0' });
+    new Loggers(log, 'warn').getLogger('kafka.server.BrokerServer').warn('client ä\0', { clientId: 'ä\0' });
     expect(calls).to.deep.equal([['client ä\\x00', { clientId: 'ä\0' }]]);
   });
 });

@@ -5,8 +5,8 @@
  * - No record and no commit from before a reset or restore appears after it, unless the snapshot has it.
  */
 import { crc32c } from '../../src/wire/crc32c.ts';
-import type { Layer } from '../../src/api/dispatching.ts';
-import type { Services } from '../../src/api/context.ts';
+import type { DispatchMiddleware } from '../../src/api/dispatching.ts';
+import type { BrokerServices } from '../../src/api/context.ts';
 import type { TopicToCreate } from '../../src/broker/settings/environment.ts';
 import { requestOf } from '../../src/lab/decoding.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
@@ -45,7 +45,7 @@ const topicsIn = (image: MetadataImage | undefined): string =>
     .sort()
     .join(', ');
 
-const ledBy = (brokers: readonly Services[]): Partition[] =>
+const ledBy = (brokers: readonly BrokerServices[]): Partition[] =>
   brokers.flatMap(({ partitions }) => [...partitions.all()].filter((one) => one.isLeader && !one.isInternal && !one.failure));
 
 function contentOf({ log }: Partition): SavedLog {
@@ -100,7 +100,7 @@ export class LaboratoryChecker implements Checker {
     this.snapshots.clear();
   }
 
-  private readonly noteRequests: Layer = (next) => (head, connection, isLate) => {
+  private readonly noteRequests: DispatchMiddleware = (next) => (head, connection, isLate) => {
     if (head.served.name === 'produce')
       for (const { partitionData } of (requestOf(head) as unknown as ProduceRequest).topicData)
         for (const batch of partitionData.flatMap(({ records }) => batchesOf(records as Buffer)))
@@ -152,7 +152,7 @@ export class LaboratoryChecker implements Checker {
     return this.difference(saved, this.world.image, this.services);
   }
 
-  difference(saved: Saved | undefined, image: MetadataImage | undefined, brokers: readonly Services[]): string | undefined {
+  difference(saved: Saved | undefined, image: MetadataImage | undefined, brokers: readonly BrokerServices[]): string | undefined {
     const topics = saved?.topics ?? this.topicsOfStart;
     if (topicsIn(image) !== topics) return `the topics are ${topicsIn(image)}, and should be ${topics}`;
     for (const partition of ledBy(brokers)) {
@@ -175,7 +175,7 @@ export class LaboratoryChecker implements Checker {
     return undefined;
   }
 
-  private get services(): Services[] {
+  private get services(): BrokerServices[] {
     return this.world.brokers.flatMap(({ broker }) => broker?.services ?? []);
   }
 

@@ -1,5 +1,5 @@
 /** One or more nodes with their disks and their network, in one process. A seed determines everything that happens. */
-import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { asError } from '../../src/basics/thrown.ts';
 import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
@@ -58,7 +58,7 @@ export class SimulatedWorld extends Environment {
     this.nodes = [...new Set([...controllers, ...brokers])].map((id) => new SimulatedNode(this, id, hooks));
     this.controllers = this.nodes.filter(({ id }) => controllers.includes(id));
     this.brokers = this.nodes.filter(({ id }) => brokers.includes(id));
-    const apis = plan.like === undefined ? undefined : olderReleaseOf(plan.like).advertisedApis;
+    const apis = plan.like === undefined ? undefined : parseOlderRelease(plan.like).advertisedApis;
     this.newestVersions = apis && new Map(apis.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]));
   }
 

@@ -1,7 +1,7 @@
 /** Compares the conversions between message formats with what a release of Apache Kafka did with the same bytes. */
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
-import { olderReleaseOf } from '../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { olderRecords } from '../../src/wire/record/down-conversion.ts';
 import { recordBatchOf } from '../../src/wire/record/up-conversion.ts';
@@ -33,7 +33,7 @@ export interface FetchedRow extends Row {
   readonly received: string;
 }
 
-const rulesOf = ({ release }: Row) => olderReleaseOf(release).behaviour;
+const rulesOf = ({ release }: Row) => parseOlderRelease(release).behaviour;
 
 interface Outcome {
   readonly error: number;

@@ -2,9 +2,9 @@
  * Calls the request handlers of a running broker without a network connection. Requests and responses are still encoded and
  * decoded.
  */
-import { guardedHandlers } from '../../src/api/access/table.ts';
+import { wrapHandlersInGuards } from '../../src/api/access/table.ts';
 import type { Authorizer } from '../../src/api/authorizer.ts';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { type Handler, NO_REPLY } from '../../src/api/context.ts';
 import { HANDLERS } from '../../src/api/table.ts';
 import type { Broker } from '../../src/broker/broker.ts';
@@ -36,13 +36,13 @@ function through<T>(
 
 /** Returns a function that calls the broker's handlers. If there is an authorizer, the broker checks each request with it. */
 export function handlersOf(broker: Pick<Broker, 'services'>, authorizer?: Authorizer): Ask {
-  const handlers = authorizer === undefined ? HANDLERS : guardedHandlers(HANDLERS);
+  const handlers = authorizer === undefined ? HANDLERS : wrapHandlersInGuards(HANDLERS);
   return async (name, apiVersion, draft) => {
     const api = APIS[name] as unknown as Api<typeof name>;
     const handler: Handler<typeof name> | null = handlers[name];
     if (handler === null) throw new Error(`${name} has no handler`);
     const request = through(api.writeRequest.bind(api), api.readRequest.bind(api), draft, apiVersion);
-    const context: Context = {
+    const context: RequestContext = {
       ...broker.services,
       authorizer,
       apiVersion,

@@ -1,5 +1,5 @@
 /** Generates the table in docs/reference/requests.md from the response to ApiVersions. */
-import { advertisedApis, HANDLERS } from '../../src/api/table.ts';
+import { listAdvertisedApis, HANDLERS } from '../../src/api/table.ts';
 import { APIS, type ApiName } from '../../src/wire/generated/apis.ts';
 import { withPart } from './generated-part.ts';
 
@@ -18,7 +18,7 @@ const LIMITED: Partial<Record<ApiName, string>> = {
 
 function apiTable(): string {
   const names = new Map(Object.entries(APIS).map(([name, api]) => [api.key, { name: name as ApiName, shown: api.name }]));
-  const rows = advertisedApis(HANDLERS).map(({ apiKey, minVersion, maxVersion }) => {
+  const rows = listAdvertisedApis(HANDLERS).map(({ apiKey, minVersion, maxVersion }) => {
     const api = names.get(apiKey);
     if (api === undefined) throw new Error(`key ${apiKey} has no schema`);
     return `| ${apiKey} | ${api.shown} | ${minVersion}-${maxVersion} | ${LIMITED[api.name] ?? ''} |`;

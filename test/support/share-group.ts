@@ -1,5 +1,5 @@
 /** A small broker for tests of share groups. It keeps the state of the groups in memory. */
-import type { Context, Handler } from '../../src/api/context.ts';
+import type { RequestContext, Handler } from '../../src/api/context.ts';
 import { shareAcknowledge } from '../../src/api/share-acknowledge.ts';
 import { shareFetch } from '../../src/api/share-fetch.ts';
 import type { Controller } from '../../src/host/metadata/controller.ts';
@@ -141,10 +141,10 @@ export class ShareBroker extends SmallBroker {
     name: N,
     version: number,
     request: N extends 'shareFetch' ? ShareFetchRequestDraft : ShareAcknowledgeRequestDraft,
-    over: Partial<Context> = {},
+    over: Partial<RequestContext> = {},
   ): Asked<N> {
     const handler = (name === 'shareFetch' ? shareFetch : shareAcknowledge) as unknown as Handler<N>;
-    return this.ask(name, handler, version, request, { sharePartitions: () => Promise.resolve(this.shares), ...over });
+    return this.ask(name, handler, version, request, { loadSharePartitions: () => Promise.resolve(this.shares), ...over });
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Requester } from '../../src/wire/requester.ts';
 import { ConfigsInForce } from '../../src/config/in-force.ts';
-import { type ConnectionInfo, type Context, type Handler, NO_REPLY, type Reply } from '../../src/api/context.ts';
+import { type ConnectionInfo, type RequestContext, type Handler, NO_REPLY, type Reply } from '../../src/api/context.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectory } from '../../src/log/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
@@ -133,7 +133,7 @@ export class SmallBroker {
     handler: Handler<N>,
     version: number,
     request: ApiTypes[N]['requestDraft'],
-    over: Partial<Context> = {},
+    over: Partial<RequestContext> = {},
   ): Asked<N> {
     const api = APIS[name] as Codecs<N>;
     const w = new Writer();
@@ -146,9 +146,9 @@ export class SmallBroker {
     });
   }
 
-  #context(apiVersion: number, over: Partial<Context>): Context {
+  #context(apiVersion: number, over: Partial<RequestContext>): RequestContext {
     const { clock, connection, fetchSessions, image, partitions, random } = this;
-    const context: Partial<Context> = {
+    const context: Partial<RequestContext> = {
       clock,
       random,
       image,
@@ -165,7 +165,7 @@ export class SmallBroker {
       endpointOf: (nodeId) => ({ nodeId, host: `node-${nodeId}`, port: 9092, rack: null }),
       ...over,
     };
-    return context as Context;
+    return context as RequestContext;
   }
 
   #fakeDirectory(): LogDirectory {
@@ -225,7 +225,7 @@ export class Asked<N extends ApiName> {
   constructor(
     handler: Handler<N>,
     request: ApiTypes[N]['request'],
-    context: Context,
+    context: RequestContext,
     through: (reply: ApiTypes[N]['responseDraft']) => ApiTypes[N]['response'],
   ) {
     this.#through = through;

@@ -1,6 +1,6 @@
 /** Calls the handlers for delegation tokens as several SASL_PLAINTEXT users. The controller behind them stores nothing. */
 import type { Authorizer } from '../../src/api/authorizer.ts';
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { createDelegationToken } from '../../src/api/create-delegation-token.ts';
 import { describeDelegationToken } from '../../src/api/describe-delegation-token.ts';
 import { expireDelegationToken } from '../../src/api/expire-delegation-token.ts';
@@ -32,7 +32,7 @@ export class TokenBroker extends Cluster {
     super({ properties });
   }
 
-  readonly controller: Pick<Context['controller'], 'submit'> = {
+  readonly controller: Pick<RequestContext['controller'], 'submit'> = {
     submit: (operation, request) => Promise.resolve(this.perform(operation, request)),
   };
 
@@ -52,7 +52,7 @@ export class TokenBroker extends Cluster {
       authorizer,
       image: this.image,
       configs: this.properties,
-      controller: this.controller as Context['controller'],
+      controller: this.controller as RequestContext['controller'],
     };
     const asked = this.#broker.ask(name, HANDLERS[name] as never, version, request, over);
     await this.#broker.turn();
@@ -70,7 +70,7 @@ export class TokenBroker extends Cluster {
 export function allowing(...allowed: readonly string[]): Authorizer {
   return {
     allowsAll: false,
-    allowed: (_requester, operation, type, names) =>
+    filterAllowed: (_requester, operation, type, names) =>
       new Set(names.filter((name) => allowed.includes(`${operation} ${type} ${name}`))),
     allowsAny: () => false,
   };

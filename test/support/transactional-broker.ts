@@ -2,7 +2,7 @@
  * A small broker with a group coordinator and a transaction coordinator. Tests call its handlers directly, with encoded requests
  * and responses.
  */
-import type { Context } from '../../src/api/context.ts';
+import type { RequestContext } from '../../src/api/context.ts';
 import { HANDLERS } from '../../src/api/table.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { type Coordinators, startCoordinators, stopCoordinators } from '../../src/host/coordinators.ts';
@@ -88,7 +88,7 @@ export class TransactionalBroker {
     return this.#coordinators.transactionMarkers;
   }
 
-  send<N extends ApiName>(name: N, version: number, request: ApiTypes[N]['requestDraft'], over: Partial<Context> = {}) {
+  send<N extends ApiName>(name: N, version: number, request: ApiTypes[N]['requestDraft'], over: Partial<RequestContext> = {}) {
     const handler = HANDLERS[name];
     if (handler === null) throw new Error(`${name} has no handler`);
     return this.small.ask(name, handler, version, request, {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ALL_VERSIONS } from '../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { APIS, type Api, type ApiName } from '../../src/wire/generated/apis.ts';
 import { OLDER_APIS } from '../../src/wire/generated/older/older-apis.ts';
 import { readRequestHeader, writeRequestHeader } from '../../src/wire/generated/request-header.ts';
@@ -85,7 +85,7 @@ describe('golden messages', () => {
     for (const row of rows) {
       const schema = schemas.find(({ name }) => name === row.name);
       if (!schema) throw new Error(`no schema of ${row.name}`);
-      check(codecOf(ALL_VERSIONS[lower(row.name) as ApiName], row.type), schema[row.type], row);
+      check(codecOf(APIS_WITH_ALL_VERSIONS[lower(row.name) as ApiName], row.type), schema[row.type], row);
     }
   });
 

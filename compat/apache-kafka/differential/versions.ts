@@ -2,15 +2,15 @@
  * The versions of each API that the compared brokers support. These are the versions of Apache Kafka 4.4, or those of the older
  * release in the variable LIKE.
  */
-import { ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
-import { olderReleaseOf } from '../../../src/api/older/release.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
+import { parseOlderRelease } from '../../../src/api/older/release.ts';
 import { APIS, type ApiName } from '../../../src/wire/generated/apis.ts';
 import { BROKER_APIS } from '../../../src/wire/generated/release.ts';
 import { fit } from './fit.ts';
 import { type Address, PlainClient } from '../../../test/support/plain-client.ts';
 
 const { LIKE } = process.env;
-const older = LIKE === undefined ? undefined : olderReleaseOf(LIKE);
+const older = LIKE === undefined ? undefined : parseOlderRelease(LIKE);
 export const isBefore4 = older?.behaviour.servesOldestVersions === true;
 export const isSince4 = older !== undefined && !isBefore4;
 export const isFirstOf4 = older?.name === 'kafka:4.0';
@@ -47,4 +47,4 @@ export function atMost<R extends { readonly api: ApiName; readonly version: numb
 }
 
 /** A client that can send all of these versions. */
-export const clientOf = (to: Address): PlainClient => new PlainClient(to, undefined, isBefore4 ? ALL_VERSIONS : APIS);
+export const clientOf = (to: Address): PlainClient => new PlainClient(to, undefined, isBefore4 ? APIS_WITH_ALL_VERSIONS : APIS);

@@ -4,126 +4,140 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import type { Authorizer } from '../authorizer.ts';
-import { operationsOf } from '../shared/authorized-operations.ts';
-import { type Context, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
-import { refusalOf } from '../refusals/table.ts';
+import { buildOperationsBitField } from '../shared/authorized-operations.ts';
+import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import { buildErrorResponse } from '../refusals/table.ts';
 
-export type Answer<N extends ApiName> = Reply<N> | Promise<Reply<N>>;
+export type HandlerResult<N extends ApiName> = Reply<N> | Promise<Reply<N>>;
 export type { Request, Response };
 
-export type Guard<N extends ApiName> = (request: Request<N>, access: Access<N>) => Answer<N>;
+export type AuthorizationGuard<N extends ApiName> = (request: Request<N>, access: RequestAccess<N>) => HandlerResult<N>;
 
-export interface Parted<T> {
+export interface AuthorizationSplit<T> {
   readonly allowed: T[];
   readonly denied: T[];
 }
 
-export class Access<N extends ApiName> {
-  readonly context: Context;
-  readonly #name: N;
+export class RequestAccess<N extends ApiName> {
+  readonly context: RequestContext;
+  readonly #apiName: N;
   readonly #handler: Handler<N>;
   readonly #authorizer: Authorizer;
 
-  constructor(name: N, handler: Handler<N>, context: Context, authorizer: Authorizer) {
-    this.#name = name;
+  constructor(apiName: N, handler: Handler<N>, context: RequestContext, authorizer: Authorizer) {
+    this.#apiName = apiName;
     this.#handler = handler;
     this.context = context;
     this.#authorizer = authorizer;
   }
 
-  isFor(name: ApiName): boolean {
-    return this.#name === name;
+  isApi(apiName: ApiName): boolean {
+    return this.#apiName === apiName;
   }
 
-  /** `kind` is set if a denial does not fail the whole request. */
-  may(operation: AclOperation, resourceType: ResourceType, name: string, kind?: Occasion['kind']): boolean {
-    return this.part(operation, resourceType, [name], (one) => one, kind).denied.length === 0;
+  /** `checkKind` is set if a denial does not fail the whole request. */
+  isAllowed(operation: AclOperation, resourceType: ResourceType, resourceName: string, checkKind?: Occasion['kind']): boolean {
+    return this.splitByPermission(operation, resourceType, [resourceName], (item) => item, checkKind).denied.length === 0;
   }
 
-  mayOnCluster(operation: AclOperation, kind?: Occasion['kind']): boolean {
-    return this.may(operation, ResourceType.CLUSTER, CLUSTER_NAME, kind);
+  isAllowedOnCluster(operation: AclOperation, checkKind?: Occasion['kind']): boolean {
+    return this.isAllowed(operation, ResourceType.CLUSTER, CLUSTER_NAME, checkKind);
   }
 
-  mayOnAny(operation: AclOperation, resourceType: ResourceType): boolean {
-    return this.#authorizer.allowsAny(this.context.requester, operation, resourceType, this.#occasion());
+  isAllowedOnAnyResource(operation: AclOperation, resourceType: ResourceType): boolean {
+    return this.#authorizer.allowsAny(this.context.requester, operation, resourceType, this.#buildAuditInfo());
   }
 
-  part<T>(
+  splitByPermission<T>(
     operation: AclOperation,
     resourceType: ResourceType,
     items: readonly T[],
-    nameOf: (item: T) => string,
-    kind?: Occasion['kind'],
-  ): Parted<T> {
+    getResourceName: (item: T) => string,
+    checkKind?: Occasion['kind'],
+  ): AuthorizationSplit<T> {
     if (items.length === 0) return { allowed: [], denied: [] };
-    const names = items.map(nameOf);
-    const isAllowed = this.#authorizer.allowed(this.context.requester, operation, resourceType, names, this.#occasion(kind));
+    const names = items.map(getResourceName);
+    const allowedNames = this.#authorizer.filterAllowed(
+      this.context.requester,
+      operation,
+      resourceType,
+      names,
+      this.#buildAuditInfo(checkKind),
+    );
     return {
-      allowed: items.filter((_item, i) => isAllowed.has(names[i] as string)),
-      denied: items.filter((_item, i) => !isAllowed.has(names[i] as string)),
+      allowed: items.filter((_item, i) => allowedNames.has(names[i] as string)),
+      denied: items.filter((_item, i) => !allowedNames.has(names[i] as string)),
     };
   }
 
-  /** Topics with unknown ids count as allowed, since the handler returns an error for them. `byId`: topics have ids. */
-  partTopics<T extends { readonly name: string; readonly topicId: string }>(
+  /** Topics with unknown ids count as allowed, since the handler returns an error for them. `usesTopicIds`: topics have ids. */
+  splitTopicsByPermission<T extends { readonly name: string; readonly topicId: string }>(
     operation: AclOperation,
     topics: readonly T[],
-    byId: boolean,
-    kind?: Occasion['kind'],
-  ): Parted<T> {
-    if (!byId) return this.part(operation, ResourceType.TOPIC, topics, ({ name }) => name, kind);
+    usesTopicIds: boolean,
+    checkKind?: Occasion['kind'],
+  ): AuthorizationSplit<T> {
+    if (!usesTopicIds) return this.splitByPermission(operation, ResourceType.TOPIC, topics, ({ name }) => name, checkKind);
     const { topicsById } = this.context.image;
-    const known = topics.filter(({ topicId }) => topicsById.has(topicId));
-    const { denied } = this.part(
+    const existingTopics = topics.filter(({ topicId }) => topicsById.has(topicId));
+    const { denied } = this.splitByPermission(
       operation,
       ResourceType.TOPIC,
-      known,
+      existingTopics,
       ({ topicId }) => topicsById.get(topicId)?.name ?? '',
-      kind,
+      checkKind,
     );
     return { allowed: topics.filter((topic) => !denied.includes(topic)), denied };
   }
 
-  #occasion(kind?: Occasion['kind']): Occasion {
-    const request = SERVER_APIS[this.#name].name;
-    return kind === undefined ? { request } : { request, kind };
+  #buildAuditInfo(checkKind?: Occasion['kind']): Occasion {
+    const requestName = SERVER_APIS[this.#apiName].name;
+    return checkKind === undefined ? { request: requestName } : { request: requestName, kind: checkKind };
   }
 
   /** The operations that the requester is authorized to perform on the resource (KIP-430). */
-  operations(resourceType: ResourceType, name: string): number {
-    return operationsOf(resourceType, (operation) => this.may(operation, resourceType, name, 'question'));
+  getAuthorizedOperations(resourceType: ResourceType, resourceName: string): number {
+    return buildOperationsBitField(resourceType, (operation) =>
+      this.isAllowed(operation, resourceType, resourceName, 'question'),
+    );
   }
 
-  handle(request: Request<N>): Answer<N> {
+  handle(request: Request<N>): HandlerResult<N> {
     return this.#handler(request, this.context);
   }
 
-  handled(request: Request<N>, change: (response: Response<N>) => Response<N>): Answer<N> {
-    const changed = (reply: Reply<N>): Reply<N> => (reply === NO_REPLY ? reply : change(reply));
-    const answer = this.#handler(request, this.context);
-    return answer instanceof Promise ? answer.then(changed) : changed(answer);
+  handleAndTransform(request: Request<N>, transformResponse: (response: Response<N>) => Response<N>): HandlerResult<N> {
+    const transformReply = (reply: Reply<N>): Reply<N> => (reply === NO_REPLY ? reply : transformResponse(reply));
+    const result = this.#handler(request, this.context);
+    return result instanceof Promise ? result.then(transformReply) : transformReply(result);
   }
 
-  /** Returns the handler's response to `allowed`. The errors for `denied` are appended to the response's `list`. */
-  joined(list: keyof Response<N>, allowed: Request<N>, denied: Request<N>, errorCode: ErrorCode, message?: string): Answer<N> {
-    const refused = this.refuse(denied, errorCode, message)[list] as readonly unknown[];
-    return this.handled(allowed, (answered) => {
-      return { ...answered, [list]: [...((answered[list] ?? []) as readonly unknown[]), ...refused] };
+  /** Returns the handler's response to `allowed`. The errors for `denied` are appended to the response's `listField`. */
+  handleAndAppendErrors(
+    listField: keyof Response<N>,
+    allowedRequest: Request<N>,
+    deniedRequest: Request<N>,
+    errorCode: ErrorCode,
+    message?: string,
+  ): HandlerResult<N> {
+    const errorEntries = this.buildErrorResponse(deniedRequest, errorCode, message)[listField] as readonly unknown[];
+    return this.handleAndTransform(allowedRequest, (response) => {
+      return { ...response, [listField]: [...((response[listField] ?? []) as readonly unknown[]), ...errorEntries] };
     });
   }
 
-  clusterOperations(): number {
-    return this.mayOnCluster(AclOperation.DESCRIBE) ? this.operations(ResourceType.CLUSTER, CLUSTER_NAME) : 0;
+  getClusterAuthorizedOperations(): number {
+    return this.isAllowedOnCluster(AclOperation.DESCRIBE) ? this.getAuthorizedOperations(ResourceType.CLUSTER, CLUSTER_NAME) : 0;
   }
 
-  refuse(request: Request<N>, errorCode: ErrorCode, message: string | null = null): Response<N> {
-    return refusalOf(this.#name, request, errorCode, this.context.apiVersion, message);
+  buildErrorResponse(request: Request<N>, errorCode: ErrorCode, message: string | null = null): Response<N> {
+    return buildErrorResponse(this.#apiName, request, errorCode, this.context.apiVersion, message);
   }
 
-  refuseWithout(operation: AclOperation, request: Request<N>): Response<N> {
+  buildMissingPermissionResponse(operation: AclOperation, request: Request<N>): Response<N> {
     const { type, name } = this.context.requester.principal;
-    const wanted = Object.entries(AclOperation).find(([, number]) => number === operation)?.[0] ?? operation;
-    const message = `Request ${this.#name} of ${type}:${name} needs ${wanted} permission.`;
-    return this.refuse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message);
+    const operationName = Object.entries(AclOperation).find(([, operationCode]) => operationCode === operation)?.[0] ?? operation;
+    const message = `Request ${this.#apiName} of ${type}:${name} needs ${operationName} permission.`;
+    return this.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message);
   }
 }

@@ -2,85 +2,112 @@
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { textOf } from '../shared/error-text.ts';
-import type { Access, Answer, Guard, Request } from './access.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import type { RequestAccess, HandlerResult, AuthorizationGuard, Request } from './access.ts';
 
-interface Resource {
+interface ConfigResource {
   readonly resourceType: number;
   readonly resourceName: string;
 }
 
-type May = Access<'describeConfigs'>['may'];
+type PermissionCheck = RequestAccess<'describeConfigs'>['isAllowed'];
 
 /** Returns NONE for unknown resource types, which the handler refuses. */
-function errorOf({ resourceType, resourceName }: Resource, operation: AclOperation, may: May): ErrorCode {
+function authorizeResource(
+  { resourceType, resourceName }: ConfigResource,
+  operation: AclOperation,
+  isAllowed: PermissionCheck,
+): ErrorCode {
   switch (resourceType) {
     case ConfigResourceType.TOPIC:
-      return may(operation, ResourceType.TOPIC, resourceName) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.TOPIC, resourceName) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     case ConfigResourceType.GROUP:
-      return may(operation, ResourceType.GROUP, resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.GROUP, resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED;
     case ConfigResourceType.BROKER:
     case ConfigResourceType.BROKER_LOGGER:
     case ConfigResourceType.CLIENT_METRICS:
-      return may(operation, ResourceType.CLUSTER, CLUSTER_NAME) ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      return isAllowed(operation, ResourceType.CLUSTER, CLUSTER_NAME) ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     default:
       return ErrorCode.NONE;
   }
 }
 
-function refusalsOf<R extends Resource>(resources: readonly R[], operation: AclOperation, may: May): Map<R, ErrorCode> {
-  const errors = resources.map((resource) => [resource, errorOf(resource, operation, may)] as const);
+function collectAuthorizationErrors<R extends ConfigResource>(
+  resources: readonly R[],
+  operation: AclOperation,
+  isAllowed: PermissionCheck,
+): Map<R, ErrorCode> {
+  const errors = resources.map((resource) => [resource, authorizeResource(resource, operation, isAllowed)] as const);
   return new Map(errors.filter(([, error]) => error !== ErrorCode.NONE));
 }
 
-export const describeConfigs: Guard<'describeConfigs'> = (request, access) => {
-  const types: readonly number[] = Object.values(ConfigResourceType).filter((type) => type !== ConfigResourceType.UNKNOWN);
-  if (request.resources.some(({ resourceType }) => !types.includes(resourceType))) return access.handle(request);
-  const refusals = refusalsOf(request.resources, AclOperation.DESCRIBE_CONFIGS, (...asked) => access.may(...asked));
-  const resources = request.resources.filter((resource) => !refusals.has(resource));
-  const refused = [...refusals].map(([{ resourceType, resourceName }, errorCode]) => {
-    return { errorCode, errorMessage: textOf(errorCode), resourceType, resourceName, configs: [] };
+export const guardDescribeConfigs: AuthorizationGuard<'describeConfigs'> = (request, access) => {
+  const knownResourceTypes: readonly number[] = Object.values(ConfigResourceType).filter(
+    (type) => type !== ConfigResourceType.UNKNOWN,
+  );
+  if (request.resources.some(({ resourceType }) => !knownResourceTypes.includes(resourceType))) return access.handle(request);
+  const errorsByResource = collectAuthorizationErrors(request.resources, AclOperation.DESCRIBE_CONFIGS, (...args) =>
+    access.isAllowed(...args),
+  );
+  const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
+  const deniedResults = [...errorsByResource].map(([{ resourceType, resourceName }, errorCode]) => {
+    return { errorCode, errorMessage: getDefaultErrorMessage(errorCode), resourceType, resourceName, configs: [] };
   });
-  return access.handled({ ...request, resources }, (answered) => ({ ...answered, results: [...answered.results, ...refused] }));
+  return access.handleAndTransform({ ...request, resources }, (response) => ({
+    ...response,
+    results: [...response.results, ...deniedResults],
+  }));
 };
 
 /** Apache Kafka's brokers refuse these resource types without a message, and its controller refuses the others with one. */
-const WITHOUT_TEXT: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
+const TYPES_WITHOUT_ERROR_MESSAGE: ReadonlySet<number> = new Set([ConfigResourceType.BROKER, ConfigResourceType.BROKER_LOGGER]);
 
-interface Change {
+interface ConfigChange {
   readonly name: string;
   readonly value: string | null;
   readonly configOperation?: number;
 }
 
 /** Whether a config is repeated or has no value. The handler refuses such invalid requests for every requester. */
-function isWrong(configs: readonly Change[]): boolean {
-  const isWithout = ({ value, configOperation }: Change): boolean => value === null && configOperation !== ConfigOperation.DELETE;
-  return new Set(configs.map(({ name }) => name)).size < configs.length || configs.some(isWithout);
+function hasInvalidChange(configs: readonly ConfigChange[]): boolean {
+  const isValueMissing = ({ value, configOperation }: ConfigChange): boolean =>
+    value === null && configOperation !== ConfigOperation.DELETE;
+  return new Set(configs.map(({ name }) => name)).size < configs.length || configs.some(isValueMissing);
 }
 
-export function configChanges<N extends 'alterConfigs' | 'incrementalAlterConfigs'>(
+export function guardAlterConfigs<N extends 'alterConfigs' | 'incrementalAlterConfigs'>(
   request: Request<N>,
-  access: Access<N>,
-): Answer<N> {
+  access: RequestAccess<N>,
+): HandlerResult<N> {
   const { BROKER_LOGGER } = ConfigResourceType;
-  const isLegacy = access.isFor('alterConfigs');
-  const keyOf = ({ resourceType, resourceName }: Resource): string => `${resourceType}/${resourceName}`;
-  const keys = request.resources.map(keyOf);
+  const isLegacy = access.isApi('alterConfigs');
+  const toResourceKey = ({ resourceType, resourceName }: ConfigResource): string => `${resourceType}/${resourceName}`;
+  const keys = request.resources.map(toResourceKey);
   // The handler refuses resources that are repeated in the request.
-  const single = request.resources.filter((resource) => keys.indexOf(keyOf(resource)) === keys.lastIndexOf(keyOf(resource)));
-  const asked = single.filter(({ configs, resourceType }) => !isWrong(configs) && !(isLegacy && resourceType === BROKER_LOGGER));
-  const refusals = refusalsOf<Resource>(asked, AclOperation.ALTER_CONFIGS, (...asked) => access.may(...asked));
-  if (refusals.size === 0) return access.handle(request);
-  const resources = request.resources.filter((resource) => !refusals.has(resource));
-  return access.handled({ ...request, resources }, (answered) => {
-    const rest = answered.responses.values();
+  const unrepeatedResources = request.resources.filter(
+    (resource) => keys.indexOf(toResourceKey(resource)) === keys.lastIndexOf(toResourceKey(resource)),
+  );
+  const validResources = unrepeatedResources.filter(
+    ({ configs, resourceType }) => !hasInvalidChange(configs) && !(isLegacy && resourceType === BROKER_LOGGER),
+  );
+  const errorsByResource = collectAuthorizationErrors<ConfigResource>(validResources, AclOperation.ALTER_CONFIGS, (...args) =>
+    access.isAllowed(...args),
+  );
+  if (errorsByResource.size === 0) return access.handle(request);
+  const resources = request.resources.filter((resource) => !errorsByResource.has(resource));
+  return access.handleAndTransform({ ...request, resources }, (response) => {
+    const handlerResults = response.responses.values();
     const responses = request.resources.flatMap((resource) => {
-      const errorCode = refusals.get(resource);
-      if (errorCode === undefined) return rest.next().value ?? [];
+      const errorCode = errorsByResource.get(resource);
+      if (errorCode === undefined) return handlerResults.next().value ?? [];
       const { resourceType, resourceName } = resource;
-      return { errorCode, errorMessage: WITHOUT_TEXT.has(resourceType) ? null : textOf(errorCode), resourceType, resourceName };
+      return {
+        errorCode,
+        errorMessage: TYPES_WITHOUT_ERROR_MESSAGE.has(resourceType) ? null : getDefaultErrorMessage(errorCode),
+        resourceType,
+        resourceName,
+      };
     });
-    return { ...answered, responses };
+    return { ...response, responses };
   });
 }

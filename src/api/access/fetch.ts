@@ -1,29 +1,30 @@
 /** Finds unreadable topics of a fetch. Handlers call it, since the requests of a session do not name all of its topics. */
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
-import type { Context, FetchContext } from '../context.ts';
+import type { RequestContext, FetchContext } from '../context.ts';
 
-const ALL_READABLE: ReadonlySet<string> = new Set();
+const NO_UNREADABLE_TOPICS: ReadonlySet<string> = new Set();
 
 /** A follower needs the permission CLUSTER_ACTION for all topics. */
-export function unreadableTopics(
+export function findUnreadableFetchTopics(
   { partitions }: FetchContext,
   isFollower: boolean,
-  context: Context,
+  context: RequestContext,
 ): ReadonlySet<string | undefined> {
   const { authorizer, requester } = context;
-  if (!isFollower || authorizer === undefined || authorizer.allowsAll) return unreadableTopicsOf(partitions, context);
-  const isBroker = authorizer.allowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [CLUSTER_NAME]).size > 0;
-  return isBroker ? ALL_READABLE : new Set(partitions.map(({ topic }) => topic));
+  if (!isFollower || authorizer === undefined || authorizer.allowsAll) return findUnreadableTopics(partitions, context);
+  const isBroker =
+    authorizer.filterAllowed(requester, AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, [CLUSTER_NAME]).size > 0;
+  return isBroker ? NO_UNREADABLE_TOPICS : new Set(partitions.map(({ topic }) => topic));
 }
 
-export function unreadableTopicsOf(
-  places: Iterable<{ readonly topic: string | undefined }>,
-  { authorizer, requester }: Context,
+export function findUnreadableTopics(
+  partitions: Iterable<{ readonly topic: string | undefined }>,
+  { authorizer, requester }: RequestContext,
 ): ReadonlySet<string> {
-  if (authorizer === undefined || authorizer.allowsAll) return ALL_READABLE;
+  if (authorizer === undefined || authorizer.allowsAll) return NO_UNREADABLE_TOPICS;
   const topics = new Set<string>();
-  for (const { topic } of places) if (topic !== undefined) topics.add(topic);
+  for (const { topic } of partitions) if (topic !== undefined) topics.add(topic);
   const names = [...topics];
-  const allowed = authorizer.allowed(requester, AclOperation.READ, ResourceType.TOPIC, names);
-  return new Set(names.filter((name) => !allowed.has(name)));
+  const allowedNames = authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names);
+  return new Set(names.filter((name) => !allowedNames.has(name)));
 }

@@ -1,153 +1,186 @@
 /** Guards of requests for groups, their members and their offsets. */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { NOT_ASKED } from '../shared/authorized-operations.ts';
-import { isWithoutProtocol } from '../sync-group.ts';
-import type { Access, Answer, Guard, Request, Response } from './access.ts';
+import { AUTHORIZED_OPERATIONS_OMITTED } from '../shared/authorized-operations.ts';
+import { isRequiredProtocolMissing } from '../sync-group.ts';
+import type { RequestAccess, HandlerResult, AuthorizationGuard, Request, Response } from './access.ts';
 import { SHARE_KEY } from '../../wire/special-values.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
 
-type Member = 'heartbeat' | 'joinGroup' | 'leaveGroup' | 'syncGroup' | 'offsetCommit' | 'txnOffsetCommit';
+type GroupMemberApiName = 'heartbeat' | 'joinGroup' | 'leaveGroup' | 'syncGroup' | 'offsetCommit' | 'txnOffsetCommit';
 
 /** Checks the permission for the group. The handlers check the permissions for the topics of an OffsetCommit. */
-export function asMember<N extends Member>(request: Request<N>, access: Access<N>): Answer<N> {
-  const isMember = access.may(AclOperation.READ, GROUP, request.groupId);
-  return isMember ? access.handle(request) : access.refuse(request, GROUP_AUTHORIZATION_FAILED);
+export function guardGroupMemberRequest<N extends GroupMemberApiName>(
+  request: Request<N>,
+  access: RequestAccess<N>,
+): HandlerResult<N> {
+  const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
+  return canReadGroup ? access.handle(request) : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
 }
 
-export const syncGroup: Guard<'syncGroup'> = (request, access) =>
-  isWithoutProtocol(request, access.context.apiVersion) ? access.handle(request) : asMember(request, access);
+export const guardSyncGroup: AuthorizationGuard<'syncGroup'> = (request, access) =>
+  isRequiredProtocolMissing(request, access.context.apiVersion)
+    ? access.handle(request)
+    : guardGroupMemberRequest(request, access);
 
-export const describeGroups: Guard<'describeGroups'> = (request, access) => {
-  const { allowed, denied } = access.part(AclOperation.DESCRIBE, GROUP, request.groups, (name) => name);
-  return access.handled({ ...request, groups: allowed }, (answered) => ({
-    ...answered,
+export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (request, access) => {
+  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, (name) => name);
+  return access.handleAndTransform({ ...request, groups: allowed }, (response) => ({
+    ...response,
     groups: [
-      ...access.refuse({ ...request, groups: denied }, GROUP_AUTHORIZATION_FAILED).groups,
-      ...answered.groups.map((group) => {
-        const { groupId, authorizedOperations = NOT_ASKED } = group;
-        if (authorizedOperations === NOT_ASKED) return group;
-        return { ...group, authorizedOperations: access.operations(GROUP, groupId) };
+      ...access.buildErrorResponse({ ...request, groups: denied }, GROUP_AUTHORIZATION_FAILED).groups,
+      ...response.groups.map((group) => {
+        const { groupId, authorizedOperations = AUTHORIZED_OPERATIONS_OMITTED } = group;
+        if (authorizedOperations === AUTHORIZED_OPERATIONS_OMITTED) return group;
+        return { ...group, authorizedOperations: access.getAuthorizedOperations(GROUP, groupId) };
       }),
     ],
   }));
 };
 
-export const listGroups: Guard<'listGroups'> = (request, access) => {
-  if (access.mayOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
-  return access.handled(request, (answered) => ({
-    ...answered,
-    groups: access.part(AclOperation.DESCRIBE, GROUP, answered.groups, ({ groupId }) => groupId, 'filter').allowed,
+export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, access) => {
+  if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
+  return access.handleAndTransform(request, (response) => ({
+    ...response,
+    groups: access.splitByPermission(AclOperation.DESCRIBE, GROUP, response.groups, ({ groupId }) => groupId, 'filter').allowed,
   }));
 };
 
-export const deleteGroups: Guard<'deleteGroups'> = (request, access) => {
+export const guardDeleteGroups: AuthorizationGuard<'deleteGroups'> = (request, access) => {
   const names = [...new Set(request.groupsNames)];
-  const { allowed, denied } = access.part(AclOperation.DELETE, GROUP, names, (name) => name);
-  return access.joined('results', { groupsNames: allowed }, { groupsNames: denied }, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(AclOperation.DELETE, GROUP, names, (name) => name);
+  return access.handleAndAppendErrors('results', { groupsNames: allowed }, { groupsNames: denied }, GROUP_AUTHORIZATION_FAILED);
 };
 
-export const offsetDelete: Guard<'offsetDelete'> = (request, access) => {
-  if (!access.may(AclOperation.DELETE, GROUP, request.groupId)) return access.refuse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.part(AclOperation.READ, TOPIC, request.topics, ({ name }) => name);
+export const guardOffsetDelete: AuthorizationGuard<'offsetDelete'> = (request, access) => {
+  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId))
+    return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ name }) => name);
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
-  const refused = denied.map(({ name, partitions }) => ({
+  const deniedResults = denied.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
   }));
-  return access.handled({ ...request, topics: allowed }, (answered) =>
-    answered.errorCode === ErrorCode.NONE ? { ...answered, topics: [...refused, ...answered.topics] } : answered,
+  return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
+    response.errorCode === ErrorCode.NONE ? { ...response, topics: [...deniedResults, ...response.topics] } : response,
   );
 };
 
 const SEVERAL_GROUPS_FROM_VERSION = 8;
 const FETCH_BY_ID_FROM_VERSION = 10;
 
-type OffsetGroups = Response<'offsetFetch'>['groups'] & {};
+type OffsetFetchResponseGroups = Response<'offsetFetch'>['groups'] & {};
 
-export const offsetFetch: Guard<'offsetFetch'> = (request, access) => {
+export const guardOffsetFetch: AuthorizationGuard<'offsetFetch'> = (request, access) => {
   const { apiVersion } = access.context;
-  if (apiVersion < SEVERAL_GROUPS_FROM_VERSION) return offsetsOfOne(request, access);
-  const { denied } = access.part(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
-  const refusedTopics = new Map<Request<'offsetFetch'>['groups'][number], OffsetGroups[number]['topics'] & {}>();
+  if (apiVersion < SEVERAL_GROUPS_FROM_VERSION) return guardSingleGroupOffsetFetch(request, access);
+  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
+  const deniedTopicsByGroup = new Map<
+    Request<'offsetFetch'>['groups'][number],
+    OffsetFetchResponseGroups[number]['topics'] & {}
+  >();
   const groups = request.groups.flatMap((group) => {
     if (denied.includes(group)) return [];
     if (group.topics === null) return [group];
-    const parted = access.partTopics(AclOperation.DESCRIBE, group.topics, apiVersion >= FETCH_BY_ID_FROM_VERSION);
-    refusedTopics.set(group, parted.denied.map(refusedOffsets));
-    return [{ ...group, topics: parted.allowed }];
+    const topicSplit = access.splitTopicsByPermission(
+      AclOperation.DESCRIBE,
+      group.topics,
+      apiVersion >= FETCH_BY_ID_FROM_VERSION,
+    );
+    deniedTopicsByGroup.set(group, topicSplit.denied.map(buildDeniedTopicOffsets));
+    return [{ ...group, topics: topicSplit.allowed }];
   });
-  return access.handled({ ...request, groups }, (answered) => {
-    const rest = (answered.groups ?? []).values();
-    const all = request.groups.flatMap((group) => {
+  return access.handleAndTransform({ ...request, groups }, (response) => {
+    const handlerResults = (response.groups ?? []).values();
+    const groupResults = request.groups.flatMap((group) => {
       if (denied.includes(group)) return { groupId: group.groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED };
-      const one = rest.next().value;
-      if (one === undefined || (one.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return one ?? [];
-      const topics = one.topics ?? [];
-      const seen = group.topics === null ? seenOffsets(topics, access) : [...topics, ...(refusedTopics.get(group) ?? [])];
-      return { ...one, topics: seen };
+      const groupResult = handlerResults.next().value;
+      if (groupResult === undefined || (groupResult.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return groupResult ?? [];
+      const topics = groupResult.topics ?? [];
+      const visibleTopics =
+        group.topics === null ? filterDescribableTopics(topics, access) : [...topics, ...(deniedTopicsByGroup.get(group) ?? [])];
+      return { ...groupResult, topics: visibleTopics };
     });
-    return { ...answered, groups: all };
+    return { ...response, groups: groupResults };
   });
 };
 
-function offsetsOfOne(request: Request<'offsetFetch'>, access: Access<'offsetFetch'>): Answer<'offsetFetch'> {
-  if (!access.may(AclOperation.DESCRIBE, GROUP, request.groupId)) return access.refuse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.part(AclOperation.DESCRIBE, TOPIC, request.topics ?? [], ({ name }) => name);
+function guardSingleGroupOffsetFetch(
+  request: Request<'offsetFetch'>,
+  access: RequestAccess<'offsetFetch'>,
+): HandlerResult<'offsetFetch'> {
+  if (!access.isAllowed(AclOperation.DESCRIBE, GROUP, request.groupId))
+    return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.topics ?? [], ({ name }) => name);
   const topics = request.topics === null ? null : allowed;
-  return access.handled({ ...request, topics }, (answered) => {
-    if ((answered.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return answered;
-    const found = answered.topics ?? [];
+  return access.handleAndTransform({ ...request, topics }, (response) => {
+    if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return response;
+    const fetchedTopics = response.topics ?? [];
     if (topics === null)
-      return { ...answered, topics: access.part(AclOperation.DESCRIBE, TOPIC, found, ({ name = '' }) => name).allowed };
-    const refused = denied.map(({ name, partitionIndexes }) => ({ name, partitions: partitionIndexes.map(refusedOffset) }));
-    return { ...answered, topics: [...found, ...refused] };
+      return {
+        ...response,
+        topics: access.splitByPermission(AclOperation.DESCRIBE, TOPIC, fetchedTopics, ({ name = '' }) => name).allowed,
+      };
+    const deniedResults = denied.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map(buildDeniedPartitionOffset),
+    }));
+    return { ...response, topics: [...fetchedTopics, ...deniedResults] };
   });
 }
 
-function seenOffsets(topics: OffsetGroups[number]['topics'] & {}, access: Access<'offsetFetch'>) {
-  const named = topics.map((topic) => ({ topic, name: topic.name ?? '', topicId: topic.topicId ?? '' }));
-  const byId = access.context.apiVersion >= FETCH_BY_ID_FROM_VERSION;
-  return access.partTopics(AclOperation.DESCRIBE, named, byId).allowed.map(({ topic }) => topic);
+function filterDescribableTopics(topics: OffsetFetchResponseGroups[number]['topics'] & {}, access: RequestAccess<'offsetFetch'>) {
+  const namedTopics = topics.map((topic) => ({ topic, name: topic.name ?? '', topicId: topic.topicId ?? '' }));
+  const usesTopicIds = access.context.apiVersion >= FETCH_BY_ID_FROM_VERSION;
+  return access.splitTopicsByPermission(AclOperation.DESCRIBE, namedTopics, usesTopicIds).allowed.map(({ topic }) => topic);
 }
 
-function refusedOffsets({ name, topicId, partitionIndexes }: (Request<'offsetFetch'>['groups'][number]['topics'] & {})[number]) {
-  return { name, topicId, partitions: partitionIndexes.map(refusedOffset) };
+function buildDeniedTopicOffsets({
+  name,
+  topicId,
+  partitionIndexes,
+}: (Request<'offsetFetch'>['groups'][number]['topics'] & {})[number]) {
+  return { name, topicId, partitions: partitionIndexes.map(buildDeniedPartitionOffset) };
 }
 
-function refusedOffset(partitionIndex: number) {
+function buildDeniedPartitionOffset(partitionIndex: number) {
   return { partitionIndex, committedOffset: -1, metadata: '', errorCode: TOPIC_AUTHORIZATION_FAILED };
 }
 
 /** Before version 4, a request has a single key. From version 4 on, it has a list of keys. */
-export const findCoordinator: Guard<'findCoordinator'> = (request, access) => {
+export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (request, access) => {
   const { apiVersion } = access.context;
-  const asked = RESOURCES.get(request.keyType);
-  if (asked === undefined) {
-    const isShare = request.keyType === SHARE_KEY && apiVersion >= SHARE_FROM_VERSION;
-    const mayAsk = !isShare || access.mayOnCluster(AclOperation.CLUSTER_ACTION);
-    return mayAsk ? access.handle(request) : access.refuseWithout(AclOperation.CLUSTER_ACTION, request);
+  const aclResource = ACL_RESOURCES_BY_KEY_TYPE.get(request.keyType);
+  if (aclResource === undefined) {
+    const isShareKey = request.keyType === SHARE_KEY && apiVersion >= SHARE_FROM_VERSION;
+    const isAuthorized = !isShareKey || access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
+    return isAuthorized ? access.handle(request) : access.buildMissingPermissionResponse(AclOperation.CLUSTER_ACTION, request);
   }
-  const { resourceType, errorCode } = asked;
+  const { resourceType, errorCode } = aclResource;
   if (apiVersion < BATCHED_FROM_VERSION) {
-    const isAllowed = access.may(AclOperation.DESCRIBE, resourceType, request.key);
-    return isAllowed ? access.handle(request) : access.refuse(request, errorCode);
+    const isAllowed = access.isAllowed(AclOperation.DESCRIBE, resourceType, request.key);
+    return isAllowed ? access.handle(request) : access.buildErrorResponse(request, errorCode);
   }
-  const { allowed, denied } = access.part(AclOperation.DESCRIBE, resourceType, request.coordinatorKeys, (key) => key);
-  return access.handled({ ...request, coordinatorKeys: allowed }, (answered) => {
-    const rest = (answered.coordinators ?? []).values();
+  const { allowed, denied } = access.splitByPermission(
+    AclOperation.DESCRIBE,
+    resourceType,
+    request.coordinatorKeys,
+    (key) => key,
+  );
+  return access.handleAndTransform({ ...request, coordinatorKeys: allowed }, (response) => {
+    const handlerResults = (response.coordinators ?? []).values();
     const coordinators = request.coordinatorKeys.flatMap((key) =>
-      denied.includes(key) ? { key, errorCode, nodeId: -1, host: '', port: -1 } : (rest.next().value ?? []),
+      denied.includes(key) ? { key, errorCode, nodeId: -1, host: '', port: -1 } : (handlerResults.next().value ?? []),
     );
-    return { ...answered, coordinators };
+    return { ...response, coordinators };
   });
 };
 
 const BATCHED_FROM_VERSION = 4;
 const SHARE_FROM_VERSION = 6;
-const RESOURCES = new Map([
+const ACL_RESOURCES_BY_KEY_TYPE = new Map([
   [0, { resourceType: GROUP, errorCode: GROUP_AUTHORIZATION_FAILED }],
   [1, { resourceType: ResourceType.TRANSACTIONAL_ID, errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED }],
 ]);

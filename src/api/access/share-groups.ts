@@ -1,67 +1,84 @@
 /** Guards of requests for share groups (KIP-932). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { textOf } from '../shared/error-text.ts';
-import { isMemberId } from '../share-group-heartbeat.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import { isValidShareMemberId } from '../share-group-heartbeat.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { Access, Answer, Guard, Request, Response } from './access.ts';
-import { describing, hiddenGroup } from './consumer-groups.ts';
+import type { RequestAccess, HandlerResult, AuthorizationGuard, Request, Response } from './access.ts';
+import { createGroupDescribeGuard, buildRedactedGroup } from './consumer-groups.ts';
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { GROUP, TOPIC } = ResourceType;
 
-export const shareGroupHeartbeat: Guard<'shareGroupHeartbeat'> = (request, access) => {
-  if (!access.may(AclOperation.READ, GROUP, request.groupId)) return access.refuse(request, GROUP_AUTHORIZATION_FAILED);
-  if (!isMemberId(request.memberId)) return access.handle(request);
-  const { denied } = access.part(AclOperation.DESCRIBE, TOPIC, request.subscribedTopicNames ?? [], (name) => name);
-  return denied.length > 0 ? access.refuse(request, TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
+export const guardShareGroupHeartbeat: AuthorizationGuard<'shareGroupHeartbeat'> = (request, access) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+    return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  if (!isValidShareMemberId(request.memberId)) return access.handle(request);
+  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, request.subscribedTopicNames ?? [], (name) => name);
+  return denied.length > 0 ? access.buildErrorResponse(request, TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
 };
 
 /** Checks the permission for the group. The handlers check the permissions for the topics. */
-export function asShareMember<N extends 'shareFetch' | 'shareAcknowledge'>(request: Request<N>, access: Access<N>): Answer<N> {
+export function guardShareMemberRequest<N extends 'shareFetch' | 'shareAcknowledge'>(
+  request: Request<N>,
+  access: RequestAccess<N>,
+): HandlerResult<N> {
   const { groupId } = request;
   if (groupId === null) return access.handle(request);
-  return access.may(AclOperation.READ, GROUP, groupId)
+  return access.isAllowed(AclOperation.READ, GROUP, groupId)
     ? access.handle(request)
-    : access.refuse(request, GROUP_AUTHORIZATION_FAILED);
+    : access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
 }
 
-const topicsOf = ({ members }: Response<'shareGroupDescribe'>['groups'][number]): string[] =>
+const listAssignedTopics = ({ members }: Response<'shareGroupDescribe'>['groups'][number]): string[] =>
   members.flatMap(({ assignment }) => assignment.topicPartitions.map(({ topicName }) => topicName));
 
-export const shareGroupDescribe = describing<'shareGroupDescribe'>(topicsOf, hiddenGroup);
+export const guardShareGroupDescribe = createGroupDescribeGuard<'shareGroupDescribe'>(listAssignedTopics, buildRedactedGroup);
 
-export const describeShareGroupOffsets: Guard<'describeShareGroupOffsets'> = (request, access) => {
-  const { denied } = access.part(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
-  const refused = new Map<string, readonly { readonly topicName: string; readonly partitions: readonly number[] }[]>();
+export const guardDescribeShareGroupOffsets: AuthorizationGuard<'describeShareGroupOffsets'> = (request, access) => {
+  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, GROUP, request.groups, ({ groupId }) => groupId);
+  const deniedTopicsByGroupId = new Map<
+    string,
+    readonly { readonly topicName: string; readonly partitions: readonly number[] }[]
+  >();
   const groups = request.groups.flatMap((group) => {
     if (denied.includes(group)) return [];
     if (group.topics === null) return [group];
-    const parted = access.part(AclOperation.DESCRIBE, TOPIC, group.topics, ({ topicName }) => topicName);
-    refused.set(group.groupId, parted.denied);
-    return [{ ...group, topics: parted.allowed }];
+    const topicSplit = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, group.topics, ({ topicName }) => topicName);
+    deniedTopicsByGroupId.set(group.groupId, topicSplit.denied);
+    return [{ ...group, topics: topicSplit.allowed }];
   });
-  return access.handled({ ...request, groups }, (answered) => {
-    const rest = answered.groups.values();
-    const all = request.groups.flatMap((group) => {
+  return access.handleAndTransform({ ...request, groups }, (response) => {
+    const handlerResults = response.groups.values();
+    const groupResults = request.groups.flatMap((group) => {
       const { groupId } = group;
       if (denied.includes(group)) return { groupId, topics: [], errorCode: GROUP_AUTHORIZATION_FAILED, errorMessage: null };
-      const one = rest.next().value;
-      if (one === undefined || one.errorCode !== ErrorCode.NONE) return one ?? [];
+      const groupResult = handlerResults.next().value;
+      if (groupResult === undefined || groupResult.errorCode !== ErrorCode.NONE) return groupResult ?? [];
       if (group.topics === null) {
-        return { ...one, topics: access.part(AclOperation.DESCRIBE, TOPIC, one.topics, ({ topicName }) => topicName).allowed };
+        return {
+          ...groupResult,
+          topics: access.splitByPermission(AclOperation.DESCRIBE, TOPIC, groupResult.topics, ({ topicName }) => topicName)
+            .allowed,
+        };
       }
       return {
-        ...one,
-        topics: [...one.topics, ...(refused.get(groupId) ?? []).map(hiddenOffsets)],
+        ...groupResult,
+        topics: [...groupResult.topics, ...(deniedTopicsByGroupId.get(groupId) ?? []).map(buildDeniedTopicOffsets)],
       };
     });
-    return { ...answered, groups: all };
+    return { ...response, groups: groupResults };
   });
 };
 
 /** Hides the id of the topic as well. */
-function hiddenOffsets({ topicName, partitions }: { readonly topicName: string; readonly partitions: readonly number[] }) {
+function buildDeniedTopicOffsets({
+  topicName,
+  partitions,
+}: {
+  readonly topicName: string;
+  readonly partitions: readonly number[];
+}) {
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
   return {
     topicName,
@@ -71,34 +88,40 @@ function hiddenOffsets({ topicName, partitions }: { readonly topicName: string; 
       startOffset: -1,
       leaderEpoch: 0,
       errorCode,
-      errorMessage: textOf(errorCode),
+      errorMessage: getDefaultErrorMessage(errorCode),
     })),
   };
 }
 
-export const alterShareGroupOffsets: Guard<'alterShareGroupOffsets'> = (request, access) => {
-  if (!access.may(AclOperation.READ, GROUP, request.groupId)) return access.refuse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.part(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
+export const guardAlterShareGroupOffsets: AuthorizationGuard<'alterShareGroupOffsets'> = (request, access) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+    return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
-  const answered = denied.filter(({ partitions }) => partitions.length > 0);
-  const refused = answered.map(({ topicName, partitions }) => ({
+  const deniedTopicsWithPartitions = denied.filter(({ partitions }) => partitions.length > 0);
+  const deniedResults = deniedTopicsWithPartitions.map(({ topicName, partitions }) => ({
     topicName,
     topicId: access.context.image.topicsByName.get(topicName)?.id ?? ZERO_UUID,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage: textOf(errorCode) })),
+    partitions: partitions.map(({ partitionIndex }) => ({
+      partitionIndex,
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+    })),
   }));
-  return access.handled({ ...request, topics: allowed }, (response) =>
-    response.errorCode === ErrorCode.NONE ? { ...response, responses: [...refused, ...response.responses] } : response,
+  return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
+    response.errorCode === ErrorCode.NONE ? { ...response, responses: [...deniedResults, ...response.responses] } : response,
   );
 };
 
-export const deleteShareGroupOffsets: Guard<'deleteShareGroupOffsets'> = (request, access) => {
-  if (!access.may(AclOperation.DELETE, GROUP, request.groupId)) return access.refuse(request, GROUP_AUTHORIZATION_FAILED);
-  const { allowed, denied } = access.part(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
+export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupOffsets'> = (request, access) => {
+  if (!access.isAllowed(AclOperation.DELETE, GROUP, request.groupId))
+    return access.buildErrorResponse(request, GROUP_AUTHORIZATION_FAILED);
+  const { allowed, denied } = access.splitByPermission(AclOperation.READ, TOPIC, request.topics, ({ topicName }) => topicName);
   const errorCode = TOPIC_AUTHORIZATION_FAILED;
-  const refused = denied.map(({ topicName }) => {
-    return { topicName, topicId: ZERO_UUID, errorCode, errorMessage: textOf(errorCode) };
+  const deniedResults = denied.map(({ topicName }) => {
+    return { topicName, topicId: ZERO_UUID, errorCode, errorMessage: getDefaultErrorMessage(errorCode) };
   });
-  return access.handled({ ...request, topics: allowed }, (answered) =>
-    answered.errorCode === ErrorCode.NONE ? { ...answered, responses: [...refused, ...answered.responses] } : answered,
+  return access.handleAndTransform({ ...request, topics: allowed }, (response) =>
+    response.errorCode === ErrorCode.NONE ? { ...response, responses: [...deniedResults, ...response.responses] } : response,
   );
 };

@@ -1,31 +1,32 @@
 /** Guards of requests for streams groups (KIP-1071). */
 import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { problemOfTopics, topicsOfTopology } from '../streams-group-heartbeat.ts';
-import type { Guard, Response } from './access.ts';
-import { describing } from './consumer-groups.ts';
+import { findTopologyTopicsProblem, listTopologyTopics } from '../streams-group-heartbeat.ts';
+import type { AuthorizationGuard, Response } from './access.ts';
+import { createGroupDescribeGuard } from './consumer-groups.ts';
 
 const { GROUP, TOPIC } = ResourceType;
 
-export const streamsGroupHeartbeat: Guard<'streamsGroupHeartbeat'> = (request, access) => {
-  if (!access.may(AclOperation.READ, GROUP, request.groupId)) return access.refuse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
-  if (problemOfTopics(request) !== undefined) return access.handle(request);
-  const { denied } = access.part(AclOperation.DESCRIBE, TOPIC, topicsOfTopology(request), (name) => name);
-  return denied.length > 0 ? access.refuse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
+export const guardStreamsGroupHeartbeat: AuthorizationGuard<'streamsGroupHeartbeat'> = (request, access) => {
+  if (!access.isAllowed(AclOperation.READ, GROUP, request.groupId))
+    return access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  if (findTopologyTopicsProblem(request) !== undefined) return access.handle(request);
+  const { denied } = access.splitByPermission(AclOperation.DESCRIBE, TOPIC, listTopologyTopics(request), (name) => name);
+  return denied.length > 0 ? access.buildErrorResponse(request, ErrorCode.TOPIC_AUTHORIZATION_FAILED) : access.handle(request);
 };
 
-type Group = Response<'streamsGroupDescribe'>['groups'][number];
+type DescribedStreamsGroup = Response<'streamsGroupDescribe'>['groups'][number];
 
-function topicsOf({ topology }: Group): string[] {
-  return (topology?.subtopologies ?? []).flatMap((one) => [
-    ...one.sourceTopics,
-    ...one.repartitionSinkTopics,
-    ...one.repartitionSourceTopics.map(({ name }) => name),
-    ...one.stateChangelogTopics.map(({ name }) => name),
+function listDescribedTopics({ topology }: DescribedStreamsGroup): string[] {
+  return (topology?.subtopologies ?? []).flatMap((subtopology) => [
+    ...subtopology.sourceTopics,
+    ...subtopology.repartitionSinkTopics,
+    ...subtopology.repartitionSourceTopics.map(({ name }) => name),
+    ...subtopology.stateChangelogTopics.map(({ name }) => name),
   ]);
 }
 
-function hiddenGroup(groupId: string): Group {
+function buildRedactedStreamsGroup(groupId: string): DescribedStreamsGroup {
   return {
     groupId,
     errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
@@ -37,9 +38,15 @@ function hiddenGroup(groupId: string): Group {
   };
 }
 
-export const streamsGroupDescribe = describing<'streamsGroupDescribe'>(topicsOf, hiddenGroup);
+export const guardStreamsGroupDescribe = createGroupDescribeGuard<'streamsGroupDescribe'>(
+  listDescribedTopics,
+  buildRedactedStreamsGroup,
+);
 
-export const streamsGroupTopologyDescriptionUpdate: Guard<'streamsGroupTopologyDescriptionUpdate'> = (request, access) => {
-  const isMember = access.may(AclOperation.READ, GROUP, request.groupId);
-  return isMember ? access.handle(request) : access.refuse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+export const guardStreamsGroupTopologyDescriptionUpdate: AuthorizationGuard<'streamsGroupTopologyDescriptionUpdate'> = (
+  request,
+  access,
+) => {
+  const canReadGroup = access.isAllowed(AclOperation.READ, GROUP, request.groupId);
+  return canReadGroup ? access.handle(request) : access.buildErrorResponse(request, ErrorCode.GROUP_AUTHORIZATION_FAILED);
 };

@@ -7,204 +7,219 @@ import { AclOperation } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Authorizer } from '../authorizer.ts';
-import { type Context, type Handler, type HandlerTable, NO_REPLY } from '../context.ts';
-import { type GroupProtocol, serves } from '../shared/group-protocols.ts';
-import { Access, type Answer, type Guard, type Request } from './access.ts';
-import { configChanges, describeConfigs } from './configs.ts';
-import { consumerGroupDescribe, consumerGroupHeartbeat } from './consumer-groups.ts';
+import { type RequestContext, type Handler, type HandlerTable, NO_REPLY } from '../context.ts';
+import { type GroupProtocol, isGroupProtocolEnabled } from '../shared/group-protocols.ts';
+import { RequestAccess, type HandlerResult, type AuthorizationGuard, type Request } from './access.ts';
+import { guardAlterConfigs, guardDescribeConfigs } from './configs.ts';
+import { guardConsumerGroupDescribe, guardConsumerGroupHeartbeat } from './consumer-groups.ts';
 import {
-  asMember,
-  deleteGroups,
-  describeGroups,
-  findCoordinator,
-  listGroups,
-  offsetDelete,
-  offsetFetch,
-  syncGroup,
+  guardGroupMemberRequest,
+  guardDeleteGroups,
+  guardDescribeGroups,
+  guardFindCoordinator,
+  guardListGroups,
+  guardOffsetDelete,
+  guardOffsetFetch,
+  guardSyncGroup,
 } from './groups.ts';
 import {
-  alterShareGroupOffsets,
-  asShareMember,
-  deleteShareGroupOffsets,
-  describeShareGroupOffsets,
-  shareGroupDescribe,
-  shareGroupHeartbeat,
+  guardAlterShareGroupOffsets,
+  guardShareMemberRequest,
+  guardDeleteShareGroupOffsets,
+  guardDescribeShareGroupOffsets,
+  guardShareGroupDescribe,
+  guardShareGroupHeartbeat,
 } from './share-groups.ts';
-import { streamsGroupDescribe, streamsGroupHeartbeat, streamsGroupTopologyDescriptionUpdate } from './streams-groups.ts';
-import { createPartitions, createTopics, deleteTopics } from './topic-changes.ts';
 import {
-  deleteRecords,
-  describeProducers,
-  describeTopicPartitions,
-  listOffsets,
-  metadata,
-  offsetForLeaderEpoch,
-  produce,
+  guardStreamsGroupDescribe,
+  guardStreamsGroupHeartbeat,
+  guardStreamsGroupTopologyDescriptionUpdate,
+} from './streams-groups.ts';
+import { guardCreatePartitions, guardCreateTopics, guardDeleteTopics } from './topic-changes.ts';
+import {
+  guardDeleteRecords,
+  guardDescribeProducers,
+  guardDescribeTopicPartitions,
+  guardListOffsets,
+  guardMetadata,
+  guardOffsetForLeaderEpoch,
+  guardProduce,
 } from './topics.ts';
 import {
-  addOffsetsToTxn,
-  addPartitionsToTxn,
-  describeTransactions,
-  endTxn,
-  initProducerId,
-  listTransactions,
-  txnOffsetCommit,
-  writeTxnMarkers,
+  guardAddOffsetsToTxn,
+  guardAddPartitionsToTxn,
+  guardDescribeTransactions,
+  guardEndTxn,
+  guardInitProducerId,
+  guardListTransactions,
+  guardTxnOffsetCommit,
+  guardWriteTxnMarkers,
 } from './transactions.ts';
 
-type GuardTable = { readonly [N in ApiName]: Guard<N> };
+type GuardTable = { readonly [N in ApiName]: AuthorizationGuard<N> };
 
 /** For APIs that every requester may use, and for APIs whose handler calls the authorizer itself. */
-const open = <N extends ApiName>(request: Request<N>, access: Access<N>): Answer<N> => access.handle(request);
+const skipAuthorization = <N extends ApiName>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> =>
+  access.handle(request);
 
-const onCluster =
+const requireClusterPermission =
   (operation: AclOperation) =>
-  <N extends ApiName>(request: Request<N>, access: Access<N>): Answer<N> =>
-    access.mayOnCluster(operation) ? access.handle(request) : access.refuse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  <N extends ApiName>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> =>
+    access.isAllowedOnCluster(operation)
+      ? access.handle(request)
+      : access.buildErrorResponse(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
 
-const withPermission =
+const requireClusterPermissionWithMessage =
   (operation: AclOperation) =>
-  <N extends ApiName>(request: Request<N>, access: Access<N>): Answer<N> =>
-    access.mayOnCluster(operation) ? access.handle(request) : access.refuseWithout(operation, request);
+  <N extends ApiName>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> =>
+    access.isAllowedOnCluster(operation) ? access.handle(request) : access.buildMissingPermissionResponse(operation, request);
 
 /** If the protocol is disabled, the handler returns that error to every requester. */
-const ofProtocol =
-  <N extends ApiName>(protocol: GroupProtocol, guard: Guard<N>): Guard<N> =>
+const guardIfProtocolEnabled =
+  <N extends ApiName>(protocol: GroupProtocol, guard: AuthorizationGuard<N>): AuthorizationGuard<N> =>
   (request, access) =>
-    serves(protocol, access.context) ? guard(request, access) : access.handle(request);
+    isGroupProtocolEnabled(protocol, access.context) ? guard(request, access) : access.handle(request);
 
-const asBroker = withPermission(AclOperation.CLUSTER_ACTION);
+const requireClusterAction = requireClusterPermissionWithMessage(AclOperation.CLUSTER_ACTION);
 
 const GUARDS: GuardTable = {
-  produce,
-  fetch: open,
-  listOffsets,
-  metadata,
-  offsetCommit: asMember,
-  offsetFetch,
-  findCoordinator,
-  joinGroup: asMember,
-  heartbeat: asMember,
-  leaveGroup: asMember,
-  syncGroup,
-  describeGroups,
-  listGroups,
-  saslHandshake: open,
-  apiVersions: open,
-  createTopics,
-  deleteTopics,
-  deleteRecords,
-  initProducerId,
-  offsetForLeaderEpoch,
-  addPartitionsToTxn,
-  addOffsetsToTxn,
-  endTxn,
-  writeTxnMarkers,
-  txnOffsetCommit,
-  describeAcls: withPermission(AclOperation.DESCRIBE),
-  createAcls: withPermission(AclOperation.ALTER),
-  deleteAcls: withPermission(AclOperation.ALTER),
-  describeConfigs,
-  alterConfigs: configChanges,
-  alterReplicaLogDirs: onCluster(AclOperation.ALTER),
-  describeLogDirs: onCluster(AclOperation.DESCRIBE),
-  saslAuthenticate: open,
-  createPartitions,
+  produce: guardProduce,
+  fetch: skipAuthorization,
+  listOffsets: guardListOffsets,
+  metadata: guardMetadata,
+  offsetCommit: guardGroupMemberRequest,
+  offsetFetch: guardOffsetFetch,
+  findCoordinator: guardFindCoordinator,
+  joinGroup: guardGroupMemberRequest,
+  heartbeat: guardGroupMemberRequest,
+  leaveGroup: guardGroupMemberRequest,
+  syncGroup: guardSyncGroup,
+  describeGroups: guardDescribeGroups,
+  listGroups: guardListGroups,
+  saslHandshake: skipAuthorization,
+  apiVersions: skipAuthorization,
+  createTopics: guardCreateTopics,
+  deleteTopics: guardDeleteTopics,
+  deleteRecords: guardDeleteRecords,
+  initProducerId: guardInitProducerId,
+  offsetForLeaderEpoch: guardOffsetForLeaderEpoch,
+  addPartitionsToTxn: guardAddPartitionsToTxn,
+  addOffsetsToTxn: guardAddOffsetsToTxn,
+  endTxn: guardEndTxn,
+  writeTxnMarkers: guardWriteTxnMarkers,
+  txnOffsetCommit: guardTxnOffsetCommit,
+  describeAcls: requireClusterPermissionWithMessage(AclOperation.DESCRIBE),
+  createAcls: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  deleteAcls: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  describeConfigs: guardDescribeConfigs,
+  alterConfigs: guardAlterConfigs,
+  alterReplicaLogDirs: requireClusterPermission(AclOperation.ALTER),
+  describeLogDirs: requireClusterPermission(AclOperation.DESCRIBE),
+  saslAuthenticate: skipAuthorization,
+  createPartitions: guardCreatePartitions,
   // The handlers refuse all requesters that are not authenticated.
-  createDelegationToken: open,
-  renewDelegationToken: open,
-  expireDelegationToken: open,
-  describeDelegationToken: open,
-  deleteGroups,
-  electLeaders: withPermission(AclOperation.ALTER),
-  incrementalAlterConfigs: configChanges,
-  alterPartitionReassignments: withPermission(AclOperation.ALTER),
-  listPartitionReassignments: withPermission(AclOperation.DESCRIBE),
-  offsetDelete,
-  describeClientQuotas: onCluster(AclOperation.DESCRIBE_CONFIGS),
-  alterClientQuotas: withPermission(AclOperation.ALTER_CONFIGS),
-  describeUserScramCredentials: onCluster(AclOperation.DESCRIBE),
-  alterUserScramCredentials: withPermission(AclOperation.ALTER),
-  vote: asBroker,
-  beginQuorumEpoch: asBroker,
-  endQuorumEpoch: asBroker,
-  describeQuorum: withPermission(AclOperation.DESCRIBE),
-  alterPartition: asBroker,
-  updateFeatures: withPermission(AclOperation.ALTER),
-  envelope: asBroker,
-  fetchSnapshot: asBroker,
+  createDelegationToken: skipAuthorization,
+  renewDelegationToken: skipAuthorization,
+  expireDelegationToken: skipAuthorization,
+  describeDelegationToken: skipAuthorization,
+  deleteGroups: guardDeleteGroups,
+  electLeaders: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  incrementalAlterConfigs: guardAlterConfigs,
+  alterPartitionReassignments: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  listPartitionReassignments: requireClusterPermissionWithMessage(AclOperation.DESCRIBE),
+  offsetDelete: guardOffsetDelete,
+  describeClientQuotas: requireClusterPermission(AclOperation.DESCRIBE_CONFIGS),
+  alterClientQuotas: requireClusterPermissionWithMessage(AclOperation.ALTER_CONFIGS),
+  describeUserScramCredentials: requireClusterPermission(AclOperation.DESCRIBE),
+  alterUserScramCredentials: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  vote: requireClusterAction,
+  beginQuorumEpoch: requireClusterAction,
+  endQuorumEpoch: requireClusterAction,
+  describeQuorum: requireClusterPermissionWithMessage(AclOperation.DESCRIBE),
+  alterPartition: requireClusterAction,
+  updateFeatures: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  envelope: requireClusterAction,
+  fetchSnapshot: requireClusterAction,
   describeCluster: (request, access) =>
-    access.handled(request, (answered) =>
-      request.includeClusterAuthorizedOperations && answered.errorCode === ErrorCode.NONE
-        ? { ...answered, clusterAuthorizedOperations: access.clusterOperations() }
-        : answered,
+    access.handleAndTransform(request, (response) =>
+      request.includeClusterAuthorizedOperations && response.errorCode === ErrorCode.NONE
+        ? { ...response, clusterAuthorizedOperations: access.getClusterAuthorizedOperations() }
+        : response,
     ),
-  describeProducers,
-  brokerRegistration: asBroker,
-  brokerHeartbeat: asBroker,
-  unregisterBroker: withPermission(AclOperation.ALTER),
-  describeTransactions,
-  listTransactions,
-  allocateProducerIds: asBroker,
-  consumerGroupHeartbeat: ofProtocol('consumer', consumerGroupHeartbeat),
-  consumerGroupDescribe: ofProtocol('consumer', consumerGroupDescribe),
-  controllerRegistration: asBroker,
-  getTelemetrySubscriptions: open,
-  pushTelemetry: open,
-  assignReplicasToDirs: asBroker,
-  listConfigResources: onCluster(AclOperation.DESCRIBE_CONFIGS),
-  describeTopicPartitions,
-  shareGroupHeartbeat: ofProtocol('share', shareGroupHeartbeat),
-  shareGroupDescribe: ofProtocol('share', shareGroupDescribe),
-  shareFetch: ofProtocol('share', asShareMember),
-  shareAcknowledge: ofProtocol('share', asShareMember),
-  addRaftVoter: withPermission(AclOperation.ALTER),
-  removeRaftVoter: withPermission(AclOperation.ALTER),
-  updateRaftVoter: asBroker,
-  initializeShareGroupState: onCluster(AclOperation.CLUSTER_ACTION),
-  readShareGroupState: onCluster(AclOperation.CLUSTER_ACTION),
-  writeShareGroupState: onCluster(AclOperation.CLUSTER_ACTION),
-  deleteShareGroupState: onCluster(AclOperation.CLUSTER_ACTION),
-  readShareGroupStateSummary: onCluster(AclOperation.CLUSTER_ACTION),
-  streamsGroupHeartbeat: ofProtocol('streams', streamsGroupHeartbeat),
-  streamsGroupDescribe: ofProtocol('streams', streamsGroupDescribe),
-  describeShareGroupOffsets: ofProtocol('share', describeShareGroupOffsets),
-  alterShareGroupOffsets: ofProtocol('share', alterShareGroupOffsets),
-  deleteShareGroupOffsets: ofProtocol('share', deleteShareGroupOffsets),
-  streamsGroupTopologyDescriptionUpdate: ofProtocol('streams', streamsGroupTopologyDescriptionUpdate),
-  unregisterController: withPermission(AclOperation.ALTER),
+  describeProducers: guardDescribeProducers,
+  brokerRegistration: requireClusterAction,
+  brokerHeartbeat: requireClusterAction,
+  unregisterBroker: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  describeTransactions: guardDescribeTransactions,
+  listTransactions: guardListTransactions,
+  allocateProducerIds: requireClusterAction,
+  consumerGroupHeartbeat: guardIfProtocolEnabled('consumer', guardConsumerGroupHeartbeat),
+  consumerGroupDescribe: guardIfProtocolEnabled('consumer', guardConsumerGroupDescribe),
+  controllerRegistration: requireClusterAction,
+  getTelemetrySubscriptions: skipAuthorization,
+  pushTelemetry: skipAuthorization,
+  assignReplicasToDirs: requireClusterAction,
+  listConfigResources: requireClusterPermission(AclOperation.DESCRIBE_CONFIGS),
+  describeTopicPartitions: guardDescribeTopicPartitions,
+  shareGroupHeartbeat: guardIfProtocolEnabled('share', guardShareGroupHeartbeat),
+  shareGroupDescribe: guardIfProtocolEnabled('share', guardShareGroupDescribe),
+  shareFetch: guardIfProtocolEnabled('share', guardShareMemberRequest),
+  shareAcknowledge: guardIfProtocolEnabled('share', guardShareMemberRequest),
+  addRaftVoter: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  removeRaftVoter: requireClusterPermissionWithMessage(AclOperation.ALTER),
+  updateRaftVoter: requireClusterAction,
+  initializeShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  readShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  writeShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  deleteShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  readShareGroupStateSummary: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  streamsGroupHeartbeat: guardIfProtocolEnabled('streams', guardStreamsGroupHeartbeat),
+  streamsGroupDescribe: guardIfProtocolEnabled('streams', guardStreamsGroupDescribe),
+  describeShareGroupOffsets: guardIfProtocolEnabled('share', guardDescribeShareGroupOffsets),
+  alterShareGroupOffsets: guardIfProtocolEnabled('share', guardAlterShareGroupOffsets),
+  deleteShareGroupOffsets: guardIfProtocolEnabled('share', guardDeleteShareGroupOffsets),
+  streamsGroupTopologyDescriptionUpdate: guardIfProtocolEnabled('streams', guardStreamsGroupTopologyDescriptionUpdate),
+  unregisterController: requireClusterPermissionWithMessage(AclOperation.ALTER),
 };
 
 /** Guards that are different at a controller listener (KIP-919). */
 export const CONTROLLER_GUARDS: Partial<GuardTable> = {
-  fetch: asBroker,
-  describeCluster: withPermission(AclOperation.ALTER),
+  fetch: requireClusterAction,
+  describeCluster: requireClusterPermissionWithMessage(AclOperation.ALTER),
 };
 
-function guarded<N extends ApiName>(name: N, handler: Handler<N>, guard: Guard<N>): Handler<N> {
+function withGuard<N extends ApiName>(name: N, handler: Handler<N>, guard: AuthorizationGuard<N>): Handler<N> {
   return (request, context) => {
     const { authorizer } = context;
     if (authorizer === undefined || authorizer.allowsAll) return handler(request, context);
-    return guard(request, new Access(name, handler, context, authorizer));
+    return guard(request, new RequestAccess(name, handler, context, authorizer));
   };
 }
 
 /** Repeats the checks of a request that the controller has refused, so that the client's own broker learns of the denials. */
-export function repeatChecks<N extends ApiName>(name: N, request: Request<N>, context: Context, authorizer: Authorizer): void {
-  const unlogged: Authorizer = {
+export function repeatAuthorizationChecks<N extends ApiName>(
+  name: N,
+  request: Request<N>,
+  context: RequestContext,
+  authorizer: Authorizer,
+): void {
+  const nonLoggingAuthorizer: Authorizer = {
     allowsAll: false,
-    allowed: (requester, operation, type, names, occasion) =>
-      authorizer.allowed(requester, operation, type, names, { request: name, kind: 'unlogged', ...occasion }),
-    allowsAny: (...asked) => authorizer.allowsAny(...asked),
+    filterAllowed: (requester, operation, type, names, auditInfo) =>
+      authorizer.filterAllowed(requester, operation, type, names, { request: name, kind: 'unlogged', ...auditInfo }),
+    allowsAny: (...args) => authorizer.allowsAny(...args),
   };
-  void GUARDS[name](request, new Access(name, () => NO_REPLY, context, unlogged));
+  void GUARDS[name](request, new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer));
 }
 
-/** Wraps each handler in its guard. Guards in `others` take precedence. */
-export function guardedHandlers(handlers: HandlerTable, others: Partial<GuardTable> = {}): HandlerTable {
-  const guards = { ...GUARDS, ...others } as { readonly [N in ApiName]: Guard<ApiName> };
+/** Wraps each handler in its guard. Guards in `guardOverrides` take precedence. */
+export function wrapHandlersInGuards(handlers: HandlerTable, guardOverrides: Partial<GuardTable> = {}): HandlerTable {
+  const guards = { ...GUARDS, ...guardOverrides } as { readonly [N in ApiName]: AuthorizationGuard<ApiName> };
   const names = Object.keys(handlers) as ApiName[];
   return Object.fromEntries(
-    names.map((name) => [name, handlers[name] === null ? null : guarded(name, handlers[name] as Handler<ApiName>, guards[name])]),
+    names.map((name) => [
+      name,
+      handlers[name] === null ? null : withGuard(name, handlers[name] as Handler<ApiName>, guards[name]),
+    ]),
   ) as unknown as HandlerTable;
 }

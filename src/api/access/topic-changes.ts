@@ -3,48 +3,55 @@ import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { textOf } from '../shared/error-text.ts';
-import type { Guard, Request, Response } from './access.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import type { AuthorizationGuard, Request, Response } from './access.ts';
 
 const { TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const { TOPIC } = ResourceType;
 
-interface Named {
+interface NamedTopic {
   readonly name: string;
 }
 
-export const nameOf = ({ name }: Named): string => name;
+export const getTopicName = ({ name }: NamedTopic): string => name;
 
-function namedOnce<T extends Named>(topics: readonly T[]): T[] {
-  const names = topics.map(nameOf);
+function filterUnrepeatedTopics<T extends NamedTopic>(topics: readonly T[]): T[] {
+  const names = topics.map(getTopicName);
   return topics.filter(({ name }) => names.indexOf(name) === names.lastIndexOf(name));
 }
 
-export const createTopics: Guard<'createTopics'> = (request, access) => {
-  const single = namedOnce(request.topics).filter(({ name }) => name !== CLUSTER_METADATA_TOPIC);
-  const denied = access.mayOnCluster(AclOperation.CREATE, 'filter')
+export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, access) => {
+  const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(({ name }) => name !== CLUSTER_METADATA_TOPIC);
+  const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
     ? []
-    : access.part(AclOperation.CREATE, TOPIC, single, nameOf).denied;
-  const shown = access.part(AclOperation.DESCRIBE_CONFIGS, TOPIC, single, nameOf, 'filter');
-  const hidden = new Set(shown.denied.map(nameOf));
-  const topics = request.topics.filter((topic) => !denied.includes(topic));
-  return access.handled({ ...request, topics }, (answered) => {
-    const failure = answered.topics.find(isOfWholeRequest);
-    if (failure !== undefined) return access.refuse(request, failure.errorCode as ErrorCode, failure.errorMessage);
+    : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;
+  const describeConfigsSplit = access.splitByPermission(
+    AclOperation.DESCRIBE_CONFIGS,
+    TOPIC,
+    unrepeatedTopics,
+    getTopicName,
+    'filter',
+  );
+  const topicsWithHiddenConfigs = new Set(describeConfigsSplit.denied.map(getTopicName));
+  const topics = request.topics.filter((topic) => !deniedTopics.includes(topic));
+  return access.handleAndTransform({ ...request, topics }, (response) => {
+    const failure = response.topics.find(isRequestLevelError);
+    if (failure !== undefined) return access.buildErrorResponse(request, failure.errorCode as ErrorCode, failure.errorMessage);
     return {
-      ...answered,
+      ...response,
       topics: [
-        ...answered.topics.map((topic) =>
-          topic.errorCode === ErrorCode.NONE && hidden.has(topic.name) ? withoutConfigs(topic) : topic,
+        ...response.topics.map((topic) =>
+          topic.errorCode === ErrorCode.NONE && topicsWithHiddenConfigs.has(topic.name) ? withoutConfigs(topic) : topic,
         ),
-        ...access.refuse({ ...request, topics: denied }, TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.').topics,
+        ...access.buildErrorResponse({ ...request, topics: deniedTopics }, TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.')
+          .topics,
       ],
     };
   });
 };
 
 /** An error for the whole request. It replaces all other errors in the response, including authorization errors. */
-const isOfWholeRequest = ({ errorCode }: { readonly errorCode?: number }): boolean =>
+const isRequestLevelError = ({ errorCode }: { readonly errorCode?: number }): boolean =>
   errorCode === ErrorCode.POLICY_VIOLATION || errorCode === ErrorCode.UNKNOWN_SERVER_ERROR;
 
 function withoutConfigs({ name, topicId, errorCode, errorMessage }: Response<'createTopics'>['topics'][number]) {
@@ -57,57 +64,59 @@ function withoutConfigs({ name, topicId, errorCode, errorMessage }: Response<'cr
   };
 }
 
-export const createPartitions: Guard<'createPartitions'> = (request, access) => {
-  const { denied } = access.part(AclOperation.ALTER, TOPIC, namedOnce(request.topics), nameOf);
+export const guardCreatePartitions: AuthorizationGuard<'createPartitions'> = (request, access) => {
+  const { denied } = access.splitByPermission(AclOperation.ALTER, TOPIC, filterUnrepeatedTopics(request.topics), getTopicName);
   const topics = request.topics.filter((topic) => !denied.includes(topic));
-  return access.handled({ ...request, topics }, (answered) => {
-    const failure = answered.results.find(isOfWholeRequest);
-    if (failure !== undefined) return access.refuse(request, failure.errorCode as ErrorCode, failure.errorMessage);
-    const refused = access.refuse({ ...request, topics: denied }, TOPIC_AUTHORIZATION_FAILED).results;
-    return { ...answered, results: [...refused, ...answered.results] };
+  return access.handleAndTransform({ ...request, topics }, (response) => {
+    const failure = response.results.find(isRequestLevelError);
+    if (failure !== undefined) return access.buildErrorResponse(request, failure.errorCode as ErrorCode, failure.errorMessage);
+    const deniedResults = access.buildErrorResponse({ ...request, topics: denied }, TOPIC_AUTHORIZATION_FAILED).results;
+    return { ...response, results: [...deniedResults, ...response.results] };
   });
 };
 
 /** Without the permission DESCRIBE, the response reveals neither whether a topic exists nor which name belongs to an id. */
-export const deleteTopics: Guard<'deleteTopics'> = (request, access) => {
+export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, access) => {
   const { image, settings, olderRelease } = access.context;
-  if (!settings.boolean('delete.topic.enable') || access.mayOnCluster(AclOperation.DELETE, 'filter'))
+  if (!settings.boolean('delete.topic.enable') || access.isAllowedOnCluster(AclOperation.DELETE, 'filter'))
     return access.handle(request);
-  const byName = [
+  const requestedNames = [
     ...request.topicNames,
     ...request.topics.flatMap(({ name, topicId }) => (topicId === ZERO_UUID ? (name ?? []) : [])),
   ];
-  const byId = request.topics.flatMap(({ name, topicId }) => (name === null ? (image.topicsById.get(topicId)?.name ?? []) : []));
-  const names = [...new Set([...byName, ...byId])];
-  const hidden = new Set(access.part(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied);
-  const kept = new Set(access.part(AclOperation.DELETE, TOPIC, names, (name) => name).denied);
-  const refused: Response<'deleteTopics'>['responses'][number][] = [];
-  const refuse = (name: string | null, topicId: string, errorCode: ErrorCode = TOPIC_AUTHORIZATION_FAILED): void => {
-    refused.push({ name, topicId, errorCode, errorMessage: textOf(errorCode) });
+  const namesOfRequestedIds = request.topics.flatMap(({ name, topicId }) =>
+    name === null ? (image.topicsById.get(topicId)?.name ?? []) : [],
+  );
+  const names = [...new Set([...requestedNames, ...namesOfRequestedIds])];
+  const undescribableNames = new Set(access.splitByPermission(AclOperation.DESCRIBE, TOPIC, names, (name) => name).denied);
+  const undeletableNames = new Set(access.splitByPermission(AclOperation.DELETE, TOPIC, names, (name) => name).denied);
+  const deniedResults: Response<'deleteTopics'>['responses'][number][] = [];
+  const addErrorResult = (name: string | null, topicId: string, errorCode: ErrorCode = TOPIC_AUTHORIZATION_FAILED): void => {
+    deniedResults.push({ name, topicId, errorCode, errorMessage: getDefaultErrorMessage(errorCode) });
   };
-  const isTwice = (name: string): boolean => byName.indexOf(name) !== byName.lastIndexOf(name);
-  const passes = (name: string): boolean => {
-    if (isTwice(name) || !(hidden.has(name) || kept.has(name))) return true;
+  const isNameRepeated = (name: string): boolean => requestedNames.indexOf(name) !== requestedNames.lastIndexOf(name);
+  const authorizeTopicName = (name: string): boolean => {
+    if (isNameRepeated(name) || !(undescribableNames.has(name) || undeletableNames.has(name))) return true;
     // The controller must not get the name of a missing topic either: it may already have decided to create it.
     // Brokers with ZooKeeper check DELETE before they look for the topic.
-    const isMissing = olderRelease?.hasZooKeeper !== true && !hidden.has(name) && !image.topicsByName.has(name);
-    refuse(name, ZERO_UUID, isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : TOPIC_AUTHORIZATION_FAILED);
+    const isMissing = olderRelease?.hasZooKeeper !== true && !undescribableNames.has(name) && !image.topicsByName.has(name);
+    addErrorResult(name, ZERO_UUID, isMissing ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : TOPIC_AUTHORIZATION_FAILED);
     return false;
   };
-  const topicNames = request.topicNames.filter(passes);
+  const topicNames = request.topicNames.filter(authorizeTopicName);
   const topics = request.topics.filter(({ name, topicId }) => {
-    if (name !== null) return topicId !== ZERO_UUID || passes(name);
-    const known = image.topicsById.get(topicId)?.name;
-    if (known === undefined || !kept.has(known) || isNamedTwice(topicId, request)) return true;
-    refuse(hidden.has(known) ? null : known, topicId);
+    if (name !== null) return topicId !== ZERO_UUID || authorizeTopicName(name);
+    const resolvedName = image.topicsById.get(topicId)?.name;
+    if (resolvedName === undefined || !undeletableNames.has(resolvedName) || isTopicIdRepeated(topicId, request)) return true;
+    addErrorResult(undescribableNames.has(resolvedName) ? null : resolvedName, topicId);
     return false;
   });
-  return access.handled({ ...request, topicNames, topics }, (answered) => ({
-    ...answered,
-    responses: [...answered.responses, ...refused],
+  return access.handleAndTransform({ ...request, topicNames, topics }, (response) => ({
+    ...response,
+    responses: [...response.responses, ...deniedResults],
   }));
 };
 
-function isNamedTwice(topicId: string, { topics }: Request<'deleteTopics'>): boolean {
+function isTopicIdRepeated(topicId: string, { topics }: Request<'deleteTopics'>): boolean {
   return topics.filter((topic) => topic.name === null && topic.topicId === topicId).length > 1;
 }

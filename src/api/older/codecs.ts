@@ -2,20 +2,20 @@
 import { APIS, type Api, type ApiName } from '../../wire/generated/apis.ts';
 import { OLDER_APIS, type OlderApi } from '../../wire/generated/older/older-apis.ts';
 
-export const ALL_VERSIONS = Object.fromEntries(
-  (Object.keys(APIS) as ApiName[]).map((name) => [name, withOlder(APIS[name], OLDER_APIS[name])]),
+export const APIS_WITH_ALL_VERSIONS = Object.fromEntries(
+  (Object.keys(APIS) as ApiName[]).map((name) => [name, withOlderVersions(APIS[name], OLDER_APIS[name])]),
 ) as unknown as typeof APIS;
 
-function withOlder(api: Api, older: OlderApi | undefined): Api {
-  if (older === undefined) return api;
+function withOlderVersions(api: Api, olderApi: OlderApi | undefined): Api {
+  if (olderApi === undefined) return api;
   const { minVersion } = api;
-  const codecOf = (version: number): OlderApi => (version < minVersion ? older : api);
+  const selectCodec = (version: number): OlderApi => (version < minVersion ? olderApi : api);
   return {
     ...api,
-    minVersion: older.minVersion,
-    readRequest: (r, v) => codecOf(v).readRequest(r, v),
-    writeRequest: (w, m, v) => codecOf(v).writeRequest(w, m, v),
-    readResponse: (r, v) => codecOf(v).readResponse(r, v),
-    writeResponse: (w, m, v) => codecOf(v).writeResponse(w, m, v),
+    minVersion: olderApi.minVersion,
+    readRequest: (reader, version) => selectCodec(version).readRequest(reader, version),
+    writeRequest: (writer, message, version) => selectCodec(version).writeRequest(writer, message, version),
+    readResponse: (reader, version) => selectCodec(version).readResponse(reader, version),
+    writeResponse: (writer, message, version) => selectCodec(version).writeResponse(writer, message, version),
   };
 }

@@ -8,65 +8,87 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { olderRecords } from '../../wire/record/down-conversion.ts';
 import type { Bytes } from '../../wire/writer.ts';
-import { type Context, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
 
-type Wanted = Request<'fetch'>['topics'][number]['partitions'][number];
-type Answer = Response<'fetch'>['responses'][number]['partitions'][number];
+type FetchPartitionRequest = Request<'fetch'>['topics'][number]['partitions'][number];
+type FetchPartitionResponse = Response<'fetch'>['responses'][number]['partitions'][number];
 
 const WHOLE_BATCH_FROM_VERSION = 3;
 const TIMESTAMPS_FROM_VERSION = 2;
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
-type Read = (partition: Wanted) => Promise<Answer | undefined>;
+type SinglePartitionFetcher = (partition: FetchPartitionRequest) => Promise<FetchPartitionResponse | undefined>;
 
-export async function olderFetch(request: Request<'fetch'>, context: Context, fetch: Handler<'fetch'>): Promise<Reply<'fetch'>> {
-  const reply = await fetch(request, context);
+export async function handleOlderFetch(
+  request: Request<'fetch'>,
+  context: RequestContext,
+  currentHandler: Handler<'fetch'>,
+): Promise<Reply<'fetch'>> {
+  const reply = await currentHandler(request, context);
   if (reply === NO_REPLY) return reply;
-  const wanted = new Map(
-    request.topics.flatMap(({ topic, partitions }) => partitions.map((one) => [`${topic}/${one.partition}`, one] as const)),
+  const requestsByPartitionKey = new Map(
+    request.topics.flatMap(({ topic, partitions }) =>
+      partitions.map((partitionRequest) => [`${topic}/${partitionRequest.partition}`, partitionRequest] as const),
+    ),
   );
   const responses = [];
   for (const { topic = '', partitions } of reply.responses) {
-    const readAlone: Read = async (partition) => {
-      const alone = await fetch({ ...request, maxWaitMs: 0, topics: [{ topic, topicId: '', partitions: [partition] }] }, context);
-      return alone === NO_REPLY ? undefined : alone.responses[0]?.partitions[0];
+    const fetchSinglePartition: SinglePartitionFetcher = async (partition) => {
+      const singlePartitionReply = await currentHandler(
+        { ...request, maxWaitMs: 0, topics: [{ topic, topicId: '', partitions: [partition] }] },
+        context,
+      );
+      return singlePartitionReply === NO_REPLY ? undefined : singlePartitionReply.responses[0]?.partitions[0];
     };
-    const answers: Answer[] = [];
-    for (const answer of partitions)
-      answers.push(await converted(answer, wanted.get(`${topic}/${answer.partitionIndex}`), context, readAlone));
-    responses.push({ topic, partitions: answers });
+    const partitionResponses: FetchPartitionResponse[] = [];
+    for (const partitionResponse of partitions)
+      partitionResponses.push(
+        await downConvertPartition(
+          partitionResponse,
+          requestsByPartitionKey.get(`${topic}/${partitionResponse.partitionIndex}`),
+          context,
+          fetchSinglePartition,
+        ),
+      );
+    responses.push({ topic, partitions: partitionResponses });
   }
   return { ...reply, responses };
 }
 
-async function converted(answer: Answer, wanted: Wanted | undefined, context: Context, readAlone: Read): Promise<Answer> {
-  if (wanted === undefined || answer.records === null || answer.errorCode !== ErrorCode.NONE) return answer;
+async function downConvertPartition(
+  partitionResponse: FetchPartitionResponse,
+  partitionRequest: FetchPartitionRequest | undefined,
+  context: RequestContext,
+  fetchSinglePartition: SinglePartitionFetcher,
+): Promise<FetchPartitionResponse> {
+  if (partitionRequest === undefined || partitionResponse.records === null || partitionResponse.errorCode !== ErrorCode.NONE)
+    return partitionResponse;
   const { apiVersion, olderRelease } = context;
-  const { partitionMaxBytes: maxBytes, fetchOffset } = wanted;
-  const mayBeTorn = apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
-  let stored = await bytesOf(answer.records);
+  const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
+  const canTruncateBatch = apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
+  let storedBytes = await readRecordBytes(partitionResponse.records);
   // The response contains a batch that exceeds the limit only for the first partition.
-  if (stored.length === 0 && mayBeTorn && maxBytes > 0 && fetchOffset < answer.highWatermark)
-    stored = await bytesOf((await readAlone(wanted))?.records ?? NOTHING);
-  if (stored.length === 0) return answer;
-  const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && stored.length > maxBytes;
-  if (isTooLarge && !mayBeTorn) return { ...answer, records: NOTHING };
+  if (storedBytes.length === 0 && canTruncateBatch && maxBytes > 0 && fetchOffset < partitionResponse.highWatermark)
+    storedBytes = await readRecordBytes((await fetchSinglePartition(partitionRequest))?.records ?? EMPTY_BUFFER);
+  if (storedBytes.length === 0) return partitionResponse;
+  const isTooLarge = apiVersion < WHOLE_BATCH_FROM_VERSION && storedBytes.length > maxBytes;
+  if (isTooLarge && !canTruncateBatch) return { ...partitionResponse, records: EMPTY_BUFFER };
   const magic = apiVersion < TIMESTAMPS_FROM_VERSION ? 0 : 1;
-  const { error, records } = olderRecords(stored, magic, Number(fetchOffset), olderRelease?.behaviour);
+  const { error, records } = olderRecords(storedBytes, magic, Number(fetchOffset), olderRelease?.behaviour);
   if (error !== ErrorCode.NONE)
-    return { partitionIndex: answer.partitionIndex, errorCode: error, highWatermark: -1, records: NOTHING };
-  return { ...answer, records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records };
+    return { partitionIndex: partitionResponse.partitionIndex, errorCode: error, highWatermark: -1, records: EMPTY_BUFFER };
+  return { ...partitionResponse, records: isTooLarge ? records.subarray(0, Math.max(0, maxBytes)) : records };
 }
 
-async function bytesOf(records: Bytes): Promise<Buffer> {
+async function readRecordBytes(records: Bytes): Promise<Buffer> {
   if (Buffer.isBuffer(records)) return records;
   if (!('hold' in records)) return Buffer.concat(records);
-  const held = records.hold();
+  const fileLease = records.hold();
   try {
     const bytes = Buffer.alloc(records.length);
-    await held.file.readLater(bytes, records.position);
+    await fileLease.file.readLater(bytes, records.position);
     return bytes;
   } finally {
-    held.giveBack();
+    fileLease.giveBack();
   }
 }

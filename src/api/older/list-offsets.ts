@@ -8,54 +8,63 @@ import type {
   ListOffsetsResponseDraft,
 } from '../../wire/generated/older/list-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
-import type { Context, Handler, Partition, Reply, Request } from '../context.ts';
-import { hostedPartition } from '../shared/hosted-partition.ts';
+import type { RequestContext, Handler, Partition, Reply, Request } from '../context.ts';
+import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { CONSUMER, DEBUGGING_CONSUMER } from '../../wire/special-values.ts';
 
-type Wanted = OlderListOffsetsRequest['topics'][number]['partitions'][number];
+type OlderPartitionRequest = OlderListOffsetsRequest['topics'][number]['partitions'][number];
 
-export function olderListOffsets(
+export function handleOlderListOffsets(
   request: Request<'listOffsets'>,
-  context: Context,
+  context: RequestContext,
   _handler: Handler<'listOffsets'>,
 ): Reply<'listOffsets'> {
   const { replicaId, topics } = request as OlderListOffsetsRequest;
-  const seesAll = replicaId !== CONSUMER && replicaId !== DEBUGGING_CONSUMER;
-  const answer: ListOffsetsResponseDraft = {
+  const canReadPastHighWatermark = replicaId !== CONSUMER && replicaId !== DEBUGGING_CONSUMER;
+  const response: ListOffsetsResponseDraft = {
     topics: topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map((wanted) => {
-        const { partitionIndex } = wanted;
-        const partition = hostedPartition(name, partitionIndex, context);
+      partitions: partitions.map((partitionRequest) => {
+        const { partitionIndex } = partitionRequest;
+        const partition = findHostedPartitionOrError(name, partitionIndex, context);
         if (typeof partition === 'number') return { partitionIndex, errorCode: partition };
         const errorCode = replicaId === DEBUGGING_CONSUMER ? ErrorCode.NONE : partition.checkLeader(-1);
         if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
-        return { partitionIndex, errorCode, oldStyleOffsets: offsetsBefore(wanted, partition, seesAll, context.clock.now()) };
+        return {
+          partitionIndex,
+          errorCode,
+          oldStyleOffsets: listSegmentOffsetsBefore(partitionRequest, partition, canReadPastHighWatermark, context.clock.now()),
+        };
       }),
     })),
   };
-  return answer;
+  return response;
 }
 
-function offsetsBefore({ timestamp, maxNumOffsets }: Wanted, { log }: Partition, seesAll: boolean, nowMs: number): number[] {
+function listSegmentOffsetsBefore(
+  { timestamp, maxNumOffsets }: OlderPartitionRequest,
+  { log }: Partition,
+  canReadPastHighWatermark: boolean,
+  nowMs: number,
+): number[] {
   const segments = log.segmentList();
-  const starts = segments.map((segment) => ({
+  const segmentStarts = segments.map((segment) => ({
     offset: Math.max(segment.baseOffset, log.logStartOffset),
     modifiedMs: segment.modifiedMs(),
   }));
-  if ((segments.at(-1)?.size ?? 0) > 0) starts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
-  const time = Number(timestamp);
-  const count =
-    time === LATEST_TIMESTAMP
-      ? starts.length
-      : time === EARLIEST_TIMESTAMP
+  if ((segments.at(-1)?.size ?? 0) > 0) segmentStarts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
+  const targetTimestamp = Number(timestamp);
+  const matchingCount =
+    targetTimestamp === LATEST_TIMESTAMP
+      ? segmentStarts.length
+      : targetTimestamp === EARLIEST_TIMESTAMP
         ? 1
-        : starts.findLastIndex(({ modifiedMs }) => modifiedMs <= time) + 1;
-  const offsets = starts
-    .slice(Math.max(0, count - maxNumOffsets), count)
+        : segmentStarts.findLastIndex(({ modifiedMs }) => modifiedMs <= targetTimestamp) + 1;
+  const offsets = segmentStarts
+    .slice(Math.max(0, matchingCount - maxNumOffsets), matchingCount)
     .map(({ offset }) => offset)
     .sort((a, b) => b - a);
   const { highWatermark } = log;
-  if (seesAll || !offsets.some((offset) => offset > highWatermark)) return offsets;
+  if (canReadPastHighWatermark || !offsets.some((offset) => offset > highWatermark)) return offsets;
   return [highWatermark, ...offsets.filter((offset) => offset <= highWatermark)];
 }

@@ -4,10 +4,10 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY, type Reply } from '../context.ts';
 
 /** Receives today's message of a result, and returns that of the older release. */
-type Rewording = (message: string, errorCode: number) => string | null;
+type ErrorMessageRewriter = (message: string, errorCode: number) => string | null;
 
 /** Today's messages, and those of ZooKeeper clusters from 1.0 on. */
-const TEXTS: readonly (readonly [RegExp, string])[] = [
+const ZOOKEEPER_MESSAGE_REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [
     /^Unable to replicate the partition .* factor of (\d+) cannot be reached because only (\d+) broker[^.]*\./,
     'Replication factor: $1 larger than available brokers: $2.',
@@ -21,32 +21,43 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-export const zooKeeperText: Rewording = (message) => TEXTS.reduce((text, [today, older]) => text.replace(today, older), message);
+export const toZooKeeperMessage: ErrorMessageRewriter = (message) =>
+  ZOOKEEPER_MESSAGE_REPLACEMENTS.reduce(
+    (text, [currentPattern, olderMessage]) => text.replace(currentPattern, olderMessage),
+    message,
+  );
 
 /** Release 0.11 has the messages about counts in lower case and without a full stop. */
-export const lowerCaseText: Rewording = (message) =>
+export const toLowerCaseMessage: ErrorMessageRewriter = (message) =>
   /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message) ? message.slice(0, -1).toLowerCase() : message;
 
-export const shortSaslText: Rewording = (message) => message.replace(' during authentication due to ', ' due to ');
+export const toShortSaslMessage: ErrorMessageRewriter = (message) =>
+  message.replace(' during authentication due to ', ' due to ');
 
-export const nullOnSuccess: Rewording = (message, errorCode) => (errorCode === ErrorCode.NONE ? null : message);
+export const toNullMessageOnSuccess: ErrorMessageRewriter = (message, errorCode) =>
+  errorCode === ErrorCode.NONE ? null : message;
 
 /** Rewords every error message in the responses of a handler. */
-export function withMessages<N extends ApiName>(reword: Rewording, handler: Handler<N> | null): Handler<N> | null {
+export function withRewrittenMessages<N extends ApiName>(
+  rewriteMessage: ErrorMessageRewriter,
+  handler: Handler<N> | null,
+): Handler<N> | null {
   if (handler === null) return null;
   return async (request, context) => {
     const reply = await handler(request, context);
-    return reply === NO_REPLY ? reply : (reworded(reply, reword) as Reply<N>);
+    return reply === NO_REPLY ? reply : (rewriteErrorMessages(reply, rewriteMessage) as Reply<N>);
   };
 }
 
-function reworded(value: unknown, reword: Rewording): unknown {
-  if (Array.isArray(value)) return value.map((element) => reworded(element, reword));
+function rewriteErrorMessages(value: unknown, rewriteMessage: ErrorMessageRewriter): unknown {
+  if (Array.isArray(value)) return value.map((element) => rewriteErrorMessages(element, rewriteMessage));
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
-  const fields = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, reworded(field, reword)]));
+  const fields = Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, rewriteErrorMessages(field, rewriteMessage)]),
+  );
   // A missing message is encoded as empty text.
   const { errorCode, errorMessage = '' } = fields;
   if (typeof errorCode !== 'number' || typeof errorMessage !== 'string') return fields;
-  const older = reword(errorMessage, errorCode);
-  return older === errorMessage ? fields : { ...fields, errorMessage: older };
+  const olderMessage = rewriteMessage(errorMessage, errorCode);
+  return olderMessage === errorMessage ? fields : { ...fields, errorMessage: olderMessage };
 }

@@ -8,68 +8,74 @@ import { checkProducedRecords } from '../../wire/produced-records.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { sizeOfBatchAt } from '../../wire/record-batch.ts';
 import { recordBatchOf } from '../../wire/record/up-conversion.ts';
-import { type Context, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
-import { hostedPartition } from '../shared/hosted-partition.ts';
-import { mergedTopics } from '../shared/merged-topics.ts';
-import { withoutAnswer } from '../shared/produce-answers.ts';
+import { type RequestContext, type Handler, NO_REPLY, type Reply, type Request, type Response } from '../context.ts';
+import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
+import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
+import { finishWithoutResponse } from '../shared/produce-answers.ts';
 
 type Topic = Request<'produce'>['topicData'][number];
-type TopicAnswer = Response<'produce'>['responses'][number];
-type Answer = TopicAnswer['partitionResponses'][number];
+type TopicResponse = Response<'produce'>['responses'][number];
+type PartitionResponse = TopicResponse['partitionResponses'][number];
 
 const RECORD_BATCHES_FROM_VERSION = 3;
 const VALID_ACKS: readonly number[] = [-1, 0, 1];
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
-export function olderProduce(
+export function handleOlderProduce(
   request: Request<'produce'>,
-  context: Context,
-  produce: Handler<'produce'>,
+  context: RequestContext,
+  currentHandler: Handler<'produce'>,
 ): Reply<'produce'> | Promise<Reply<'produce'>> {
-  const topics = mergedTopics(request.topicData, 'partitionData', ({ index }) => index);
-  const { readsFirstMessage = true, readsAllMessages: readsAll = false } = context.olderRelease?.behaviour ?? {};
+  const topics = mergeDuplicateTopics(request.topicData, 'partitionData', ({ index }) => index);
+  const { readsFirstMessage: shouldCheckFirstMessage = true, readsAllMessages: shouldCheckAllMessages = false } =
+    context.olderRelease?.behaviour ?? {};
   if (
-    readsFirstMessage &&
+    shouldCheckFirstMessage &&
     topics.some(({ name, partitionData }) =>
       partitionData.some(({ index, records }) =>
-        isUnreadable(records ?? NOTHING, readsAll && context.image.partition(name ?? '', index) !== undefined),
+        isUnreadable(records ?? EMPTY_BUFFER, shouldCheckAllMessages && context.image.partition(name ?? '', index) !== undefined),
       ),
     )
   )
-    return refused(topics, request.acks);
+    return buildCorruptMessageReply(topics, request.acks);
   /** Partitions to which nothing is appended. */
-  const settled = new Map<Topic['partitionData'][number], Answer>();
+  const earlyResponsesByPartition = new Map<Topic['partitionData'][number], PartitionResponse>();
   const topicData = topics.map((topic) => ({
     ...topic,
     partitionData: topic.partitionData.flatMap((data) => {
-      const { error, records } = converted(topic.name, data, request.acks, context);
+      const { error, records } = upConvertRecords(topic.name, data, request.acks, context);
       if (error === ErrorCode.NONE && records.length > 0) return { ...data, records };
-      settled.set(data, { index: data.index, errorCode: error, baseOffset: -1 });
+      earlyResponsesByPartition.set(data, { index: data.index, errorCode: error, baseOffset: -1 });
       return [];
     }),
   }));
-  const reply = produce({ ...request, topicData }, context);
-  if (settled.size === 0) return reply;
-  const complete = (later: Reply<'produce'>): Reply<'produce'> => {
-    const appended = new Map((later === NO_REPLY ? [] : later.responses).map((topic) => [topic.name, topic.partitionResponses]));
-    const responses = topics.map(({ name, topicId, partitionData }): TopicAnswer => {
-      const others = (appended.get(name) ?? []).values();
+  const reply = currentHandler({ ...request, topicData }, context);
+  if (earlyResponsesByPartition.size === 0) return reply;
+  const mergeResponses = (handlerReply: Reply<'produce'>): Reply<'produce'> => {
+    const appendResponsesByTopic = new Map(
+      (handlerReply === NO_REPLY ? [] : handlerReply.responses).map((topic) => [topic.name, topic.partitionResponses]),
+    );
+    const responses = topics.map(({ name, topicId, partitionData }): TopicResponse => {
+      const appendResponses = (appendResponsesByTopic.get(name) ?? []).values();
       return {
         name,
         topicId,
-        partitionResponses: partitionData.flatMap((data) => settled.get(data) ?? others.next().value ?? []),
+        partitionResponses: partitionData.flatMap(
+          (data) => earlyResponsesByPartition.get(data) ?? appendResponses.next().value ?? [],
+        ),
       };
     });
-    return later === NO_REPLY ? withoutAnswer(responses) : { ...later, responses };
+    return handlerReply === NO_REPLY ? finishWithoutResponse(responses) : { ...handlerReply, responses };
   };
-  return reply instanceof Promise ? reply.then(complete) : complete(reply);
+  return reply instanceof Promise ? reply.then(mergeResponses) : mergeResponses(reply);
 }
 
 /** Whether a message, or only the first one, has an invalid size or magic. Since 2.1, this refuses the whole request. */
-function isUnreadable(records: Buffer, readsAll: boolean): boolean {
+function isUnreadable(records: Buffer, shouldCheckAllMessages: boolean): boolean {
   try {
     let size = sizeOfBatchAt(records, 0);
-    for (let position = 0; readsAll && size !== undefined; size = sizeOfBatchAt(records, position)) position += size;
+    for (let position = 0; shouldCheckAllMessages && size !== undefined; size = sizeOfBatchAt(records, position))
+      position += size;
     return false;
   } catch (error) {
     if (error instanceof DecodeError) return true;
@@ -77,14 +83,14 @@ function isUnreadable(records: Buffer, readsAll: boolean): boolean {
   }
 }
 
-function refused(topics: readonly Topic[], acks: number): Reply<'produce'> {
+function buildCorruptMessageReply(topics: readonly Topic[], acks: number): Reply<'produce'> {
   const errorCode = ErrorCode.CORRUPT_MESSAGE;
   const responses = topics.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
     partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })),
   }));
-  return acks === 0 ? withoutAnswer(responses) : { responses };
+  return acks === 0 ? finishWithoutResponse(responses) : { responses };
 }
 
 /** Closes the connection if the records do not have the message format of the request. */
@@ -98,33 +104,39 @@ function checkFormats({ topicData }: Request<'produce'>, apiVersion: number): vo
 }
 
 /** For releases that do not know INVALID_RECORD. */
-export function withoutInvalidRecord(produce: Handler<'produce'>): Handler<'produce'> {
+export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): Handler<'produce'> {
   return (request, context) => {
-    const { answersOlderFormats = true, checksOnlyTopics = false } = context.olderRelease?.behaviour ?? {};
-    if (!answersOlderFormats) checkFormats(request, context.apiVersion);
+    const { answersOlderFormats: respondsToOlderFormats = true, checksOnlyTopics = false } =
+      context.olderRelease?.behaviour ?? {};
+    if (!respondsToOlderFormats) checkFormats(request, context.apiVersion);
     const hasInvalidAcks = checksOnlyTopics && !VALID_ACKS.includes(request.acks);
-    const older = (reply: Reply<'produce'>): Reply<'produce'> => {
+    const toOlderErrors = (reply: Reply<'produce'>): Reply<'produce'> => {
       if (reply === NO_REPLY) return reply;
       const responses = reply.responses.map((topic) => {
-        const errors = new Map<number, ErrorCode>([[ErrorCode.INVALID_RECORD, ErrorCode.CORRUPT_MESSAGE]]);
+        const replacementByErrorCode = new Map<number, ErrorCode>([[ErrorCode.INVALID_RECORD, ErrorCode.CORRUPT_MESSAGE]]);
         if (hasInvalidAcks && context.image.topicsByName.has(topic.name ?? ''))
-          errors.set(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_REQUIRED_ACKS);
-        const partitionResponses = topic.partitionResponses.map((answer) => {
-          const errorCode = errors.get(answer.errorCode);
-          return errorCode === undefined ? answer : { ...answer, errorCode };
+          replacementByErrorCode.set(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_REQUIRED_ACKS);
+        const partitionResponses = topic.partitionResponses.map((partitionResponse) => {
+          const errorCode = replacementByErrorCode.get(partitionResponse.errorCode);
+          return errorCode === undefined ? partitionResponse : { ...partitionResponse, errorCode };
         });
         return { ...topic, partitionResponses };
       });
       return { ...reply, responses };
     };
-    const reply = produce(request, context);
-    return reply instanceof Promise ? reply.then(older) : older(reply);
+    const reply = currentHandler(request, context);
+    return reply instanceof Promise ? reply.then(toOlderErrors) : toOlderErrors(reply);
   };
 }
 
-function converted(topic: string, { index, records }: Topic['partitionData'][number], acks: number, context: Context) {
-  const partition = hostedPartition(topic, index, context);
-  if (typeof partition === 'number') return { error: partition, records: NOTHING };
-  if (!VALID_ACKS.includes(acks)) return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: NOTHING };
-  return recordBatchOf(records ?? NOTHING, partition.log.config, context.olderRelease?.behaviour);
+function upConvertRecords(
+  topic: string,
+  { index, records }: Topic['partitionData'][number],
+  acks: number,
+  context: RequestContext,
+) {
+  const partition = findHostedPartitionOrError(topic, index, context);
+  if (typeof partition === 'number') return { error: partition, records: EMPTY_BUFFER };
+  if (!VALID_ACKS.includes(acks)) return { error: ErrorCode.INVALID_REQUIRED_ACKS, records: EMPTY_BUFFER };
+  return recordBatchOf(records ?? EMPTY_BUFFER, partition.log.config, context.olderRelease?.behaviour);
 }

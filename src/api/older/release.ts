@@ -10,42 +10,49 @@ import { type AdvertisedRow, OLDER_RELEASES } from '../../wire/generated/older/r
 import { CONTROLLER_APIS } from '../../wire/generated/release.ts';
 import { servedApis } from '../../wire/header.ts';
 import type { OlderRelease } from '../context.ts';
-import { ALL_VERSIONS } from './codecs.ts';
-import { brokerConfigsOf, brokerDefaults, groupConfigsOf, type IsAtLeast, isWithin, topicConfigsOf } from './configs.ts';
-import { featuresOf, fixedFeaturesOf } from './features.ts';
-import { olderHandlers } from './handlers.ts';
+import { APIS_WITH_ALL_VERSIONS } from './codecs.ts';
+import {
+  buildOlderBrokerConfigs,
+  buildOlderBrokerDefaults,
+  buildOlderGroupConfigs,
+  type ReleaseAtLeastCheck,
+  isReleaseInRange,
+  buildOlderTopicConfigs,
+} from './configs.ts';
+import { buildReleaseFeatures, buildFixedReleaseFeatures } from './features.ts';
+import { buildOlderHandlers } from './handlers.ts';
 
 /** Clients of 0.10 have to ask for versions that 0.11 serves as well. */
 const RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2');
-const NAMES = RELEASES.map(({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`);
+const RELEASE_NAMES = RELEASES.map(({ release }) => `kafka:${release.replace(/^0\.11\.0$/, '0.11')}`);
 
 /**
  * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a cluster with ZooKeeper.
- * `levels` override the release's default levels of features.
+ * `featureLevels` override the release's default levels of features.
  */
-export function olderReleaseOf(text: string, levels: Readonly<Record<string, number>> = {}): OlderRelease {
+export function parseOlderRelease(text: string, featureLevels: Readonly<Record<string, number>> = {}): OlderRelease {
   const [, version = '', mode] = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/.exec(text.trim()) ?? [];
-  const index = NAMES.indexOf(`kafka:${version}`);
-  const found = RELEASES[index];
-  const hasOnlyKraft = found?.zooKeeper === undefined;
+  const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
+  const releaseEntry = RELEASES[releaseIndex];
+  const hasOnlyKraft = releaseEntry?.zooKeeper === undefined;
   const isKraft = mode === undefined ? hasOnlyKraft : mode === 'kraft';
-  const rows = isKraft ? found?.kraft : found?.zooKeeper;
-  if (found === undefined || rows === undefined) {
-    const firstWithKraft = NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
+  const apiVersionRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
+  if (releaseEntry === undefined || apiVersionRows === undefined) {
+    const firstWithKraft = RELEASE_NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
     throw new SettingsError(
-      `like: ${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${rangesOf(NAMES)}, and from ${firstWithKraft} on also with -kraft at the end. Without this option, Blumfeld is like Apache Kafka ${RELEASES.at(-1)?.release}`,
+      `like: ${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${formatReleaseRanges(RELEASE_NAMES)}, and from ${firstWithKraft} on also with -kraft at the end. Without this option, Blumfeld is like Apache Kafka ${RELEASES.at(-1)?.release}`,
     );
   }
-  const isAtLeast = (release: string): boolean => {
-    const place = RELEASES.findIndex((one) => one.release === release);
-    return place !== -1 && index >= place;
+  const isReleaseAtLeast = (release: string): boolean => {
+    const comparedIndex = RELEASES.findIndex((entry) => entry.release === release);
+    return comparedIndex !== -1 && releaseIndex >= comparedIndex;
   };
-  const behaviour = behaviourOf(isAtLeast);
-  const codecs = behaviour.servesOldestVersions ? ALL_VERSIONS : APIS;
+  const behaviour = resolveBehaviourFlags(isReleaseAtLeast);
+  const codecs = behaviour.servesOldestVersions ? APIS_WITH_ALL_VERSIONS : APIS;
   const release: OlderRelease = {
-    name: `${NAMES[index]}${isKraft && !hasOnlyKraft ? '-kraft' : ''}`,
-    apis: servedApis(rows.map(rangeOf), codecs),
-    advertisedApis: rows.map(([apiKey, minVersion, maxVersion]) => ({ apiKey, minVersion, maxVersion })),
+    name: `${RELEASE_NAMES[releaseIndex]}${isKraft && !hasOnlyKraft ? '-kraft' : ''}`,
+    apis: servedApis(apiVersionRows.map(toApiVersionRange), codecs),
+    advertisedApis: apiVersionRows.map(([apiKey, minVersion, maxVersion]) => ({ apiKey, minVersion, maxVersion })),
     forwardedApis: servedApis(
       CONTROLLER_APIS.map((range) => ({ ...range, minVersion: 0 })),
       codecs,
@@ -53,31 +60,37 @@ export function olderReleaseOf(text: string, levels: Readonly<Record<string, num
     hasZooKeeper: !isKraft,
     creatingTopicError: isKraft ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.LEADER_NOT_AVAILABLE,
     behaviour,
-    defaults: brokerDefaults(isAtLeast),
-    topicConfigs: topicConfigsOf(isAtLeast, !isKraft),
-    brokerConfigs: brokerConfigsOf(isAtLeast),
-    groupConfigs: groupConfigsOf(isAtLeast),
-    ...(behaviour.hasFeatureLevels ? featuresOf(isAtLeast, levels) : fixedFeaturesOf(isAtLeast, isKraft, levels)),
-    handlers: (current) => (found === RELEASES.at(-1) ? current : olderHandlers(current, release)),
+    defaults: buildOlderBrokerDefaults(isReleaseAtLeast),
+    topicConfigs: buildOlderTopicConfigs(isReleaseAtLeast, !isKraft),
+    brokerConfigs: buildOlderBrokerConfigs(isReleaseAtLeast),
+    groupConfigs: buildOlderGroupConfigs(isReleaseAtLeast),
+    ...(behaviour.hasFeatureLevels
+      ? buildReleaseFeatures(isReleaseAtLeast, featureLevels)
+      : buildFixedReleaseFeatures(isReleaseAtLeast, isKraft, featureLevels)),
+    extendHandlers: (currentHandlers) =>
+      releaseEntry === RELEASES.at(-1) ? currentHandlers : buildOlderHandlers(currentHandlers, release),
   };
   return release;
 }
 
 /** For example `kafka:2.0 to kafka:2.8` for the releases 2.0, 2.1 and so on. */
-function rangesOf(names: readonly string[]): string {
-  const majors = new Map(names.map((name) => [name.split('.')[0] ?? '', name]));
-  const ranges = [...majors].map(([major, last]) => {
-    const first = names.find((name) => name.startsWith(`${major}.`));
-    return first === last ? last : `${first} to ${last}`;
+function formatReleaseRanges(names: readonly string[]): string {
+  const lastReleaseByMajor = new Map(names.map((name) => [name.split('.')[0] ?? '', name]));
+  const ranges = [...lastReleaseByMajor].map(([major, lastRelease]) => {
+    const firstRelease = names.find((name) => name.startsWith(`${major}.`));
+    return firstRelease === lastRelease ? lastRelease : `${firstRelease} to ${lastRelease}`;
   });
   return ranges.join(', ');
 }
 
-function behaviourOf(isAtLeast: IsAtLeast): Behaviour {
-  const entries = Object.entries(BEHAVIOUR).map(([name, span]) => [name, isWithin(span, isAtLeast)]);
+function resolveBehaviourFlags(isReleaseAtLeast: ReleaseAtLeastCheck): Behaviour {
+  const entries = Object.entries(BEHAVIOUR).map(([name, releaseRange]) => [
+    name,
+    isReleaseInRange(releaseRange, isReleaseAtLeast),
+  ]);
   return Object.fromEntries(entries) as Behaviour;
 }
 
-function rangeOf([key, minVersion, maxVersion]: AdvertisedRow) {
+function toApiVersionRange([key, minVersion, maxVersion]: AdvertisedRow) {
   return { key, minVersion, maxVersion };
 }

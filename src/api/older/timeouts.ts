@@ -6,21 +6,27 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Handler, NO_REPLY } from '../context.ts';
 
 /** The field of each response that contains the results. */
-const RESULTS = { createPartitions: 'results', createTopics: 'topics', deleteTopics: 'responses' } as const;
+const RESULTS_FIELD_BY_API = { createPartitions: 'results', createTopics: 'topics', deleteTopics: 'responses' } as const;
 
-interface Result {
+interface TopicResult {
   readonly errorCode: number;
 }
 
-export function withoutWaiting<N extends keyof typeof RESULTS>(name: N, handler: Handler<N> | null): Handler<N> | null {
+export function withZeroTimeoutError<N extends keyof typeof RESULTS_FIELD_BY_API>(
+  name: N,
+  handler: Handler<N> | null,
+): Handler<N> | null {
   if (handler === null) return null;
   return async (request, context) => {
     const reply = await handler(request, context);
-    const changesNothing = 'validateOnly' in request && request.validateOnly;
-    if (reply === NO_REPLY || request.timeoutMs > 0 || changesNothing) return reply;
-    const field = RESULTS[name];
-    const results = (reply as unknown as Readonly<Record<string, readonly Result[]>>)[field] ?? [];
+    const isValidateOnly = 'validateOnly' in request && request.validateOnly;
+    if (reply === NO_REPLY || request.timeoutMs > 0 || isValidateOnly) return reply;
+    const field = RESULTS_FIELD_BY_API[name];
+    const results = (reply as unknown as Readonly<Record<string, readonly TopicResult[]>>)[field] ?? [];
     const errorCode = ErrorCode.REQUEST_TIMED_OUT;
-    return { ...reply, [field]: results.map((one) => (one.errorCode === ErrorCode.NONE ? { ...one, errorCode } : one)) };
+    return {
+      ...reply,
+      [field]: results.map((result) => (result.errorCode === ErrorCode.NONE ? { ...result, errorCode } : result)),
+    };
   };
 }

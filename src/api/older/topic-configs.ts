@@ -5,58 +5,67 @@ import { ConfigOperation, ConfigResourceType, ConfigSource, ConfigType } from '.
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { DescribeConfigsResponseDraft } from '../../wire/generated/older/describe-configs.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { type Context, type Handler, NO_REPLY, type OlderRelease, type Reply, type Request, type Response } from '../context.ts';
-import { formerValueError, inTodaysConfigs, type OlderConfigs } from './configs.ts';
+import {
+  type RequestContext,
+  type Handler,
+  NO_REPLY,
+  type OlderRelease,
+  type Reply,
+  type Request,
+  type Response,
+} from '../context.ts';
+import { validateOlderConfigValue, toCurrentConfigs, type OlderConfigs } from './configs.ts';
 
 type NewTopic = Request<'createTopics'>['topics'][number];
-type TopicAnswer = Response<'createTopics'>['topics'][number];
+type CreateTopicResult = Response<'createTopics'>['topics'][number];
 
-interface Problem {
+interface ValidationProblem {
   readonly errorCode: ErrorCode;
   readonly errorMessage: string;
 }
 
-const UNKNOWN_NAME = 'Unknown topic config name: ';
+const UNKNOWN_CONFIG_MESSAGE_PREFIX = 'Unknown topic config name: ';
 
-export function olderCreateTopics(handler: Handler<'createTopics'>, release: OlderRelease): Handler<'createTopics'> {
+export function adaptCreateTopicsToRelease(handler: Handler<'createTopics'>, release: OlderRelease): Handler<'createTopics'> {
   return async (request, context) => {
-    const refused: TopicAnswer[] = [];
-    const isRepeated = repeatedIn(request.topics, ({ name }) => name);
+    const errorResults: CreateTopicResult[] = [];
+    const isRepeated = createDuplicateCheck(request.topics, ({ name }) => name);
     const topics = request.topics.flatMap((topic) => {
       if (isRepeated(topic)) return topic;
-      const problem = countProblem(topic, release) ?? configProblem(topic.configs, release);
-      if (problem === undefined) return { ...topic, configs: inTodays(topic.configs, 'topic', topic.name, release, context) };
-      refused.push({ name: topic.name, ...problem });
+      const problem = validateTopicCounts(topic, release) ?? validateTopicConfigs(topic.configs, release);
+      if (problem === undefined)
+        return { ...topic, configs: translateToCurrentConfigs(topic.configs, 'topic', topic.name, release, context) };
+      errorResults.push({ name: topic.name, ...problem });
       return [];
     });
     const reply = await handler({ ...request, topics }, context);
     if (reply === NO_REPLY) return reply;
-    const created = reply.topics.map((topic) => {
-      const withId = withOlderError(topic, release);
+    const topicResults = reply.topics.map((topic) => {
+      const resultWithId = withOlderError(topic, release);
       // ZooKeeper assigns the id only when the topic is stored.
-      const answer = request.validateOnly && release.hasZooKeeper ? { ...withId, topicId: ZERO_UUID } : withId;
-      if ((answer.configs ?? []).length === 0) return answer;
-      const configs = inOlderConfigs(answer.configs ?? [], 'topic', release);
-      return { ...answer, configs: release.hasZooKeeper ? configs.map(withParsedValue) : configs };
+      const topicResult = request.validateOnly && release.hasZooKeeper ? { ...resultWithId, topicId: ZERO_UUID } : resultWithId;
+      if ((topicResult.configs ?? []).length === 0) return topicResult;
+      const configs = translateToOlderConfigs(topicResult.configs ?? [], 'topic', release);
+      return { ...topicResult, configs: release.hasZooKeeper ? configs.map(withParsedValue) : configs };
     });
-    return { ...reply, topics: [...created, ...refused] };
+    return { ...reply, topics: [...topicResults, ...errorResults] };
   };
 }
 
 /** Today's handlers refuse every entry of a repeated name, so they have to see all of them. */
-function repeatedIn<T>(entries: readonly T[], keyOf: (entry: T) => string): (entry: T) => boolean {
-  const isRepeated = new Map<string, boolean>();
-  for (const key of entries.map(keyOf)) isRepeated.set(key, isRepeated.has(key));
-  return (entry) => isRepeated.get(keyOf(entry)) === true;
+function createDuplicateCheck<T>(entries: readonly T[], getKey: (entry: T) => string): (entry: T) => boolean {
+  const isRepeatedByKey = new Map<string, boolean>();
+  for (const key of entries.map(getKey)) isRepeatedByKey.set(key, isRepeatedByKey.has(key));
+  return (entry) => isRepeatedByKey.get(getKey(entry)) === true;
 }
 
 /** Brokers with ZooKeeper return `true` for a new topic with the value `TRUE`, and those with KRaft return the given text. */
-function withParsedValue<C extends Described>(config: C): C {
-  const fact = TOPIC_CONFIG_FACTS.get(config.name ?? '');
-  return fact === undefined ? config : { ...config, value: shownText(fact, config.value) };
+function withParsedValue<C extends PartialDescribedConfig>(config: C): C {
+  const definition = TOPIC_CONFIG_FACTS.get(config.name ?? '');
+  return definition === undefined ? config : { ...config, value: shownText(definition, config.value) };
 }
 
-function countProblem(topic: NewTopic, { behaviour }: OlderRelease): Problem | undefined {
+function validateTopicCounts(topic: NewTopic, { behaviour }: OlderRelease): ValidationProblem | undefined {
   if (behaviour.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
   if (topic.numPartitions === -1)
     return { errorCode: ErrorCode.INVALID_PARTITIONS, errorMessage: 'Number of partitions must be larger than 0.' };
@@ -64,147 +73,173 @@ function countProblem(topic: NewTopic, { behaviour }: OlderRelease): Problem | u
   return { errorCode: ErrorCode.INVALID_REPLICATION_FACTOR, errorMessage: 'Replication factor must be larger than 0.' };
 }
 
-type Configs = readonly { readonly name: string; readonly value: string | null; readonly configOperation?: number }[];
+type ConfigEntries = readonly { readonly name: string; readonly value: string | null; readonly configOperation?: number }[];
 
-type Owner = 'topic' | 'broker';
+type ConfigOwnerType = 'topic' | 'broker';
 
 /** Warns of each value that does not take effect as it is. */
-function inTodays<C extends Configs[number]>(
+function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   configs: readonly C[],
-  of: Owner,
+  ownerType: ConfigOwnerType,
   ownerName: string,
   { topicConfigs, brokerConfigs }: OlderRelease,
-  { loggers }: Context,
+  { loggers }: RequestContext,
 ): C[] {
-  const older = of === 'topic' ? topicConfigs : brokerConfigs;
+  const olderConfigs = ownerType === 'topic' ? topicConfigs : brokerConfigs;
   return configs.flatMap((config) => {
     const { name, value, configOperation } = config;
-    const todays = inTodaysConfigs(config, configs, older);
-    const [first] = todays;
-    const usual = brokerConfigs.get(of === 'topic' ? `log.${name}` : name)?.default;
-    if (first?.value !== value && value !== usual && configOperation !== ConfigOperation.DELETE) {
-      const effect = first === undefined ? 'has no effect' : `counts as ${first.value}`;
-      const shown = older.get(name)?.type === 'PASSWORD' ? name : `${name}=${value}`;
-      loggers.of('kafka.server.ConfigAdminManager').warn(`${shown} (${of} ${ownerName || 'defaults'}) ${effect} in Blumfeld`);
+    const currentConfigs = toCurrentConfigs(config, configs, olderConfigs);
+    const [firstCurrentConfig] = currentConfigs;
+    const defaultValue = brokerConfigs.get(ownerType === 'topic' ? `log.${name}` : name)?.default;
+    if (firstCurrentConfig?.value !== value && value !== defaultValue && configOperation !== ConfigOperation.DELETE) {
+      const effect = firstCurrentConfig === undefined ? 'has no effect' : `counts as ${firstCurrentConfig.value}`;
+      const displayText = olderConfigs.get(name)?.type === 'PASSWORD' ? name : `${name}=${value}`;
+      loggers
+        .getLogger('kafka.server.ConfigAdminManager')
+        .warn(`${displayText} (${ownerType} ${ownerName || 'defaults'}) ${effect} in Blumfeld`);
     }
-    return todays;
+    return currentConfigs;
   });
 }
 
 /** With KRaft, the deletion of an unknown config succeeds. */
-const isKept = ({ configOperation }: Configs[number]): boolean => configOperation !== ConfigOperation.DELETE;
+const isNotDeletion = ({ configOperation }: ConfigEntries[number]): boolean => configOperation !== ConfigOperation.DELETE;
 
-function configProblem(configs: Configs, { topicConfigs, behaviour, hasZooKeeper }: OlderRelease): Problem | undefined {
-  const unknown = (hasZooKeeper ? configs : configs.filter(isKept)).find(({ name }) => !topicConfigs.has(name));
-  if (unknown !== undefined) return { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `${UNKNOWN_NAME}${unknown.name}` };
-  const errorMessage = configs.map((config) => formerValueError(config, topicConfigs)).find((message) => message !== undefined);
-  return errorMessage === undefined ? undefined : { errorCode: invalidValue(behaviour), errorMessage };
+function validateTopicConfigs(
+  configs: ConfigEntries,
+  { topicConfigs, behaviour, hasZooKeeper }: OlderRelease,
+): ValidationProblem | undefined {
+  const unknownConfig = (hasZooKeeper ? configs : configs.filter(isNotDeletion)).find(({ name }) => !topicConfigs.has(name));
+  if (unknownConfig !== undefined)
+    return { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `${UNKNOWN_CONFIG_MESSAGE_PREFIX}${unknownConfig.name}` };
+  const errorMessage = configs
+    .map((config) => validateOlderConfigValue(config, topicConfigs))
+    .find((message) => message !== undefined);
+  return errorMessage === undefined ? undefined : { errorCode: getInvalidValueErrorCode(behaviour), errorMessage };
 }
 
 const hasGroupConfigs = ({ behaviour }: OlderRelease): boolean => !behaviour.hasFormerCoordinator;
 
-function groupConfigProblem(configs: Configs, { groupConfigs }: OlderRelease): Problem | undefined {
-  const unknown = configs.filter(isKept).find(({ name }) => !groupConfigs.has(name));
-  return unknown && { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `Unknown group config name: ${unknown.name}` };
+function validateGroupConfigs(configs: ConfigEntries, { groupConfigs }: OlderRelease): ValidationProblem | undefined {
+  const unknownConfig = configs.filter(isNotDeletion).find(({ name }) => !groupConfigs.has(name));
+  return (
+    unknownConfig && { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `Unknown group config name: ${unknownConfig.name}` }
+  );
 }
 
-const invalidValue = ({ returnsInvalidConfig }: OlderRelease['behaviour']): ErrorCode =>
+const getInvalidValueErrorCode = ({ returnsInvalidConfig }: OlderRelease['behaviour']): ErrorCode =>
   returnsInvalidConfig ? ErrorCode.INVALID_CONFIG : ErrorCode.UNKNOWN_SERVER_ERROR;
 
-function withOlderError(topic: TopicAnswer, { behaviour }: OlderRelease): TopicAnswer {
-  if (topic.errorCode !== ErrorCode.INVALID_CONFIG || topic.errorMessage?.startsWith(UNKNOWN_NAME) === true) return topic;
-  return { ...topic, errorCode: invalidValue(behaviour) };
+function withOlderError(topic: CreateTopicResult, { behaviour }: OlderRelease): CreateTopicResult {
+  if (topic.errorCode !== ErrorCode.INVALID_CONFIG || topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true)
+    return topic;
+  return { ...topic, errorCode: getInvalidValueErrorCode(behaviour) };
 }
 
-type Altering = 'alterConfigs' | 'incrementalAlterConfigs';
+type AlterConfigsApiName = 'alterConfigs' | 'incrementalAlterConfigs';
 
 /** For AlterConfigs and IncrementalAlterConfigs. */
-export function olderAlterConfigs<N extends Altering>(handler: Handler<N>, release: OlderRelease): Handler<N> {
+export function adaptAlterConfigsToRelease<N extends AlterConfigsApiName>(
+  handler: Handler<N>,
+  release: OlderRelease,
+): Handler<N> {
   return async (request, context) => {
-    const refused: Response<Altering>['responses'][number][] = [];
-    const all: readonly Request<N>['resources'][number][] = request.resources;
-    const isRepeated = repeatedIn(all, ({ resourceType, resourceName }) => `${resourceType}:${resourceName}`);
-    const resources = all.flatMap((resource) => {
+    const errorResults: Response<AlterConfigsApiName>['responses'][number][] = [];
+    const requestedResources: readonly Request<N>['resources'][number][] = request.resources;
+    const isRepeated = createDuplicateCheck(
+      requestedResources,
+      ({ resourceType, resourceName }) => `${resourceType}:${resourceName}`,
+    );
+    const resources = requestedResources.flatMap((resource) => {
       if (isRepeated(resource)) return resource;
       const { resourceType, resourceName, configs } = resource;
       if (resourceType === ConfigResourceType.BROKER)
-        return { ...resource, configs: inTodays(configs, 'broker', resourceName, release, context) };
+        return { ...resource, configs: translateToCurrentConfigs(configs, 'broker', resourceName, release, context) };
       const isGroup = resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release);
       if (resourceType !== ConfigResourceType.TOPIC && !isGroup) return resource;
-      const problem = isGroup ? groupConfigProblem(configs, release) : configProblem(configs, release);
+      const problem = isGroup ? validateGroupConfigs(configs, release) : validateTopicConfigs(configs, release);
       if (problem === undefined)
-        return isGroup ? resource : { ...resource, configs: inTodays(configs, 'topic', resourceName, release, context) };
-      refused.push({ ...problem, resourceType, resourceName });
+        return isGroup
+          ? resource
+          : { ...resource, configs: translateToCurrentConfigs(configs, 'topic', resourceName, release, context) };
+      errorResults.push({ ...problem, resourceType, resourceName });
       return [];
     });
-    const reply = (await handler({ ...request, resources }, context)) as Reply<Altering>;
-    if (reply === NO_REPLY || refused.length === 0) return reply;
-    return { ...reply, responses: [...reply.responses, ...refused] } as Reply<N>;
+    const reply = (await handler({ ...request, resources }, context)) as Reply<AlterConfigsApiName>;
+    if (reply === NO_REPLY || errorResults.length === 0) return reply;
+    return { ...reply, responses: [...reply.responses, ...errorResults] } as Reply<N>;
   };
 }
 
-type ConfigAnswer = Response<'describeConfigs'>['results'][number]['configs'][number];
-type OlderConfigAnswer = ConfigAnswer & Pick<DescribeConfigsResponseDraft['results'][number]['configs'][number], 'isDefault'>;
+type DescribedConfig = Response<'describeConfigs'>['results'][number]['configs'][number];
+type OlderDescribedConfig = DescribedConfig &
+  Pick<DescribeConfigsResponseDraft['results'][number]['configs'][number], 'isDefault'>;
 
-export function olderDescribeConfigs(handler: Handler<'describeConfigs'>, release: OlderRelease): Handler<'describeConfigs'> {
+export function adaptDescribeConfigsToRelease(
+  handler: Handler<'describeConfigs'>,
+  release: OlderRelease,
+): Handler<'describeConfigs'> {
   return async (request, context) => {
     const resources = request.resources.map((resource) => {
-      const older = resource.resourceType === ConfigResourceType.TOPIC ? release.topicConfigs : release.brokerConfigs;
-      const configurationKeys = resource.configurationKeys?.flatMap((name) => [name, ...hiddenSuccessors(name, older)]) ?? null;
+      const olderConfigs = resource.resourceType === ConfigResourceType.TOPIC ? release.topicConfigs : release.brokerConfigs;
+      const configurationKeys =
+        resource.configurationKeys?.flatMap((name) => [name, ...findSuccessorsUnknownToRelease(name, olderConfigs)]) ?? null;
       return { ...resource, configurationKeys };
     });
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
-    const showsDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
+    const shouldFlagDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
     const results = reply.results.map((result, index) => {
       if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release))
         return { ...result, configs: result.configs.filter(({ name }) => release.groupConfigs.has(name)) };
       const isTopic = result.resourceType === ConfigResourceType.TOPIC;
       const isBroker = result.resourceType === ConfigResourceType.BROKER && result.resourceName !== '';
       if (result.errorCode !== ErrorCode.NONE || !(isTopic || isBroker)) return result;
-      const wanted = request.resources[index]?.configurationKeys ?? [];
-      const configs = inOlderConfigs(result.configs, isTopic ? 'topic' : 'broker', release, wanted);
-      return { ...result, configs: showsDefaults ? configs.map(withDefaultShown) : configs };
+      const requestedKeys = request.resources[index]?.configurationKeys ?? [];
+      const configs = translateToOlderConfigs(result.configs, isTopic ? 'topic' : 'broker', release, requestedKeys);
+      return { ...result, configs: shouldFlagDefaults ? configs.map(withIsDefaultFlag) : configs };
     });
     return { ...reply, results };
   };
 }
 
-const withDefaultShown = (config: ConfigAnswer): OlderConfigAnswer => ({
+const withIsDefaultFlag = (config: DescribedConfig): OlderDescribedConfig => ({
   ...config,
   isDefault: config.configSource === ConfigSource.DEFAULT_CONFIG,
 });
 
-const OF_LISTENER = /^listener\.name\.[^.]+\.(?:[^.]+\.(?=sasl\.|connections\.max\.reauth))?/;
+const LISTENER_PREFIX_PATTERN = /^listener\.name\.[^.]+\.(?:[^.]+\.(?=sasl\.|connections\.max\.reauth))?/;
 
-type Described = Partial<Pick<ConfigAnswer, 'name' | 'value' | 'configSource'>>;
+type PartialDescribedConfig = Partial<Pick<DescribedConfig, 'name' | 'value' | 'configSource'>>;
 
 /** The configs that have replaced this one, and that the release does not have yet. */
-const hiddenSuccessors = (name: string, older: OlderConfigs): readonly string[] =>
-  older.get(name)?.now?.filter((successor) => !older.has(successor)) ?? [];
+const findSuccessorsUnknownToRelease = (name: string, olderConfigs: OlderConfigs): readonly string[] =>
+  olderConfigs.get(name)?.now?.filter((successor) => !olderConfigs.has(successor)) ?? [];
 
 /**
  * Expresses the configs of a topic or broker by those of the older release. A config that no longer exists has the value of its
  * successor, or else its default.
  */
-function inOlderConfigs<C extends Described>(
+function translateToOlderConfigs<C extends PartialDescribedConfig>(
   configs: readonly C[],
-  of: Owner,
+  ownerType: ConfigOwnerType,
   { topicConfigs, brokerConfigs, defaults }: OlderRelease,
-  wanted: readonly string[] = [],
-): (C | ConfigAnswer)[] {
-  const older = of === 'topic' ? topicConfigs : brokerConfigs;
-  const former = [...older.values()].flatMap(({ name, type, ...fact }): (C | ConfigAnswer)[] => {
-    if (type === undefined || (wanted.length > 0 && !wanted.includes(name))) return [];
-    const [successor] = hiddenSuccessors(name, older);
-    const set = configs.find((config) => config.name === successor && config.configSource !== ConfigSource.DEFAULT_CONFIG);
-    if (set !== undefined) return [{ ...set, name, synonyms: [] }];
-    const value = (of === 'topic' ? brokerConfigs.get(`log.${name}`) : fact)?.default ?? null;
+  requestedKeys: readonly string[] = [],
+): (C | DescribedConfig)[] {
+  const olderConfigs = ownerType === 'topic' ? topicConfigs : brokerConfigs;
+  const removedConfigs = [...olderConfigs.values()].flatMap(({ name, type, ...definition }): (C | DescribedConfig)[] => {
+    if (type === undefined || (requestedKeys.length > 0 && !requestedKeys.includes(name))) return [];
+    const [successor] = findSuccessorsUnknownToRelease(name, olderConfigs);
+    const configuredSuccessor = configs.find(
+      (config) => config.name === successor && config.configSource !== ConfigSource.DEFAULT_CONFIG,
+    );
+    if (configuredSuccessor !== undefined) return [{ ...configuredSuccessor, name, synonyms: [] }];
+    const value = (ownerType === 'topic' ? brokerConfigs.get(`log.${name}`) : definition)?.default ?? null;
     return [
       {
         name,
         value,
-        readOnly: of === 'broker',
+        readOnly: ownerType === 'broker',
         configSource: ConfigSource.DEFAULT_CONFIG,
         isSensitive: type === 'PASSWORD',
         synonyms: [],
@@ -213,16 +248,20 @@ function inOlderConfigs<C extends Described>(
       },
     ];
   });
-  const common = configs
-    .filter(({ name = '' }) => older.has(name.replace(OF_LISTENER, '')))
-    .map((config) => withOlderSource(config, of, defaults));
-  return [...common, ...former];
+  const commonConfigs = configs
+    .filter(({ name = '' }) => olderConfigs.has(name.replace(LISTENER_PREFIX_PATTERN, '')))
+    .map((config) => withOlderSource(config, ownerType, defaults));
+  return [...commonConfigs, ...removedConfigs];
 }
 
 /** This broker sets the defaults of the older release as static configs. */
-function withOlderSource<C extends Described>(config: C, of: Owner, defaults: OlderRelease['defaults']): C {
+function withOlderSource<C extends PartialDescribedConfig>(
+  config: C,
+  ownerType: ConfigOwnerType,
+  defaults: OlderRelease['defaults'],
+): C {
   if (config.configSource !== ConfigSource.STATIC_BROKER_CONFIG) return config;
-  const broker = of === 'topic' ? TOPIC_CONFIG_FACTS.get(config.name ?? '')?.broker : config.name;
-  const name = typeof broker === 'object' ? broker[0]?.name : broker;
+  const brokerSynonyms = ownerType === 'topic' ? TOPIC_CONFIG_FACTS.get(config.name ?? '')?.broker : config.name;
+  const name = typeof brokerSynonyms === 'object' ? brokerSynonyms[0]?.name : brokerSynonyms;
   return defaults.get(name ?? '') === config.value ? { ...config, configSource: ConfigSource.DEFAULT_CONFIG } : config;
 }

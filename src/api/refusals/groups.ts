@@ -1,10 +1,20 @@
 /** Error responses to requests about groups, their members and their offsets. */
-import { textOf } from '../shared/error-text.ts';
-import { type RefusalTable, coded, named, noted, ofPartitions } from './shapes.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import {
+  type ErrorResponseBuilderTable,
+  buildErrorCodeOnly,
+  buildErrorWithDefaultMessage,
+  buildErrorWithOptionalMessage,
+  buildPartitionErrors,
+} from './shapes.ts';
 
-const groupHeartbeat = (_request: unknown, errorCode: number) => ({ errorCode, memberEpoch: 0, heartbeatIntervalMs: 0 });
+const buildGroupHeartbeatError = (_request: unknown, errorCode: number) => ({
+  errorCode,
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+});
 
-const describedGroup = (groupId: string, errorCode: number) => ({
+const buildDescribedGroupError = (groupId: string, errorCode: number) => ({
   groupId,
   errorCode,
   groupState: '',
@@ -13,8 +23,8 @@ const describedGroup = (groupId: string, errorCode: number) => ({
   members: [],
 });
 
-export const GROUP_REFUSALS = {
-  offsetCommit: ({ topics }, errorCode) => ({ topics: ofPartitions(topics, errorCode) }),
+export const GROUP_ERROR_RESPONSE_BUILDERS = {
+  offsetCommit: ({ topics }, errorCode) => ({ topics: buildPartitionErrors(topics, errorCode) }),
   offsetFetch: ({ topics, groups }, errorCode, apiVersion) => {
     if (apiVersion >= 8) return { groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })) };
     if (apiVersion >= 2) return { topics: [], errorCode };
@@ -26,8 +36,8 @@ export const GROUP_REFUSALS = {
     };
   },
   findCoordinator: ({ coordinatorKeys }, errorCode, apiVersion) => {
-    const refused = { errorCode, errorMessage: textOf(errorCode), nodeId: -1, host: '', port: -1 };
-    return apiVersion < 4 ? refused : { coordinators: coordinatorKeys.map((key) => ({ key, ...refused })) };
+    const coordinatorError = { errorCode, errorMessage: getDefaultErrorMessage(errorCode), nodeId: -1, host: '', port: -1 };
+    return apiVersion < 4 ? coordinatorError : { coordinators: coordinatorKeys.map((key) => ({ key, ...coordinatorError })) };
   },
   joinGroup: (_request, errorCode, apiVersion) => ({
     errorCode,
@@ -36,38 +46,45 @@ export const GROUP_REFUSALS = {
     memberId: '',
     members: [],
   }),
-  heartbeat: coded,
-  leaveGroup: coded,
+  heartbeat: buildErrorCodeOnly,
+  leaveGroup: buildErrorCodeOnly,
   syncGroup: (_request, errorCode) => ({ errorCode, assignment: Buffer.alloc(0) }),
   describeGroups: ({ groups }, errorCode) => ({
     groups: groups.map((groupId) => ({ groupId, errorCode, groupState: '', protocolType: '', protocolData: '', members: [] })),
   }),
   listGroups: (_request, errorCode) => ({ errorCode, groups: [] }),
-  txnOffsetCommit: ({ topics }, errorCode) => ({ topics: ofPartitions(topics, errorCode) }),
+  txnOffsetCommit: ({ topics }, errorCode) => ({ topics: buildPartitionErrors(topics, errorCode) }),
   deleteGroups: ({ groupsNames }, errorCode) => ({ results: groupsNames.map((groupId) => ({ groupId, errorCode })) }),
   offsetDelete: (_request, errorCode) => ({ errorCode, topics: [] }),
-  consumerGroupHeartbeat: groupHeartbeat,
+  consumerGroupHeartbeat: buildGroupHeartbeatError,
   consumerGroupDescribe: ({ groupIds }, errorCode) => ({
-    groups: groupIds.map((groupId) => ({ ...describedGroup(groupId, errorCode), assignorName: '' })),
+    groups: groupIds.map((groupId) => ({ ...buildDescribedGroupError(groupId, errorCode), assignorName: '' })),
   }),
-  shareGroupHeartbeat: groupHeartbeat,
+  shareGroupHeartbeat: buildGroupHeartbeatError,
   shareGroupDescribe: ({ groupIds }, errorCode) => ({
-    groups: groupIds.map((groupId) => ({ ...describedGroup(groupId, errorCode), assignorName: '' })),
+    groups: groupIds.map((groupId) => ({ ...buildDescribedGroupError(groupId, errorCode), assignorName: '' })),
   }),
   shareFetch: (_request, errorCode) => ({ errorCode, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }),
   shareAcknowledge: (_request, errorCode) => ({ errorCode, responses: [], nodeEndpoints: [] }),
   streamsGroupHeartbeat: (request, errorCode) => ({
-    ...groupHeartbeat(request, errorCode),
+    ...buildGroupHeartbeatError(request, errorCode),
     memberId: '',
     taskOffsetIntervalMs: 0,
     status: [],
     endpointInformationEpoch: 0,
   }),
-  streamsGroupDescribe: ({ groupIds }, errorCode) => ({ groups: groupIds.map((groupId) => describedGroup(groupId, errorCode)) }),
-  describeShareGroupOffsets: ({ groups }, errorCode, _version, message) => ({
-    groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode, errorMessage: message ?? textOf(errorCode) })),
+  streamsGroupDescribe: ({ groupIds }, errorCode) => ({
+    groups: groupIds.map((groupId) => buildDescribedGroupError(groupId, errorCode)),
   }),
-  alterShareGroupOffsets: (request, errorCode) => ({ ...named(request, errorCode), responses: [] }),
-  deleteShareGroupOffsets: (request, errorCode) => ({ ...named(request, errorCode), responses: [] }),
-  streamsGroupTopologyDescriptionUpdate: noted,
-} satisfies Partial<RefusalTable>;
+  describeShareGroupOffsets: ({ groups }, errorCode, _version, message) => ({
+    groups: groups.map(({ groupId }) => ({
+      groupId,
+      topics: [],
+      errorCode,
+      errorMessage: message ?? getDefaultErrorMessage(errorCode),
+    })),
+  }),
+  alterShareGroupOffsets: (request, errorCode) => ({ ...buildErrorWithDefaultMessage(request, errorCode), responses: [] }),
+  deleteShareGroupOffsets: (request, errorCode) => ({ ...buildErrorWithDefaultMessage(request, errorCode), responses: [] }),
+  streamsGroupTopologyDescriptionUpdate: buildErrorWithOptionalMessage,
+} satisfies Partial<ErrorResponseBuilderTable>;

@@ -1,8 +1,13 @@
 /** Error responses to requests between brokers, controllers and coordinators. */
-import { textOf } from '../shared/error-text.ts';
-import { type RefusalTable, coded, explained, named } from './shapes.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import {
+  type ErrorResponseBuilderTable,
+  buildErrorCodeOnly,
+  buildErrorWithMessageOrDefault,
+  buildErrorWithDefaultMessage,
+} from './shapes.ts';
 
-export const NODE_REFUSALS = {
+export const NODE_ERROR_RESPONSE_BUILDERS = {
   writeTxnMarkers: ({ markers }, errorCode) => ({
     markers: markers.map(({ producerId, topics }) => ({
       producerId,
@@ -15,38 +20,50 @@ export const NODE_REFUSALS = {
   vote: (_request, errorCode) => ({ errorCode, topics: [] }),
   beginQuorumEpoch: (_request, errorCode) => ({ errorCode, topics: [] }),
   endQuorumEpoch: (_request, errorCode) => ({ errorCode, topics: [] }),
-  describeQuorum: (request, errorCode) => ({ ...named(request, errorCode), topics: [], nodes: [] }),
+  describeQuorum: (request, errorCode) => ({ ...buildErrorWithDefaultMessage(request, errorCode), topics: [], nodes: [] }),
   alterPartition: (_request, errorCode) => ({ errorCode, topics: [] }),
-  envelope: coded,
+  envelope: buildErrorCodeOnly,
   fetchSnapshot: (_request, errorCode) => ({ errorCode, topics: [] }),
-  brokerRegistration: coded,
+  brokerRegistration: buildErrorCodeOnly,
   brokerHeartbeat: (_request, errorCode) => ({ errorCode, shouldShutDown: false }),
   allocateProducerIds: (_request, errorCode) => ({ errorCode, producerIdStart: 0, producerIdLen: 0 }),
-  controllerRegistration: named,
+  controllerRegistration: buildErrorWithDefaultMessage,
   assignReplicasToDirs: (_request, errorCode) => ({ errorCode, directories: [] }),
-  addRaftVoter: named,
-  removeRaftVoter: named,
-  updateRaftVoter: coded,
-  initializeShareGroupState: ({ topics }, errorCode) => ({ results: ofStates(topics, { errorCode }) }),
+  addRaftVoter: buildErrorWithDefaultMessage,
+  removeRaftVoter: buildErrorWithDefaultMessage,
+  updateRaftVoter: buildErrorCodeOnly,
+  initializeShareGroupState: ({ topics }, errorCode) => ({ results: buildShareStateErrors(topics, { errorCode }) }),
   readShareGroupState: ({ topics }, errorCode) => ({
-    results: ofStates(topics, { errorCode, errorMessage: textOf(errorCode), stateEpoch: 0, startOffset: 0, stateBatches: [] }),
+    results: buildShareStateErrors(topics, {
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+      stateEpoch: 0,
+      startOffset: 0,
+      stateBatches: [],
+    }),
   }),
   writeShareGroupState: ({ topics }, errorCode) => ({
-    results: ofStates(topics, { errorCode, errorMessage: textOf(errorCode) }),
+    results: buildShareStateErrors(topics, { errorCode, errorMessage: getDefaultErrorMessage(errorCode) }),
   }),
-  deleteShareGroupState: ({ topics }, errorCode) => ({ results: ofStates(topics, { errorCode }) }),
+  deleteShareGroupState: ({ topics }, errorCode) => ({ results: buildShareStateErrors(topics, { errorCode }) }),
   readShareGroupStateSummary: ({ topics }, errorCode) => ({
-    results: ofStates(topics, { errorCode, errorMessage: textOf(errorCode), stateEpoch: 0, leaderEpoch: 0, startOffset: 0 }),
+    results: buildShareStateErrors(topics, {
+      errorCode,
+      errorMessage: getDefaultErrorMessage(errorCode),
+      stateEpoch: 0,
+      leaderEpoch: 0,
+      startOffset: 0,
+    }),
   }),
-  unregisterController: explained,
-} satisfies Partial<RefusalTable>;
+  unregisterController: buildErrorWithMessageOrDefault,
+} satisfies Partial<ErrorResponseBuilderTable>;
 
-function ofStates<P extends object>(
+function buildShareStateErrors<P extends object>(
   topics: readonly { readonly topicId: string; readonly partitions: readonly { readonly partition: number }[] }[],
-  error: P,
+  errorFields: P,
 ) {
   return topics.map(({ topicId, partitions }) => ({
     topicId,
-    partitions: partitions.map(({ partition }) => ({ partition, ...error })),
+    partitions: partitions.map(({ partition }) => ({ partition, ...errorFields })),
   }));
 }

@@ -7,24 +7,33 @@
 import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import { textOf } from '../shared/error-text.ts';
-import { mergedTopics } from '../shared/merged-topics.ts';
-import { GROUP_REFUSALS } from './groups.ts';
-import { NODE_REFUSALS } from './nodes.ts';
-import { type Refusal, type RefusalTable, coded, explained, noted, ofPartitions } from './shapes.ts';
+import { getDefaultErrorMessage } from '../shared/error-text.ts';
+import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
+import { GROUP_ERROR_RESPONSE_BUILDERS } from './groups.ts';
+import { NODE_ERROR_RESPONSE_BUILDERS } from './nodes.ts';
+import {
+  type ErrorResponseBuilder,
+  type ErrorResponseBuilderTable,
+  buildErrorCodeOnly,
+  buildErrorWithMessageOrDefault,
+  buildErrorWithOptionalMessage,
+  buildPartitionErrors,
+} from './shapes.ts';
 
-const REFUSALS: RefusalTable = {
-  ...GROUP_REFUSALS,
-  ...NODE_REFUSALS,
+const ERROR_RESPONSE_BUILDERS: ErrorResponseBuilderTable = {
+  ...GROUP_ERROR_RESPONSE_BUILDERS,
+  ...NODE_ERROR_RESPONSE_BUILDERS,
   produce: ({ acks, topicData }, errorCode, apiVersion, errorMessage) => {
     if (acks === 0) throw new ProtocolViolation(`produce with acks=0 failed with error ${errorCode}: no response can report it`);
-    const error = { errorCode, baseOffset: -1, errorMessage: apiVersion < 8 ? null : errorMessage };
+    const errorFields = { errorCode, baseOffset: -1, errorMessage: apiVersion < 8 ? null : errorMessage };
     return {
-      responses: mergedTopics(topicData, 'partitionData', ({ index }) => index).map(({ name, topicId, partitionData }) => ({
-        name,
-        topicId,
-        partitionResponses: partitionData.map(({ index }) => ({ index, ...error })),
-      })),
+      responses: mergeDuplicateTopics(topicData, 'partitionData', ({ index }) => index).map(
+        ({ name, topicId, partitionData }) => ({
+          name,
+          topicId,
+          partitionResponses: partitionData.map(({ index }) => ({ index, ...errorFields })),
+        }),
+      ),
     };
   },
   fetch: ({ sessionId, topics }, errorCode, apiVersion) => ({
@@ -40,7 +49,7 @@ const REFUSALS: RefusalTable = {
       })),
     })),
   }),
-  listOffsets: ({ topics }, errorCode) => ({ topics: ofPartitions(topics, errorCode) }),
+  listOffsets: ({ topics }, errorCode) => ({ topics: buildPartitionErrors(topics, errorCode) }),
   metadata: ({ topics }, errorCode) => ({
     brokers: [],
     topics: (topics ?? []).map(({ name, topicId }) => ({ name, topicId, errorCode, partitions: [] })),
@@ -79,25 +88,33 @@ const REFUSALS: RefusalTable = {
       })),
     };
   },
-  addOffsetsToTxn: coded,
-  endTxn: coded,
-  describeAcls: (request, errorCode, version, message) => ({ ...noted(request, errorCode, version, message), resources: [] }),
+  addOffsetsToTxn: buildErrorCodeOnly,
+  endTxn: buildErrorCodeOnly,
+  describeAcls: (request, errorCode, version, message) => ({
+    ...buildErrorWithOptionalMessage(request, errorCode, version, message),
+    resources: [],
+  }),
   createAcls: (request, errorCode, version, message) => ({
-    results: request.creations.map(() => noted(request, errorCode, version, message)),
+    results: request.creations.map(() => buildErrorWithOptionalMessage(request, errorCode, version, message)),
   }),
   deleteAcls: (request, errorCode, version, message) => ({
-    filterResults: request.filters.map(() => ({ ...noted(request, errorCode, version, message), matchingAcls: [] })),
+    filterResults: request.filters.map(() => ({
+      ...buildErrorWithOptionalMessage(request, errorCode, version, message),
+      matchingAcls: [],
+    })),
   }),
   describeConfigs: ({ resources }, errorCode) => ({
     results: resources.map(({ resourceType, resourceName }) => ({
       errorCode,
-      errorMessage: textOf(errorCode),
+      errorMessage: getDefaultErrorMessage(errorCode),
       resourceType,
       resourceName,
       configs: [],
     })),
   }),
-  alterConfigs: ({ resources }, errorCode, _version, message) => ({ responses: ofResources(resources, errorCode, message) }),
+  alterConfigs: ({ resources }, errorCode, _version, message) => ({
+    responses: buildResourceErrors(resources, errorCode, message),
+  }),
   alterReplicaLogDirs: ({ dirs }, errorCode) => ({
     results: dirs.flatMap(({ topics }) =>
       topics.map(({ name: topicName, partitions }) => ({
@@ -108,7 +125,7 @@ const REFUSALS: RefusalTable = {
   }),
   describeLogDirs: (_request, errorCode) => ({ errorCode, results: [] }),
   saslAuthenticate: (request, errorCode, version, message) => ({
-    ...noted(request, errorCode, version, message),
+    ...buildErrorWithOptionalMessage(request, errorCode, version, message),
     authBytes: Buffer.alloc(0),
   }),
   createPartitions: ({ topics }, errorCode, _version, errorMessage) => ({
@@ -137,7 +154,7 @@ const REFUSALS: RefusalTable = {
     })),
   }),
   incrementalAlterConfigs: ({ resources }, errorCode, _version, message) => ({
-    responses: ofResources(resources, errorCode, message),
+    responses: buildResourceErrors(resources, errorCode, message),
   }),
   alterPartitionReassignments: ({ topics }, errorCode, _version, errorMessage) => ({
     errorCode,
@@ -161,11 +178,11 @@ const REFUSALS: RefusalTable = {
     })),
   }),
   describeClientQuotas: (request, errorCode, version, message) => ({
-    ...noted(request, errorCode, version, message),
+    ...buildErrorWithOptionalMessage(request, errorCode, version, message),
     entries: null,
   }),
   alterClientQuotas: ({ entries }, errorCode) => ({
-    entries: entries.map(({ entity }) => ({ errorCode, errorMessage: textOf(errorCode), entity })),
+    entries: entries.map(({ entity }) => ({ errorCode, errorMessage: getDefaultErrorMessage(errorCode), entity })),
   }),
   // The user names are empty, as in Apache Kafka. If all users were requested, this broker returns no results, while Apache Kafka
   // does not respond.
@@ -181,9 +198,12 @@ const REFUSALS: RefusalTable = {
       errorMessage,
     })),
   }),
-  updateFeatures: (request, errorCode, version, message) => ({ ...noted(request, errorCode, version, message), results: [] }),
+  updateFeatures: (request, errorCode, version, message) => ({
+    ...buildErrorWithOptionalMessage(request, errorCode, version, message),
+    results: [],
+  }),
   describeCluster: (request, errorCode, version, message) => ({
-    ...noted(request, errorCode, version, message),
+    ...buildErrorWithOptionalMessage(request, errorCode, version, message),
     clusterId: '',
     brokers: [],
   }),
@@ -193,7 +213,7 @@ const REFUSALS: RefusalTable = {
       partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode, activeProducers: [] })),
     })),
   }),
-  unregisterBroker: explained,
+  unregisterBroker: buildErrorWithMessageOrDefault,
   describeTransactions: ({ transactionalIds }, errorCode) => ({
     transactionStates: transactionalIds.map((transactionalId) => ({
       transactionalId,
@@ -217,25 +237,25 @@ const REFUSALS: RefusalTable = {
     deltaTemporality: false,
     requestedMetrics: [],
   }),
-  pushTelemetry: coded,
+  pushTelemetry: buildErrorCodeOnly,
   listConfigResources: (_request, errorCode) => ({ errorCode, configResources: [] }),
   describeTopicPartitions: ({ topics }, errorCode) => ({
     topics: topics.map(({ name }) => ({ name, errorCode, isInternal: false, partitions: [] })),
   }),
 };
 
-export function refusalOf<N extends ApiName>(
+export function buildErrorResponse<N extends ApiName>(
   name: N,
   request: ApiTypes[N]['request'],
   errorCode: number,
   apiVersion: number,
   message: string | null = null,
 ): ApiTypes[N]['responseDraft'] {
-  const refuse: Refusal<N> = REFUSALS[name];
-  return { throttleTimeMs: 0, ...refuse(request, errorCode, apiVersion, message) };
+  const buildResponse: ErrorResponseBuilder<N> = ERROR_RESPONSE_BUILDERS[name];
+  return { throttleTimeMs: 0, ...buildResponse(request, errorCode, apiVersion, message) };
 }
 
-function ofResources(
+function buildResourceErrors(
   resources: readonly { readonly resourceType: number; readonly resourceName: string }[],
   errorCode: number,
   errorMessage: string | null,

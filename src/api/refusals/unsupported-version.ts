@@ -3,21 +3,24 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { API_VERSIONS_KEY, type RequestHead, responseFrame } from '../../wire/header.ts';
 import { ProtocolViolation } from '../../wire/protocol-violation.ts';
 import type { OlderRelease } from '../context.ts';
-import type { Answer } from '../dispatching.ts';
+import type { ResponseChunks } from '../dispatching.ts';
 
-const REMEDY =
+const OLD_CLIENT_HINT =
   "; the client is too old for Apache Kafka 4: update its library, or add --like kafka:2.8 with your cluster's release";
 
-export function unsupportedVersion({ served, apiVersion, correlationId }: RequestHead, older?: OlderRelease): Answer {
-  const { minVersion, maxVersion } = served;
-  if (served.api.key !== API_VERSIONS_KEY) {
-    const remedy = apiVersion < minVersion ? REMEDY : '';
-    const range = `versions ${minVersion} to ${maxVersion} are`;
-    throw new ProtocolViolation(`${served.api.name} version ${apiVersion} is not served, ${range}${remedy}`);
+export function respondToUnsupportedVersion(
+  { served: servedApi, apiVersion, correlationId }: RequestHead,
+  olderRelease?: OlderRelease,
+): ResponseChunks {
+  const { minVersion, maxVersion } = servedApi;
+  if (servedApi.api.key !== API_VERSIONS_KEY) {
+    const hint = apiVersion < minVersion ? OLD_CLIENT_HINT : '';
+    const rangeText = `versions ${minVersion} to ${maxVersion} are`;
+    throw new ProtocolViolation(`${servedApi.api.name} version ${apiVersion} is not served, ${rangeText}${hint}`);
   }
-  const own = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
-  return responseFrame(served.api, 0, correlationId, {
+  const apiVersionsRange = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
+  return responseFrame(servedApi.api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,
-    apiKeys: older?.behaviour.answersUnknownVersions === false ? [] : [own],
+    apiKeys: olderRelease?.behaviour.answersUnknownVersions === false ? [] : [apiVersionsRange],
   });
 }

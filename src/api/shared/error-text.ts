@@ -2,6 +2,7 @@
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 
-const TEXTS: Readonly<Record<string, string>> = { ...RESPONSE_TEXTS, NONE: 'NONE' };
+const MESSAGES_BY_ERROR_NAME: Readonly<Record<string, string>> = { ...RESPONSE_TEXTS, NONE: 'NONE' };
 
-export const textOf = (errorCode: number): string => TEXTS[ERROR_NAMES.get(errorCode) ?? ''] ?? '';
+export const getDefaultErrorMessage = (errorCode: number): string =>
+  MESSAGES_BY_ERROR_NAME[ERROR_NAMES.get(errorCode) ?? ''] ?? '';

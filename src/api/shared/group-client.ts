@@ -1,8 +1,8 @@
 /** What the group coordinator knows about the clients of group members. */
 import { javaAddress } from '../../basics/java-address.ts';
-import type { Context } from '../context.ts';
+import type { RequestContext } from '../context.ts';
 
-export function groupClientOf(context: Context): {
+export function toGroupClientInfo(context: RequestContext): {
   readonly apiVersion: number;
   readonly clientId: string;
   readonly host: string;

@@ -1,8 +1,8 @@
 /** Looks up a partition by name, for all handlers except Produce and Fetch. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { Context, Partition } from '../context.ts';
+import type { RequestContext, Partition } from '../context.ts';
 
-export function hostedPartition(topic: string, index: number, context: Context): Partition | ErrorCode {
+export function findHostedPartitionOrError(topic: string, index: number, context: RequestContext): Partition | ErrorCode {
   const partition = context.partitions.find(topic, index);
   if (partition !== undefined) return partition.failure === ErrorCode.NONE ? partition : partition.failure;
   return context.image.partition(topic, index) === undefined

@@ -1,5 +1,5 @@
 /** Finds the current leaders of partitions that this broker does not lead, and the leaders' endpoints (KIP-951). */
-import type { Context, Endpoint } from '../context.ts';
+import type { RequestContext, Endpoint } from '../context.ts';
 
 export interface LeaderHint {
   /** -1 if the partition has no leader, or if its leader is unknown. */
@@ -8,30 +8,30 @@ export interface LeaderHint {
 }
 
 export class LeaderHints {
-  readonly #context: Context;
+  readonly #context: RequestContext;
   /** Created for the first hint, since most responses have none. */
-  #endpoints: Map<number, Endpoint> | undefined;
+  #endpointsByNodeId: Map<number, Endpoint> | undefined;
 
-  constructor(context: Context) {
+  constructor(context: RequestContext) {
     this.#context = context;
   }
 
   get endpoints(): readonly Endpoint[] {
-    return this.#endpoints === undefined ? NONE : [...this.#endpoints.values()];
+    return this.#endpointsByNodeId === undefined ? NO_ENDPOINTS : [...this.#endpointsByNodeId.values()];
   }
 
-  of(topic: string, index: number): LeaderHint {
+  resolveLeader(topic: string, index: number): LeaderHint {
     // The replica passes through each former leader while this broker catches up. The image already has the last one.
-    const image = this.#context.image.partition(topic, index);
-    const leaderId = image?.leader ?? -1;
-    const leaderEpoch = image?.leaderEpoch ?? -1;
+    const partitionImage = this.#context.image.partition(topic, index);
+    const leaderId = partitionImage?.leader ?? -1;
+    const leaderEpoch = partitionImage?.leaderEpoch ?? -1;
     const endpoint = leaderId < 0 ? undefined : this.#context.endpointOf(leaderId, this.#context.connection);
     if (endpoint !== undefined) {
-      this.#endpoints ??= new Map();
-      this.#endpoints.set(leaderId, endpoint);
+      this.#endpointsByNodeId ??= new Map();
+      this.#endpointsByNodeId.set(leaderId, endpoint);
     }
     return { leaderId, leaderEpoch };
   }
 }
 
-const NONE: readonly Endpoint[] = [];
+const NO_ENDPOINTS: readonly Endpoint[] = [];

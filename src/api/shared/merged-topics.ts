@@ -7,30 +7,30 @@ interface Topic {
 }
 
 /** If a partition is repeated, only its last entry is kept. */
-export function mergedTopics<K extends string, T extends Topic & { readonly [key in K]: readonly object[] }>(
+export function mergeDuplicateTopics<K extends string, T extends Topic & { readonly [key in K]: readonly object[] }>(
   topics: readonly T[],
-  key: K,
-  indexOf: (partition: T[K][number]) => number,
+  partitionsField: K,
+  getPartitionIndex: (partition: T[K][number]) => number,
 ): readonly T[] {
-  if (topics.length === 1 && topics[0]?.[key].length === 1) return topics;
-  const byTopic = new Map<string | undefined, { readonly topic: T; readonly partitions: Map<number, T[K][number]> }>();
+  if (topics.length === 1 && topics[0]?.[partitionsField].length === 1) return topics;
+  const entriesByTopic = new Map<string | undefined, { readonly topic: T; readonly partitions: Map<number, T[K][number]> }>();
   let isChanged = false;
   for (const topic of topics) {
-    const partitions: readonly T[K][number][] = topic[key];
+    const partitions: readonly T[K][number][] = topic[partitionsField];
     if (partitions.length === 0) {
       isChanged = true;
       continue;
     }
-    const name = topic.name === '' ? topic.topicId : topic.name;
-    const merged = byTopic.get(name) ?? { topic, partitions: new Map<number, T[K][number]>() };
-    if (merged.topic === topic) byTopic.set(name, merged);
+    const topicKey = topic.name === '' ? topic.topicId : topic.name;
+    const mergedEntry = entriesByTopic.get(topicKey) ?? { topic, partitions: new Map<number, T[K][number]>() };
+    if (mergedEntry.topic === topic) entriesByTopic.set(topicKey, mergedEntry);
     else isChanged = true;
     for (const partition of partitions) {
-      const index = indexOf(partition);
-      if (merged.partitions.has(index)) isChanged = true;
-      merged.partitions.set(index, partition);
+      const index = getPartitionIndex(partition);
+      if (mergedEntry.partitions.has(index)) isChanged = true;
+      mergedEntry.partitions.set(index, partition);
     }
   }
   if (!isChanged) return topics;
-  return [...byTopic.values()].map(({ topic, partitions }) => ({ ...topic, [key]: [...partitions.values()] }));
+  return [...entriesByTopic.values()].map(({ topic, partitions }) => ({ ...topic, [partitionsField]: [...partitions.values()] }));
 }

@@ -11,94 +11,109 @@ import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { Context } from '../context.ts';
+import type { RequestContext } from '../context.ts';
 
 interface NamedTopic {
   readonly name?: string;
   readonly topicId?: string;
 }
 
-interface AskedTopic {
+interface RequestedTopic {
   readonly name: string;
   readonly topicId: string;
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
 
-interface TopicAnswer {
+interface TopicResponse {
   readonly name: string;
   readonly topicId: string;
   readonly partitions: { readonly partitionIndex: number; readonly errorCode: number }[];
 }
 
-type Readable = (names: readonly string[]) => ReadonlySet<string>;
+type ReadableTopicsFilter = (names: readonly string[]) => ReadonlySet<string>;
 
 /** Returns undefined if the requester may read all topics. */
-export function readableTopics({ authorizer, requester }: Context, request: string): Readable | undefined {
+export function createReadableTopicsFilter(
+  { authorizer, requester }: RequestContext,
+  requestName: string,
+): ReadableTopicsFilter | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
-  return (names) => authorizer.allowed(requester, AclOperation.READ, ResourceType.TOPIC, names, { request });
+  return (names) => authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, { request: requestName });
 }
 
-export class OffsetTopics<T extends AskedTopic> {
+export class OffsetCommitTopics<T extends RequestedTopic> {
   /** Existing topics with both name and id. Each contains only its existing partitions. */
-  readonly existing: T[] = [];
-  readonly #byId: boolean;
-  readonly #anyPartition: boolean;
-  readonly #answers = new Map<string, TopicAnswer>();
+  readonly existingTopics: T[] = [];
+  readonly #usesTopicIds: boolean;
+  readonly #acceptsAnyPartition: boolean;
+  readonly #responsesByTopic = new Map<string, TopicResponse>();
 
   /**
-   * `byId` is true if requests and responses identify topics by id. With `anyPartition`, all partitions of existing topics count
+   * `usesTopicIds` is true if requests and responses identify topics by id. With `acceptsAnyPartition`, all partitions of existing topics count
    * as existing.
    */
-  constructor(asked: readonly T[], image: MetadataImage, byId: boolean, readable?: Readable, anyPartition = false) {
-    this.#byId = byId;
-    this.#anyPartition = anyPartition;
-    const names = asked.map(({ name, topicId }) => (byId ? image.topicsById.get(topicId)?.name : name));
-    const allowed = readable?.(names.filter((name) => name !== undefined));
-    for (const [i, one] of asked.entries()) {
+  constructor(
+    requestedTopics: readonly T[],
+    image: MetadataImage,
+    usesTopicIds: boolean,
+    filterReadable?: ReadableTopicsFilter,
+    acceptsAnyPartition = false,
+  ) {
+    this.#usesTopicIds = usesTopicIds;
+    this.#acceptsAnyPartition = acceptsAnyPartition;
+    const names = requestedTopics.map(({ name, topicId }) => (usesTopicIds ? image.topicsById.get(topicId)?.name : name));
+    const readableNames = filterReadable?.(names.filter((name) => name !== undefined));
+    for (const [i, requestedTopic] of requestedTopics.entries()) {
       const name = names[i];
-      if (name === undefined || allowed === undefined || allowed.has(name)) this.#sort(one, image);
-      else this.#refuse({ ...one, name }, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      if (name === undefined || readableNames === undefined || readableNames.has(name))
+        this.#classifyTopic(requestedTopic, image);
+      else this.#rejectTopic({ ...requestedTopic, name }, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
   }
 
-  #refuse(topic: T, errorCode: ErrorCode): void {
-    this.#answered(topic);
-    for (const { partitionIndex } of topic.partitions) this.answer(topic, partitionIndex, errorCode);
+  #rejectTopic(topic: T, errorCode: ErrorCode): void {
+    this.#getOrAddTopicResponse(topic);
+    for (const { partitionIndex } of topic.partitions) this.addPartitionResult(topic, partitionIndex, errorCode);
   }
 
-  #sort(asked: T, image: MetadataImage): void {
-    const known = this.#byId ? image.topicsById.get(asked.topicId) : image.topicsByName.get(asked.name);
-    const topic = this.#byId ? { ...asked, name: known?.name ?? '' } : { ...asked, topicId: known?.id ?? ZERO_UUID };
+  #classifyTopic(requestedTopic: T, image: MetadataImage): void {
+    const topicImage = this.#usesTopicIds
+      ? image.topicsById.get(requestedTopic.topicId)
+      : image.topicsByName.get(requestedTopic.name);
+    const topic = this.#usesTopicIds
+      ? { ...requestedTopic, name: topicImage?.name ?? '' }
+      : { ...requestedTopic, topicId: topicImage?.id ?? ZERO_UUID };
     const { UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode;
-    if (known === undefined) return this.#refuse(topic, this.#byId ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION);
-    const exists = (index: number): boolean => this.#anyPartition || known.partitions.has(index);
-    const partitions = asked.partitions.filter(({ partitionIndex }) => exists(partitionIndex));
-    for (const { partitionIndex } of asked.partitions)
-      if (!exists(partitionIndex)) this.answer(topic, partitionIndex, UNKNOWN_TOPIC_OR_PARTITION);
-    if (partitions.length > 0) this.existing.push({ ...topic, partitions });
+    if (topicImage === undefined)
+      return this.#rejectTopic(topic, this.#usesTopicIds ? UNKNOWN_TOPIC_ID : UNKNOWN_TOPIC_OR_PARTITION);
+    const hasPartition = (index: number): boolean => this.#acceptsAnyPartition || topicImage.partitions.has(index);
+    const partitions = requestedTopic.partitions.filter(({ partitionIndex }) => hasPartition(partitionIndex));
+    for (const { partitionIndex } of requestedTopic.partitions)
+      if (!hasPartition(partitionIndex)) this.addPartitionResult(topic, partitionIndex, UNKNOWN_TOPIC_OR_PARTITION);
+    if (partitions.length > 0) this.existingTopics.push({ ...topic, partitions });
   }
 
-  get allExist(): boolean {
-    return this.#answers.size === 0;
+  get areAllAccepted(): boolean {
+    return this.#responsesByTopic.size === 0;
   }
 
-  #answered({ name = '', topicId = ZERO_UUID }: NamedTopic): TopicAnswer {
-    const key = this.#byId ? topicId : name;
-    const topic = this.#answers.get(key) ?? { name, topicId, partitions: [] };
-    this.#answers.set(key, topic);
+  #getOrAddTopicResponse({ name = '', topicId = ZERO_UUID }: NamedTopic): TopicResponse {
+    const key = this.#usesTopicIds ? topicId : name;
+    const topic = this.#responsesByTopic.get(key) ?? { name, topicId, partitions: [] };
+    this.#responsesByTopic.set(key, topic);
     return topic;
   }
 
-  answer(topic: NamedTopic, partitionIndex: number, errorCode: number): void {
-    this.#answered(topic).partitions.push({ partitionIndex, errorCode });
+  addPartitionResult(topic: NamedTopic, partitionIndex: number, errorCode: number): void {
+    this.#getOrAddTopicResponse(topic).partitions.push({ partitionIndex, errorCode });
   }
 
-  answers() {
-    return [...this.#answers.values()].map((topic) => this.named(topic));
+  buildTopicResponses() {
+    return [...this.#responsesByTopic.values()].map((topic) => this.withNameOrId(topic));
   }
 
   /** Identifies the topic by name or by id, as the request does. */
-  named<P>({ name = '', topicId = ZERO_UUID, partitions }: NamedTopic & { readonly partitions: P }) {
-    return this.#byId ? { topicId, partitions } : { name, partitions };
+  withNameOrId<P>({ name = '', topicId = ZERO_UUID, partitions }: NamedTopic & { readonly partitions: P }) {
+    return this.#usesTopicIds ? { topicId, partitions } : { name, partitions };
   }
 }

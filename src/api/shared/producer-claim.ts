@@ -3,7 +3,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionClaim } from '../context.ts';
 
 /** Converts the producer id to a number, since no broker assigns a producer id beyond 2^53. */
-export function claimOf(request: {
+export function toTransactionalProducer(request: {
   readonly transactionalId: string;
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -12,7 +12,7 @@ export function claimOf(request: {
   return { transactionalId, producerId: Number(request.producerId), producerEpoch };
 }
 
-/** PRODUCER_FENCED exists from version `fencedFrom` of the API on. Older clients get INVALID_PRODUCER_EPOCH (KIP-588). */
-export function fencingError(error: ErrorCode, apiVersion: number, fencedFrom: number): ErrorCode {
-  return error === ErrorCode.PRODUCER_FENCED && apiVersion < fencedFrom ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
+/** PRODUCER_FENCED exists from version `producerFencedFromVersion` of the API on. Older clients get INVALID_PRODUCER_EPOCH (KIP-588). */
+export function adaptFencingErrorToVersion(error: ErrorCode, apiVersion: number, producerFencedFromVersion: number): ErrorCode {
+  return error === ErrorCode.PRODUCER_FENCED && apiVersion < producerFencedFromVersion ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
 }

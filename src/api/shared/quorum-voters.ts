@@ -2,7 +2,7 @@
 import type { ApiError } from '../../wire/api-error.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
-import type { Context } from '../context.ts';
+import type { RequestContext } from '../context.ts';
 
 interface Voter {
   readonly voterId: number;
@@ -10,21 +10,21 @@ interface Voter {
 }
 
 /** The text with which Apache Kafka prints a voter. */
-export const voterText = ({ voterId, voterDirectoryId }: Voter): string =>
+export const formatVoter = ({ voterId, voterDirectoryId }: Voter): string =>
   `ReplicaKey(id=${voterId}, directoryId=${voterDirectoryId === ZERO_UUID ? '<undefined>' : voterDirectoryId})`;
 
-export const votersText = ({ controller }: Context): string => `[${controller.voters().map(voterText).join(', ')}]`;
+export const formatVoters = ({ controller }: RequestContext): string => `[${controller.voters().map(formatVoter).join(', ')}]`;
 
-export function unsupportedChange(voter: Voter, verb: 'add' | 'remove', { nodeId }: Context): ApiError {
-  const message = `Cannot ${verb} voter ${voterText(voter)}: the leader of the quorum, node ${nodeId}, runs Blumfeld, which does not add or remove voters. To change the voters, stop the cluster and use blumfeld export-quorum`;
+export function buildUnsupportedVoterChangeError(voter: Voter, verb: 'add' | 'remove', { nodeId }: RequestContext): ApiError {
+  const message = `Cannot ${verb} voter ${formatVoter(voter)}: the leader of the quorum, node ${nodeId}, runs Blumfeld, which does not add or remove voters. To change the voters, stop the cluster and use blumfeld export-quorum`;
   return { error: ErrorCode.UNSUPPORTED_VERSION, message };
 }
 
-/** `doing` completes the error message: adding or removing. */
-export function voterChangeError(
+/** `action` completes the error message: adding or removing. */
+export function validateVoterChange(
   request: Voter & { readonly clusterId: string | null },
-  doing: 'adding' | 'removing',
-  { clusterId, controller }: Context,
+  action: 'adding' | 'removing',
+  { clusterId, controller }: RequestContext,
 ): ApiError | undefined {
   if (request.clusterId !== null && request.clusterId !== clusterId) {
     const message = `The given id "${request.clusterId}" doesn't match the cluster id "${clusterId}"`;
@@ -32,10 +32,10 @@ export function voterChangeError(
   }
   if (!controller.isActive) return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: '' };
   if (request.voterId < 0 || request.voterDirectoryId === ZERO_UUID) {
-    const message = `${doing === 'adding' ? 'Add' : 'Remove'} voter request didn't include a valid voter`;
+    const message = `${action === 'adding' ? 'Add' : 'Remove'} voter request didn't include a valid voter`;
     return { error: ErrorCode.INVALID_REQUEST, message };
   }
   if (controller.kraftVersion > 0) return undefined;
-  const message = `Cluster doesn't support ${doing} voter because the kraft.version feature is 0`;
+  const message = `Cluster doesn't support ${action} voter because the kraft.version feature is 0`;
   return { error: ErrorCode.UNSUPPORTED_VERSION, message };
 }

@@ -7,20 +7,22 @@
 import type { Stepwise } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
-import type { Context, Handler, Reply, Request } from '../context.ts';
+import type { RequestContext, Handler, Reply, Request } from '../context.ts';
 
-/** Any state may change at a `yield`, so `steps` looks up each partition in the step that answers for it. */
-export const sliced =
-  <N extends ApiName>(steps: (request: Request<N>, context: Context) => Stepwise<Reply<N> | Promise<Reply<N>>>): Handler<N> =>
+/** Any state may change at a `yield`, so `generateSteps` looks up each partition in the step that answers for it. */
+export const createTimeSlicedHandler =
+  <N extends ApiName>(
+    generateSteps: (request: Request<N>, context: RequestContext) => Stepwise<Reply<N> | Promise<Reply<N>>>,
+  ): Handler<N> =>
   (request, context) => {
-    const done = inSlices(inArray(steps(request, context)), new Slices(context.clock));
-    if (!(done instanceof Promise)) return done[0];
+    const wrappedReply = inSlices(wrapResultInArray(generateSteps(request, context)), new Slices(context.clock));
+    if (!(wrappedReply instanceof Promise)) return wrappedReply[0];
     // A controller listener has no partitions.
-    const { partitions } = context as Partial<Context>;
-    return (partitions?.track(done) ?? done).then(([reply]) => reply);
+    const { partitions } = context as Partial<RequestContext>;
+    return (partitions?.track(wrappedReply) ?? wrappedReply).then(([reply]) => reply);
   };
 
 /** The slices end before a reply that still waits, for example for followers. */
-function* inArray<T>(work: Stepwise<T>): Stepwise<readonly [T]> {
+function* wrapResultInArray<T>(work: Stepwise<T>): Stepwise<readonly [T]> {
   return [yield* work];
 }

@@ -3,28 +3,35 @@ import { AclOperation, ResourceType } from '../../wire/acl.ts';
 import { ANONYMOUS, isSamePrincipal, textOfPrincipal } from '../../wire/principal.ts';
 import type { Principal, Requester } from '../../wire/requester.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import type { Context } from '../context.ts';
+import type { RequestContext } from '../context.ts';
 
 /** Only clients that authenticated without a token may request tokens. The first broker checks forwarded requests. */
-export function mayAskForTokens({ principal, securityProtocol, isForwarded }: Requester): boolean {
+export function canRequestTokens({ principal, securityProtocol, isForwarded }: Requester): boolean {
   if (principal.tokenAuthenticated === true) return false;
   if (isForwarded === true) return true;
   if (securityProtocol === SecurityProtocol.PLAINTEXT) return false;
   return securityProtocol !== SecurityProtocol.SSL || !isSamePrincipal(principal, ANONYMOUS);
 }
 
-type Asked = Pick<Context, 'authorizer' | 'requester'>;
+type AuthorizationContext = Pick<RequestContext, 'authorizer' | 'requester'>;
 
-function isAllowed({ authorizer, requester }: Asked, operation: AclOperation, type: ResourceType, name: string): boolean {
-  return authorizer === undefined || authorizer.allowsAll || authorizer.allowed(requester, operation, type, [name]).has(name);
+function isAllowed(
+  { authorizer, requester }: AuthorizationContext,
+  operation: AclOperation,
+  type: ResourceType,
+  name: string,
+): boolean {
+  return (
+    authorizer === undefined || authorizer.allowsAll || authorizer.filterAllowed(requester, operation, type, [name]).has(name)
+  );
 }
 
 /** Every user may create tokens for itself. */
-export const mayCreateTokenFor = (context: Asked, owner: Principal): boolean =>
+export const canCreateTokenForOwner = (context: AuthorizationContext, owner: Principal): boolean =>
   isSamePrincipal(owner, context.requester.principal) ||
   isAllowed(context, AclOperation.CREATE_TOKENS, ResourceType.USER, textOfPrincipal(owner));
 
 /** Whether the requester may see a token that it neither owns nor may renew. */
-export const maySeeToken = (context: Asked, tokenId: string, owner: string): boolean =>
+export const canDescribeToken = (context: AuthorizationContext, tokenId: string, owner: string): boolean =>
   isAllowed(context, AclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, tokenId) ||
   isAllowed(context, AclOperation.DESCRIBE_TOKENS, ResourceType.USER, owner);

@@ -2,17 +2,17 @@
 import { RECORDS_AT, RecordBatch, sizeOfBatchAt } from '../../wire/record-batch.ts';
 import type { VerificationSupport } from '../context.ts';
 
-const ADDS_FROM_VERSION = 12;
-const ABORTABLE_FROM_VERSION = 11;
+const IMPLICIT_ADD_PARTITION_FROM_VERSION = 12;
+const ABORTABLE_ERROR_FROM_VERSION = 11;
 
 /** Returns undefined for a truncated batch, since its header cannot be trusted. */
-export function transactionalBatchOf(records: Buffer | null): RecordBatch | undefined {
+export function readTransactionalBatch(records: Buffer | null): RecordBatch | undefined {
   if (records === null || records.length < RECORDS_AT || sizeOfBatchAt(records, 0) === undefined) return undefined;
   const batch = new RecordBatch(records);
   return batch.isTransactional ? batch : undefined;
 }
 
-export function supportOf(apiVersion: number): VerificationSupport {
-  if (apiVersion >= ADDS_FROM_VERSION) return 'adds';
-  return apiVersion >= ABORTABLE_FROM_VERSION ? 'abortable' : 'none';
+export function getVerificationSupport(apiVersion: number): VerificationSupport {
+  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'adds';
+  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortable' : 'none';
 }

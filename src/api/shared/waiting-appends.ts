@@ -5,12 +5,12 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
-import type { AppendResult, Context, Partition, PartitionAppend, Prevalidated, Request } from '../context.ts';
-import { type Answer, refused } from './produce-answers.ts';
+import type { AppendResult, RequestContext, Partition, PartitionAppend, Prevalidated, Request } from '../context.ts';
+import { type ProducePartitionResponse, buildProduceError } from './produce-answers.ts';
 
-type Wait =
+type AppendWait =
   | { readonly kind: 'turn' }
-  | { readonly kind: 'read'; readonly reading: Promise<void> }
+  | { readonly kind: 'read'; readonly pendingRead: Promise<void> }
   | {
       readonly kind: 'thread';
       readonly partition: Partition;
@@ -19,37 +19,37 @@ type Wait =
     };
 
 /** An attempt that has to wait has changed nothing, and is repeated afterwards. */
-export type Attempt<T> = { readonly kind: 'done'; readonly result: T } | Wait;
+export type AppendAttempt<T> = { readonly kind: 'done'; readonly result: T } | AppendWait;
 
 export interface QueuedBatch {
   readonly data: Request<'produce'>['topicData'][number]['partitionData'][number];
   /** The result of the worker thread. The batch goes there again if the config of its topic has changed meanwhile. */
   prevalidated: Prevalidated | undefined;
-  answer: Answer | undefined;
+  response: ProducePartitionResponse | undefined;
 }
 
-interface Queue {
-  readonly context: Context;
+interface BatchQueue {
+  readonly context: RequestContext;
   readonly batches: readonly QueuedBatch[];
 }
 
-type Append<Q extends Queue> = (batch: Q['batches'][number], queue: Q) => Attempt<Answer>;
+type BatchAppender<Q extends BatchQueue> = (batch: Q['batches'][number], queue: Q) => AppendAttempt<ProducePartitionResponse>;
 
-const TURN: Wait = { kind: 'turn' };
-const THREAD_ENDED = 'The thread that validates large batches has ended';
+const WAIT_FOR_NEXT_TURN: AppendWait = { kind: 'turn' };
+const THREAD_ENDED_MESSAGE = 'The thread that validates large batches has ended';
 /** The write at the end of the turn takes about as long as the append. */
-const ITEMS_PER_BATCH = 2;
+const WORK_ITEMS_PER_BATCH = 2;
 /** Longer than usual, because consecutive requests share their writes only if they append in one turn. */
-const SLICE = { sliceMs: 50 };
-const WIDE_SLICE = { sliceMs: 10 };
+const DEFAULT_TIME_SLICE = { sliceMs: 50 };
+const MANY_PARTITIONS_TIME_SLICE = { sliceMs: 10 };
 
-export const done = <T>(result: T): Attempt<T> => ({ kind: 'done', result });
+export const toCompletedAttempt = <T>(result: T): AppendAttempt<T> => ({ kind: 'done', result });
 
-export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppend): Attempt<AppendResult> {
-  const reading = partition.isLeader ? partition.log.readEarlierBatches(records) : undefined;
-  if (reading !== undefined) return { kind: 'read', reading };
+export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppend): AppendAttempt<AppendResult> {
+  const pendingRead = partition.isLeader ? partition.log.readEarlierBatches(records) : undefined;
+  if (pendingRead !== undefined) return { kind: 'read', pendingRead };
   try {
-    return done(partition.append(records, options));
+    return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
     if (options.loopWork?.gaveUpWith(error) !== true) throw error;
     return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
@@ -57,40 +57,51 @@ export function tryAppend(partition: Partition, records: Buffer, options: Partit
 }
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
-export function restIfWide({ batches, context }: Queue): Promise<void> | undefined {
+export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
   return fillsSlice(context.clock, batches.length) ? context.partitions.track(giveWay(context.clock)) : undefined;
 }
 
 /** Gives each batch its answer. */
-export function appendInOrder<Q extends Queue>(queue: Q, append: Append<Q>): Promise<void> | undefined {
-  const rest = appendFrom(0, queue, append);
-  return rest && queue.context.partitions.track(rest);
+export function appendInOrder<Q extends BatchQueue>(queue: Q, append: BatchAppender<Q>): Promise<void> | undefined {
+  const pendingAppends = appendFromIndex(0, queue, append);
+  return pendingAppends && queue.context.partitions.track(pendingAppends);
 }
 
-function appendFrom<Q extends Queue>(first: number, queue: Q, append: Append<Q>): Promise<void> | undefined {
+function appendFromIndex<Q extends BatchQueue>(
+  firstIndex: number,
+  queue: Q,
+  append: BatchAppender<Q>,
+): Promise<void> | undefined {
   const { batches, context } = queue;
-  const { loopWork } = context.connection;
-  const slice = fillsSlice(context.clock, batches.length) ? WIDE_SLICE : SLICE;
-  let pace: Slices | undefined;
-  for (let at = first; at < batches.length; at++) {
-    const batch = batches[at] as QueuedBatch;
-    const isDue = loopWork?.isDue === true || (at > first && (pace ??= new Slices(context.clock, slice)).isDue(ITEMS_PER_BATCH));
-    const attempt = isDue ? TURN : append(batch, queue);
-    loopWork?.resetAfterTurn(context.clock);
-    if (attempt.kind !== 'done') return appendAfter(attempt, at, queue, append);
-    batch.answer = attempt.result;
+  const { eventLoopWork } = context.connection;
+  const sliceOptions = fillsSlice(context.clock, batches.length) ? MANY_PARTITIONS_TIME_SLICE : DEFAULT_TIME_SLICE;
+  let timeSlicer: Slices | undefined;
+  for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
+    const batch = batches[batchIndex] as QueuedBatch;
+    const shouldYield =
+      eventLoopWork?.isDue === true ||
+      (batchIndex > firstIndex && (timeSlicer ??= new Slices(context.clock, sliceOptions)).isDue(WORK_ITEMS_PER_BATCH));
+    const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
+    eventLoopWork?.resetAfterTurn(context.clock);
+    if (attempt.kind !== 'done') return appendAfterWait(attempt, batchIndex, queue, append);
+    batch.response = attempt.result;
     batch.prevalidated = undefined;
   }
   return undefined;
 }
 
-async function appendAfter<Q extends Queue>(wait: Wait, at: number, queue: Q, append: Append<Q>): Promise<void> {
+async function appendAfterWait<Q extends BatchQueue>(
+  wait: AppendWait,
+  batchIndex: number,
+  queue: Q,
+  append: BatchAppender<Q>,
+): Promise<void> {
   const { clock, connection } = queue.context;
-  const batch = queue.batches[at] as QueuedBatch;
+  const batch = queue.batches[batchIndex] as QueuedBatch;
   if (wait.kind === 'turn') {
     await giveWay(clock);
   } else if (wait.kind === 'read') {
-    await wait.reading;
+    await wait.pendingRead;
   } else {
     const { partition, records, recordCheck } = wait;
     batch.prevalidated = await partition.log.prevalidate(records, {
@@ -98,8 +109,9 @@ async function appendAfter<Q extends Queue>(wait: Wait, at: number, queue: Q, ap
       origin: 'client',
       recordCheck,
     });
-    if (batch.prevalidated === undefined) batch.answer = refused(batch.data.index, ErrorCode.NOT_ENOUGH_REPLICAS, THREAD_ENDED);
+    if (batch.prevalidated === undefined)
+      batch.response = buildProduceError(batch.data.index, ErrorCode.NOT_ENOUGH_REPLICAS, THREAD_ENDED_MESSAGE);
   }
-  connection.loopWork?.reset();
-  return appendFrom(batch.answer === undefined ? at : at + 1, queue, append);
+  connection.eventLoopWork?.reset();
+  return appendFromIndex(batch.response === undefined ? batchIndex : batchIndex + 1, queue, append);
 }

@@ -1,5 +1,5 @@
 /** One node of a cluster in this process. Each start gets a new `World`, from which `kill` disconnects the node. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import { Faults } from '../../lab/faults.ts';
@@ -93,7 +93,7 @@ export class ClusterBroker {
   }
 
   /** @internal Works like `services` of `Broker`. Throws while the broker does not run. */
-  get services(): Services {
+  get services(): BrokerServices {
     const broker = this.#life?.broker;
     if (broker === undefined) throw new Error(`node ${this.id} does not run; call restart()`);
     return broker.services;

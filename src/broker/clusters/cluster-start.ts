@@ -1,6 +1,6 @@
 /** Starts the nodes of a cluster in this process: first the controllers, then all brokers. Then creates the topics. */
 import type * as clusterAdmin from '../../admin/cluster.ts';
-import { caughtUp } from '../../api/shared/caught-up.ts';
+import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -401,7 +401,7 @@ export class RunningCluster implements Restorable {
     const [{ kafka, services }] = await laboratoriesOf(this.parts.brokers);
     if (this.parts.controllers.length > 1) await this.activeController();
     // A client may have created the topic through another broker.
-    await this.within(Promise.resolve(caughtUp(services)));
+    await this.within(Promise.resolve(waitForMetadataCatchUp(services)));
     await this.known(await this.within(move(admin, kafka)));
   }
 
@@ -416,7 +416,7 @@ export class RunningCluster implements Restorable {
     const deadline = clock.monotonic() + REPLICATION_MS;
     const ids = brokers.map(({ id }) => id);
     while (brokers.some((broker) => isReplicating(broker, ids))) {
-      if (clock.monotonic() >= deadline) return this.services.loggers.of('kafka.server.BrokerServer').warn(NOT_IN_SYNC);
+      if (clock.monotonic() >= deadline) return this.services.loggers.getLogger('kafka.server.BrokerServer').warn(NOT_IN_SYNC);
       await this.#pause();
     }
   }

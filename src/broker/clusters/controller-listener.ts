@@ -1,9 +1,9 @@
 /** The controller listener, where voters elect their leader, and brokers register and fetch the metadata log. */
-import { CONTROLLER_GUARDS, guardedHandlers } from '../../api/access/table.ts';
+import { CONTROLLER_GUARDS, wrapHandlersInGuards } from '../../api/access/table.ts';
 import { CONTROLLER_HANDLERS, withDelayedAdministration } from '../../api/controller-table.ts';
-import type { Endpoint, Services } from '../../api/context.ts';
-import { refusalOf } from '../../api/refusals/table.ts';
-import { advertisedApis } from '../../api/table.ts';
+import type { Endpoint, BrokerServices } from '../../api/context.ts';
+import { buildErrorResponse } from '../../api/refusals/table.ts';
+import { listAdvertisedApis } from '../../api/table.ts';
 import { unmappedAddress } from '../../basics/java-address.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { quorumService } from '../../host/quorum/quorum-answers.ts';
@@ -28,7 +28,7 @@ import type { StorageOptions } from './cluster-node.ts';
 import { runControllerTasks } from './controller-tasks.ts';
 
 const APIS = servedApis(CONTROLLER_APIS);
-const RANGES = advertisedApis(CONTROLLER_HANDLERS, APIS);
+const RANGES = listAdvertisedApis(CONTROLLER_HANDLERS, APIS);
 
 const WITHOUT_CLUSTER_ID: ReadonlySet<ApiName> = new Set(['apiVersions', 'saslHandshake', 'saslAuthenticate', 'describeCluster']);
 
@@ -56,7 +56,7 @@ export class ControllerListener {
     undo: Undo[],
   ): Promise<ControllerListener> {
     const { network, clock } = o.world;
-    const log = o.loggers.of('kafka.network.SocketServer');
+    const log = o.loggers.getLogger('kafka.network.SocketServer');
     const listeners = new Listeners({ network, clock, settings: o.settings, log, apis: APIS });
     const opened = new ControllerListener(o, log, listeners, await listeners.bind(listener, security));
     undo.push(() => opened.stop());
@@ -72,13 +72,13 @@ export class ControllerListener {
   /** Tells the other voters that this node has no cluster id, until `asking` has found one. */
   async withoutClusterId(asking: () => Promise<string>): Promise<string> {
     const { world, settings, loggers } = this.#o;
-    const services: Partial<Services> = {
+    const services: Partial<BrokerServices> = {
       clock: world.clock,
       random: world.random,
       settings,
       loggers,
       image: new MetadataImage(),
-      quotas: { areSet: false } as Services['quotas'],
+      quotas: { areSet: false } as BrokerServices['quotas'],
       supportedFeatures: SUPPORTED_FEATURES,
       finalizedFeatures: () => [],
       advertisedApis: () => RANGES,
@@ -87,9 +87,9 @@ export class ControllerListener {
       {
         ...CONTROLLER_HANDLERS,
         describeCluster: (request, { apiVersion }) =>
-          refusalOf('describeCluster', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NOT_FORMATTED),
+          buildErrorResponse('describeCluster', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion, NOT_FORMATTED),
       },
-      services as Services,
+      services as BrokerServices,
     );
     this.#use((head, connection) => (WITHOUT_CLUSTER_ID.has(head.served.name) ? dispatch : hangUp)(head, connection));
     try {
@@ -121,18 +121,18 @@ export class ControllerListener {
       ...services,
       isControllerListener: true,
       quorum: quorumService(metadata.quorum),
-      controllers: this.#controllers(metadata, endpoint),
+      getControllerEndpoints: this.#controllers(metadata, endpoint),
       advertisedApis: () => RANGES,
-    } satisfies Partial<Services> as Services;
+    } satisfies Partial<BrokerServices> as BrokerServices;
     const guarded =
-      services.authorizer === undefined ? CONTROLLER_HANDLERS : guardedHandlers(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
+      services.authorizer === undefined ? CONTROLLER_HANDLERS : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
     // While this node's broker opens its logs, handlers and guards would see outdated topics, configs and ACLs.
     const handlers = withDelayedAdministration(guarded, () => metadata.endOfHold());
     const { olderRelease } = services;
-    const older = olderRelease && createDispatch(olderRelease.handlers(handlers), here);
+    const older = olderRelease && createDispatch(olderRelease.extendHandlers(handlers), here);
     const dispatch: Dispatch = createDispatch(handlers, {
       ...here,
-      answerForwarded: (data, by, connection) =>
+      handleForwardedRequest: (data, by, connection) =>
         answerForwarded(older ?? dispatch, data, by, olderRelease?.forwardedApis ?? APIS, connection as MutableConnection),
     });
     this.#use(dispatch);
@@ -144,7 +144,10 @@ export class ControllerListener {
     if (isFirst) this.#listeners.serve((head, connection, isLate) => this.#dispatch?.(head, connection, isLate));
   }
 
-  #controllers({ image, nodeId, isOnlyVoter }: MetadataLog, endpoint: ListenerEndpoint): Services['controllers'] {
+  #controllers(
+    { image, nodeId, isOnlyVoter }: MetadataLog,
+    endpoint: ListenerEndpoint,
+  ): BrokerServices['getControllerEndpoints'] {
     const { name, port } = endpoint;
     const named = isOnlyVoter ? parseListenerConfigs(this.#o.settings).advertisedByListener.get(name)?.host : endpoint.host;
     const others = (): Endpoint[] =>

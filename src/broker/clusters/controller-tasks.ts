@@ -6,7 +6,7 @@ import { logElections } from './election-log.ts';
 
 /** The tasks run whenever this node is the active controller. */
 export function runControllerTasks({ settings, world: { clock }, loggers }: StorageOptions, controller: MetadataLog): void {
-  const log = loggers.of('kafka.network.SocketServer');
+  const log = loggers.getLogger('kafka.network.SocketServer');
   logElections(controller, log, () => controller.isActive);
   const every = (intervalMs: number, run: () => Promise<unknown>): void =>
     controller.whileActive(() => repeat(clock, intervalMs, run));

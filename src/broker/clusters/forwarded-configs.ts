@@ -1,5 +1,5 @@
 /** Handles the parts of config changes that concern this broker before the rest is forwarded, like Kafka's ConfigAdminManager. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { alterConfigs, incrementalAlterConfigs } from '../../machine/metadata/config-operations.ts';
 import { AclOperation, CLUSTER_NAME, ResourceType } from '../../wire/acl.ts';
@@ -33,7 +33,7 @@ interface Circumstances {
 /** `forward` takes a request and returns a response. Neither includes the size field. */
 export async function forwardConfigs(
   head: RequestHead,
-  services: Services,
+  services: BrokerServices,
   { settings, stores, requester }: Circumstances,
   forward: (requestData: Buffer) => Promise<Buffer>,
 ): Promise<readonly Chunk[] | undefined> {
@@ -42,7 +42,7 @@ export async function forwardConfigs(
   const isAllowed = (): boolean =>
     authorizer === undefined ||
     requester.isNode === true ||
-    authorizer.allowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
+    authorizer.filterAllowed(requester, AclOperation.ALTER_CONFIGS, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
   const around = { image: services.image, nodeId: services.nodeId, brokerConfigs: settings };
   if (head.served.name === 'incrementalAlterConfigs') {
     const request = requestOf(head) as unknown as IncrementalAlterConfigsRequest;
@@ -66,10 +66,10 @@ export async function forwardConfigs(
 
 function changeLevels(
   { configs }: Pick<IncrementalAlterConfigsRequest['resources'][number], 'configs'>,
-  { loggers }: Services,
+  { loggers }: BrokerServices,
 ): void {
   for (const { name, configOperation, value } of configs)
-    loggers.change(name, configOperation === ConfigOperation.DELETE ? null : value);
+    loggers.setLevel(name, configOperation === ConfigOperation.DELETE ? null : value);
 }
 
 interface Steps<R extends Resource> {

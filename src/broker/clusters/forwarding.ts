@@ -5,9 +5,9 @@
  * The envelope contains the request's bytes, the client's principal and its address. The response contains the client's whole
  * response, including its header.
  */
-import type { Services } from '../../api/context.ts';
-import { refusalOf } from '../../api/refusals/table.ts';
-import { caughtUp } from '../../api/shared/caught-up.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import { buildErrorResponse } from '../../api/refusals/table.ts';
+import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
 import { addressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { ControllerUnavailable, type ForwardedBy, type OwnRequest } from '../../host/metadata/controller.ts';
@@ -25,7 +25,7 @@ import type { Requester } from '../../wire/requester.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Chunk } from '../../world/files.ts';
 import type { StoreCheck } from '../security/tls-changes.ts';
-import type { Answer, Dispatch, ForwardToController, MutableConnection } from '../../server/dispatch.ts';
+import type { ResponseChunks, Dispatch, ForwardToController, MutableConnection } from '../../server/dispatch.ts';
 
 const PRINCIPAL_VERSION = 0;
 
@@ -37,7 +37,11 @@ const FOR_TOPICS: ReadonlySet<string> = new Set(['createTopics', 'createPartitio
 const NOT_THROTTLED_FIRST: ReadonlySet<string> = new Set([...FOR_TOKENS, 'describeQuorum']);
 
 /** Forwards requests to the controller, and returns its responses unchanged. */
-export function forwardTo(services: Services, settings: BrokerConfigs, stores?: StoreCheck): ForwardToController | undefined {
+export function forwardTo(
+  services: BrokerServices,
+  settings: BrokerConfigs,
+  stores?: StoreCheck,
+): ForwardToController | undefined {
   const { controller } = services;
   const forward = controller.forward?.bind(controller);
   if (forward === undefined) return undefined;
@@ -54,7 +58,7 @@ export function forwardTo(services: Services, settings: BrokerConfigs, stores?: 
       const send = (requestData: Buffer): Promise<Buffer> => forward(requestData, by, isImpatient);
       const answer = await forwarded(head, connection, { services, settings, stores }, send);
       await noteDenials(head, answer, connection, services);
-      if (services.olderRelease?.hasZooKeeper === true) await caughtUp(services);
+      if (services.olderRelease?.hasZooKeeper === true) await waitForMetadataCatchUp(services);
       return answer;
     } catch (error) {
       if (!(error instanceof ControllerUnavailable)) throw error;
@@ -77,25 +81,31 @@ const DENIALS = [
 ];
 
 /** The controller checks the permissions, but brokers explain the errors of their clients. */
-async function noteDenials(head: RequestHead, answer: Answer, connection: MutableConnection, services: Services): Promise<void> {
+async function noteDenials(
+  head: RequestHead,
+  answer: ResponseChunks,
+  connection: MutableConnection,
+  services: BrokerServices,
+): Promise<void> {
   const { authorizer } = services;
   const { requester } = connection;
   if (authorizer === undefined || requester.isNode === true || answer === undefined) return;
   const { requestOf, responseOf } = await import('../../lab/decoding.ts');
   const response = await responseOf(head, answer);
   if (!DENIALS.some((error) => hasError(response, error))) return;
-  const { repeatChecks } = await import('../../api/access/table.ts');
+  const { repeatAuthorizationChecks } = await import('../../api/access/table.ts');
   const { served, apiVersion, correlationId, clientId } = head;
   const context = { ...services, apiVersion, correlationId, clientId, connection, requester, principal: requester.principal };
-  repeatChecks(served.name, requestOf(head) as never, context, authorizer);
+  repeatAuthorizationChecks(served.name, requestOf(head) as never, context, authorizer);
 }
 
 /** The addresses of the voters need the same permission as in DescribeQuorum. */
-function outageFor(requester: Requester, { controller: { outage }, authorizer }: Services): string | null {
+function outageFor(requester: Requester, { controller: { outage }, authorizer }: BrokerServices): string | null {
   if (outage === undefined) return null;
   if (requester.isNode === true || authorizer === undefined || authorizer.allowsAll) return outage;
   const occasion = { request: 'DescribeQuorum', kind: 'filter' } as const;
-  const isAllowed = authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
+  const isAllowed =
+    authorizer.filterAllowed(requester, AclOperation.DESCRIBE, ResourceType.CLUSTER, [CLUSTER_NAME], occasion).size > 0;
   return isAllowed ? outage : `${NO_ACTIVE_CONTROLLER}: its log says why`;
 }
 
@@ -109,7 +119,7 @@ function ownRequest(head: RequestHead): OwnRequest {
 }
 
 interface Forwarding {
-  readonly services: Services;
+  readonly services: BrokerServices;
   readonly settings: BrokerConfigs;
   readonly stores: StoreCheck | undefined;
 }
@@ -119,7 +129,7 @@ async function forwarded(
   connection: MutableConnection,
   { services, settings, stores }: Forwarding,
   forward: (requestData: Buffer) => Promise<Buffer>,
-): Promise<Answer> {
+): Promise<ResponseChunks> {
   const { name, api } = head.served;
   // The request is copied, since its buffer is reused after the response.
   const requestData = Buffer.from(head.body.buffer);
@@ -149,10 +159,10 @@ async function forwarded(
 }
 
 /** Returns the response for the case that no controller has answered. */
-function refused(head: RequestHead, error: ErrorCode, errorMessage: string | null): Answer {
+function refused(head: RequestHead, error: ErrorCode, errorMessage: string | null): ResponseChunks {
   const { served, apiVersion, correlationId, body } = head;
   const request = served.api.readRequest(body, apiVersion);
-  const refusal = refusalOf(served.name, request, error, apiVersion, errorMessage);
+  const refusal = buildErrorResponse(served.name, request, error, apiVersion, errorMessage);
   // The refusal of DescribeQuorum otherwise has the default text of its error.
   return responseFrame(served.api, apiVersion, correlationId, errorMessage === null ? refusal : { ...refusal, errorMessage });
 }

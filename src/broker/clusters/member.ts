@@ -33,7 +33,7 @@ export function lifecycleOf(
   { addresses: configs, bound }: Listening,
   { metadata, channel, directories, localHost }: Joining,
 ): BrokerLifecycle {
-  const log = loggers.of('kafka.server.BrokerServer');
+  const log = loggers.getLogger('kafka.server.BrokerServer');
   return new BrokerLifecycle({
     clock: clock.steady,
     random,

@@ -1,6 +1,6 @@
 /** The versions that a broker of a cluster serves while it imitates an older release. */
 import type { Handler, HandlerTable } from '../../api/context.ts';
-import { advertisedApis } from '../../api/table.ts';
+import { listAdvertisedApis } from '../../api/table.ts';
 import { PEER_APIS } from '../../client/connections/peer-apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { servedApi, type ServedApis } from '../../wire/header.ts';
@@ -22,7 +22,7 @@ export function withVersionsOfPeers(older: ServedApis): ServedApis {
 export function advertisingToPeers(older: HandlerTable, latest: HandlerTable): HandlerTable {
   const { apiVersions: toClients } = older;
   if (toClients === null) return older;
-  const apiKeys = advertisedApis(latest);
+  const apiKeys = listAdvertisedApis(latest);
   const apiVersions: Handler<'apiVersions'> = (request, context) => {
     const isPeer = request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
     return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : toClients(request, context);

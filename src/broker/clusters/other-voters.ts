@@ -108,7 +108,8 @@ export async function remindWhile<T>(
     const sentence = [await reminder(), ...wrongOwnPort(options)].join('. ');
     if (isOver()) return true;
     options.onWaiting?.(sentence);
-    if (checks++ % CHECKS_PER_REMINDER === 0 || sentence !== said) options.loggers.of('kafka.server.BrokerServer').warn(sentence);
+    if (checks++ % CHECKS_PER_REMINDER === 0 || sentence !== said)
+      options.loggers.getLogger('kafka.server.BrokerServer').warn(sentence);
     said = sentence;
     return false;
   });

@@ -43,7 +43,7 @@ export async function peersOf(
   const fetching = brokers.withSeparateConnections();
   const shareStates = brokers.withSeparateConnections();
   const letters = brokers.withSeparateConnections();
-  const log = loggers.of('kafka.server.BrokerServer');
+  const log = loggers.getLogger('kafka.server.BrokerServer');
   const markers = new RemoteMarkers(clock, brokers, (message) => log.warn(message));
   const replication = new Replication({
     clock,
@@ -67,7 +67,7 @@ export async function peersOf(
       return peer && new RemoteLeader({ peer, clock, nodeId, versions, backoffMs: settings.int('replica.fetch.backoff.ms') });
     },
     alterPartition,
-    log: (message, level) => loggers.of('org.apache.kafka.storage.internals.log.LogManager')[level](message),
+    log: (message, level) => loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
     onStuck: (missing) => log.warn(waitingForController(missing)),
   });
   controller.onChange((changes) => {

@@ -107,7 +107,7 @@ export function clusterIdOfVoter(options: StorageOptions, listening: Listening, 
 
 /** Warns if `controller.quorum.voters` promises a controller more votes than its quorum has. */
 export function checkListedVoters({ settings, loggers }: StorageOptions, metadata: MetadataLog): void {
-  const log = loggers.of('kafka.server.BrokerServer');
+  const log = loggers.getLogger('kafka.server.BrokerServer');
   const ids = metadata.voters().map(({ voterId }) => voterId);
   if (listedVoters(settings).some(({ id }) => !ids.includes(id))) {
     log.warn(

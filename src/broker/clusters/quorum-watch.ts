@@ -33,7 +33,7 @@ const VOTE_REMINDER_MS = 600_000;
 export function watchQuorum(options: StorageOptions, metadata: MetadataLog): () => string | undefined {
   const { quorum } = metadata;
   const { state, conditions, steadyClock: clock } = quorum;
-  const log = options.loggers.of('kafka.server.BrokerServer');
+  const log = options.loggers.getLogger('kafka.server.BrokerServer');
   const isFine = (): boolean =>
     quorum.isStopped || state.isStopping || state.role === 'leader' || (state.role === 'follower' && state.contact === 'alive');
   let outage: string | undefined;
@@ -99,7 +99,7 @@ function knownVoters({ settings }: StorageOptions, metadata: MetadataLog): reado
 async function watchVote({ settings, loggers }: StorageOptions, metadata: MetadataLog): Promise<void> {
   if (isMember(settings)) return;
   const { quorum, nodeId } = metadata;
-  const log = loggers.of('kafka.server.BrokerServer');
+  const log = loggers.getLogger('kafka.server.BrokerServer');
   const entry = () => metadata.voters().find(({ voterId }) => voterId === nodeId);
   // `checkListedVoters` warns of a node that only `controller.quorum.voters` names.
   const isListed = listedVoters(settings).length > 1;

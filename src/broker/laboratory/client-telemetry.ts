@@ -1,5 +1,5 @@
 /** Client metrics (KIP-714), which are enabled while metrics are scraped. Loaded with the first client request for them. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { ClientInstances } from '../../metrics/telemetry/client-instances.ts';
 import { SERVER_APIS } from '../../wire/generated/server-apis.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -11,11 +11,11 @@ const KEYS: ReadonlySet<number> = new Set([SERVER_APIS.getTelemetrySubscriptions
 
 export class ClientTelemetry {
   readonly #clock: Clock;
-  readonly #services: () => Services;
+  readonly #services: () => BrokerServices;
   #collectedUntilMs = Number.NEGATIVE_INFINITY;
   #instances: Promise<ClientInstances> | undefined;
 
-  constructor(clock: Clock, services: () => Services) {
+  constructor(clock: Clock, services: () => BrokerServices) {
     this.#clock = clock;
     this.#services = services;
   }

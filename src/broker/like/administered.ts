@@ -1,7 +1,7 @@
 /** Compares the ACLs, quotas and dynamic broker configs of the metadata with those of a profile. */
 import { numberedAcl } from '../../admin/acls.ts';
 import { quotaParts } from '../../admin/quotas.ts';
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { counted } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import { synonymNames } from '../../config/sources.ts';
@@ -33,7 +33,7 @@ export function missingQuotas({ quotas }: Profile, image: MetadataImage) {
 }
 
 /** Returns the records to which a reset returns, and how the metadata differs from them. The metadata must lack nothing. */
-export function administeredBy(profile: Profile, { image, settings }: Pick<Services, 'image' | 'settings'>) {
+export function administeredBy(profile: Profile, { image, settings }: Pick<BrokerServices, 'image' | 'settings'>) {
   const acls = profile.acls && new Set(profile.acls.map((acl) => aclKey(numberedAcl(acl))));
   const quotas = new Map(profile.quotas.map((quota) => [quotaKey(quotaParts(quota)), quota.values]));
   const names = new Set([...profile.settings.keys()].flatMap(synonymNames));

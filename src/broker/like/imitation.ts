@@ -1,6 +1,6 @@
 /** Turns a profile into what a broker already takes: a release, a source of settings, topics, and records of its registry. */
 import type { OlderRelease } from '../../api/context.ts';
-import { inTodaysConfigs } from '../../api/older/configs.ts';
+import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { messageOf } from '../../basics/thrown.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import { synonymNames } from '../../config/sources.ts';
@@ -58,9 +58,9 @@ export async function imitationOf(
 
 async function releaseOf({ profile: { release, features }, errorAt }: ProfileFile): Promise<OlderRelease | undefined> {
   if (release === undefined && features.size === 0) return undefined;
-  const { olderReleaseOf } = await import('../../api/older/release.ts');
+  const { parseOlderRelease } = await import('../../api/older/release.ts');
   try {
-    return olderReleaseOf(release ?? RELEASE, Object.fromEntries(features));
+    return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features));
   } catch (error) {
     throw errorAt(
       ['release'],
@@ -81,7 +81,7 @@ function settingsBeside({ settings, acls }: Profile, others: readonly SettingsSo
 function topicsOf({ profile, errorAt }: ProfileFile, release: OlderRelease | undefined): readonly TopicToCreate[] {
   return Array.from(profile.topics, ([name, { partitions = -1, replicationFactor = -1, configs }]) => {
     const all = Array.from(configs, ([config, value]) => ({ name: config, value }));
-    const todays = release === undefined ? all : all.flatMap((config) => inTodaysConfigs(config, all, release.topicConfigs));
+    const todays = release === undefined ? all : all.flatMap((config) => toCurrentConfigs(config, all, release.topicConfigs));
     return {
       name,
       partitions,

@@ -2,7 +2,7 @@
  * Creates what a profile has and the cluster lacks, and logs the gaps and the differences. Each node does this when it starts.
  * So the state to which it returns in a reset has the profile's ACLs and quotas, whichever controller is active then.
  */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { counted } from '../../basics/plural.ts';
 import { firstNames } from '../../basics/shortened.ts';
 import { inPortions } from '../../basics/portions.ts';
@@ -23,7 +23,7 @@ import { createPossible } from '../topics.ts';
 import { administeredBy, missingAcls, missingQuotas } from './administered.ts';
 import type { Imitation } from './imitation.ts';
 import { checkAvailable, throughOutages, TIMEOUT_MS, until } from './waits.ts';
-import { inTodaysConfigs } from '../../api/older/configs.ts';
+import { toCurrentConfigs } from '../../api/older/configs.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
@@ -70,14 +70,14 @@ export async function startProfile(start: ProfileStart, own: OwnBroker): Promise
   if (announced.has(imitation)) return state;
   announced.add(imitation);
   const all = [...featureDifferences(imitation, services), ...differences, ...topicDifferences(topics, services), ...ofSchemas];
-  const log = services.loggers.of('kafka.server.BrokerServer');
+  const log = services.loggers.getLogger('kafka.server.BrokerServer');
   for (const sentence of warningsOf(start, services, all)) log.warn(`profile ${imitation.file}: ${sentence}`);
   return state;
 }
 
 function* warningsOf(
   { imitation, brokersOfCluster }: ProfileStart,
-  { image, settings }: Services,
+  { image, settings }: BrokerServices,
   differences: readonly string[],
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = imitation;
@@ -98,7 +98,7 @@ function* alteredConfigs({ profile, release }: Imitation): Iterable<readonly [st
   if (release === undefined) return;
   for (const [topic, { configs }] of profile.topics)
     for (const [name, value] of configs) {
-      const [todays] = inTodaysConfigs({ name, value }, [], release.topicConfigs);
+      const [todays] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
       if (todays?.value === value) continue;
       yield [`topics.${topic}.configs.${name}`, todays === undefined ? 'it has no effect' : `it counts as ${todays.value}`];
     }
@@ -128,7 +128,10 @@ async function createAclsAndQuotas({ profile, errorAt }: Imitation, own: OwnBrok
     throw new Error(`node ${services.nodeId} has not received the ACLs and quotas of its profile within ${TIMEOUT_MS} ms`);
 }
 
-async function createMissingTopics({ imitation, topics, brokersOfCluster }: ProfileStart, services: Services): Promise<void> {
+async function createMissingTopics(
+  { imitation, topics, brokersOfCluster }: ProfileStart,
+  services: BrokerServices,
+): Promise<void> {
   const { image, controller } = services;
   const missing = () => topics.filter(({ name }) => !image.topicsByName.has(name));
   // A topic gets no replicas on brokers that join later. Once there are topics, a fenced broker may have stopped for long.
@@ -157,7 +160,7 @@ async function createMissingTopics({ imitation, topics, brokersOfCluster }: Prof
   });
 }
 
-function* featureDifferences({ profile, release }: Imitation, services: Services): Iterable<string> {
+function* featureDifferences({ profile, release }: Imitation, services: BrokerServices): Iterable<string> {
   const levels = new Map(services.finalizedFeatures().map(({ name, level }) => [name, level]));
   for (const [name, wanted] of profile.features) {
     const level = levels.get(name) ?? 0;
@@ -166,7 +169,7 @@ function* featureDifferences({ profile, release }: Imitation, services: Services
   }
 }
 
-function unchangedTopics(topics: readonly TopicToCreate[], services: Services): readonly string[] {
+function unchangedTopics(topics: readonly TopicToCreate[], services: BrokerServices): readonly string[] {
   const { settings } = services;
   return topics.flatMap((topic) => {
     const partitions = topic.partitions === -1 ? settings.int('num.partitions') : topic.partitions;
@@ -181,7 +184,7 @@ function unchangedTopics(topics: readonly TopicToCreate[], services: Services): 
   });
 }
 
-function* topicDifferences(topics: readonly TopicToCreate[], { image, settings }: Services): Iterable<string> {
+function* topicDifferences(topics: readonly TopicToCreate[], { image, settings }: BrokerServices): Iterable<string> {
   for (const { name, partitions, replicationFactor, configs } of topics) {
     const count = image.topicsByName.get(name)?.partitions.size ?? 0;
     if (partitions !== -1 && count !== partitions) yield `topic ${name} has ${counted(count, 'partition')}, not ${partitions}`;

@@ -1,5 +1,5 @@
 /** The waits of a start from a profile: for other nodes, and for an active controller. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
@@ -21,7 +21,11 @@ export function checkAvailable(results: readonly { readonly errorCode: number }[
 }
 
 /** Resolves with false after the timeout. */
-export async function until({ clock }: Services, timeoutMs: number, isDone: () => boolean | Promise<boolean>): Promise<boolean> {
+export async function until(
+  { clock }: BrokerServices,
+  timeoutMs: number,
+  isDone: () => boolean | Promise<boolean>,
+): Promise<boolean> {
   for (let waitedMs = 0; ; ) {
     const sinceMs = clock.monotonic();
     if (await isDone()) return true;
@@ -32,7 +36,7 @@ export async function until({ clock }: Services, timeoutMs: number, isDone: () =
 }
 
 /** Repeats `create` during an outage. A failed request may take effect, so `create` must send only what is missing. */
-export async function throughOutages(services: Services, what: string, create: () => Promise<void>): Promise<void> {
+export async function throughOutages(services: BrokerServices, what: string, create: () => Promise<void>): Promise<void> {
   const { controller, clock, nodeId } = services;
   let reason = '';
   const attempt = async (): Promise<boolean> => {

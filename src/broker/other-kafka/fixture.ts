@@ -64,7 +64,7 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
 export async function openFixture(variable: string, options: BrokerSources, waiter: Waiter): Promise<Fixture> {
   const addresses = addressesIn(variable);
   checkOptions(options, addresses);
-  const log = loggersOf(options, new NodeClock()).of('kafka.server.BrokerServer');
+  const log = loggersOf(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
   const settings = settingsOf(options, log);
   const { schemas } = options.schemaRegistry ?? {};
   const register = schemas && (await import('../registry/start-schemas.ts')).registrationOf(schemas, new NodeFiles());

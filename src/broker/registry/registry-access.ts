@@ -62,5 +62,5 @@ export function registryAccess(
 function isAllowed(authorizer: Authorizer, requester: Requester, topic: string | undefined, permission: Permission): boolean {
   if (authorizer.allowsAll) return true;
   const [type, name] = topic === undefined ? [ResourceType.CLUSTER, CLUSTER_NAME] : [ResourceType.TOPIC, topic];
-  return authorizer.allowed(requester, OPERATIONS[permission], type, [name], { request: 'SchemaRegistry' }).has(name);
+  return authorizer.filterAllowed(requester, OPERATIONS[permission], type, [name], { request: 'SchemaRegistry' }).has(name);
 }

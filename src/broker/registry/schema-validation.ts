@@ -48,7 +48,7 @@ class Validation implements SchemaValidation {
     this.#topics = topics;
   }
 
-  checkOf(topic: string): RecordCheck | undefined {
+  getRecordCheck(topic: string): RecordCheck | undefined {
     const checked = this.#topics.get(topic);
     return checked && this.#schemas?.check(checked);
   }

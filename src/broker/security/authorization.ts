@@ -22,7 +22,7 @@ export interface Authorizers {
 /** Checks the settings. The authorizers are created once the metadata is loaded. Throws SettingsError. */
 export function authorizersOf(settings: BrokerConfigs, loggers: Loggers, files: Files, hasZooKeeper: boolean): Authorizers {
   const own = authorizerSettings(settings, hasZooKeeper);
-  const log = { ...loggers.of(LOGGER), isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isAt(LOGGER, level) };
+  const log = { ...loggers.getLogger(LOGGER), isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isAt(LOGGER, level) };
   const of = ({ acls }: MetadataImage): StandardAuthorizer => {
     const authorizer = new StandardAuthorizer({ ...own, log });
     for (const [id, acl] of acls) authorizer.put(id, acl);

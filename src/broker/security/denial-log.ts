@@ -1,13 +1,13 @@
 /** With a profile, warns once of each refusal by the ACLs, because tests under `run` and `prove` print no report. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { keptText } from '../../lab/client-errors.ts';
 import { denialInWords } from '../../lab/explain/denials.ts';
 import type { Denial } from '../../wire/acl.ts';
 
 const MOST_WARNINGS = 20;
 
-export function denialLog(services: Services): (denial: Denial) => void {
-  const log = services.loggers.of('kafka.authorizer.logger');
+export function denialLog(services: BrokerServices): (denial: Denial) => void {
+  const log = services.loggers.getLogger('kafka.authorizer.logger');
   const logged = new Set<string>();
   return (denial) => {
     if (logged.size >= MOST_WARNINGS) return;

@@ -1,7 +1,7 @@
 /** Refuses delegation tokens by the client's listener, which a remote controller does not know. Loaded only in clusters. */
-import type { Services } from '../../api/context.ts';
-import { mayAskForTokens } from '../../api/shared/token-access.ts';
-import { tokenCreationOf } from '../../api/shared/token-creation.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import { canRequestTokens } from '../../api/shared/token-access.ts';
+import { parseTokenCreation } from '../../api/shared/token-creation.ts';
 import { readCreateDelegationTokenRequest } from '../../wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type RequestHead, responseFrame } from '../../wire/header.ts';
@@ -10,15 +10,15 @@ import type { Chunk } from '../../world/files.ts';
 
 export function refuseToken(
   { served, apiVersion, correlationId, body }: RequestHead,
-  { authorizer }: Services,
+  { authorizer }: BrokerServices,
   requester: Requester,
 ): readonly Chunk[] | undefined {
   if (served.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
-    const { refusal } = tokenCreationOf(request, { apiVersion, requester, authorizer });
+    const { refusal } = parseTokenCreation(request, { apiVersion, requester, authorizer });
     return refusal && responseFrame(served.api, apiVersion, correlationId, refusal);
   }
-  if (mayAskForTokens(requester)) return undefined;
+  if (canRequestTokens(requester)) return undefined;
   const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   return responseFrame(served.api, apiVersion, correlationId, { errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 });
 }

@@ -18,7 +18,7 @@ export function peerSecurity(
   mechanism: NodeMechanism,
   { settings, world, loggers }: StorageOptions,
 ): PeerSecurity {
-  const log = loggers.of('kafka.server.BrokerServer');
+  const log = loggers.getLogger('kafka.server.BrokerServer');
   const toldAtMs = new Map<string, number>();
   const tell = (sentence: string): void => {
     const nowMs = world.clock.monotonic();

@@ -1,5 +1,5 @@
 /** Reads changed key stores before the configs are stored, not at the next connection. Loaded only with TLS listeners. */
-import type { Context, Handler, HandlerTable } from '../../api/context.ts';
+import type { RequestContext, Handler, HandlerTable } from '../../api/context.ts';
 import { configsOfListener } from '../../config/listener-configs.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -25,7 +25,7 @@ interface Request<R extends Resource> {
   readonly validateOnly: boolean;
 }
 
-type Alter<R extends Resource> = (request: Request<R>, context: Context) => Reply | Promise<Reply>;
+type Alter<R extends Resource> = (request: Request<R>, context: RequestContext) => Reply | Promise<Reply>;
 
 interface Checked {
   readonly listeners: ReadonlyMap<string, ListenerTls>;

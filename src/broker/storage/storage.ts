@@ -142,7 +142,7 @@ async function openNode(options: StorageOptions, listening: Listening, directori
 }
 
 const directoriesLog = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logger =>
-  loggers.of('org.apache.kafka.storage.internals.log.LogManager');
+  loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager');
 
 function logDirectoryStates({ all, formatted }: DataDirectories, log: Logger): void {
   for (const path of formatted) log.warn(`the data directory ${path} was empty and has been formatted; it has no partitions yet`);
@@ -211,7 +211,7 @@ function openMetadata(
   const advertised = named && addresses.advertisedByListener.get(controllerName);
   const host = advertised?.host || (named?.host ?? '');
   const clientPort = bound[0]?.port ?? 0;
-  const log = options.loggers.of('org.apache.kafka.raft.KafkaRaftClient');
+  const log = options.loggers.getLogger('org.apache.kafka.raft.KafkaRaftClient');
   return MetadataLog.open({
     files,
     clock,

@@ -1,6 +1,6 @@
 /** The work of `blumfeld profile`, which other commands do not load. */
-import { ALL_VERSIONS } from '../../api/older/codecs.ts';
-import { olderReleaseOf } from '../../api/older/release.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../api/older/codecs.ts';
+import { parseOlderRelease } from '../../api/older/release.ts';
 import { counted } from '../../basics/plural.ts';
 import { shortened } from '../../basics/shortened.ts';
 import { messageOf } from '../../basics/thrown.ts';
@@ -22,9 +22,9 @@ const SHOWN_LENGTH = 200;
 
 /** Has its own client, because releases before 2.0 describe configs or ACLs only in versions that Apache Kafka 4 lacks. */
 export async function profileAt(config: ClientConfig, selection: Selection): Promise<Profile> {
-  const kafka = clientOf({ ...config, apis: ALL_VERSIONS });
+  const kafka = clientOf({ ...config, apis: APIS_WITH_ALL_VERSIONS });
   try {
-    return await clusterProfile({ kafka, isIam: config.login?.isIam === true, imitationOf: olderReleaseOf }, selection);
+    return await clusterProfile({ kafka, isIam: config.login?.isIam === true, imitationOf: parseOlderRelease }, selection);
   } finally {
     kafka.warnOfUnreached();
     kafka.close();
@@ -75,7 +75,7 @@ function expectedIn(file: string): Profile {
   const problem = patternError(profile.topicPattern ?? '');
   if (problem !== undefined) throw errorAt(['topicPattern'], `this is not a regular expression: ${problem}`);
   try {
-    return { ...profile, release: profile.release && olderReleaseOf(profile.release).name };
+    return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
   } catch (error) {
     throw errorAt(['release'], messageOf(error).replace(/^like: /, ''));
   }

@@ -194,7 +194,8 @@ export const MESSAGE_OPERATIONS = [
 ];
 
 /** Only a broker has clients that a filter could delay. */
-const chooserOf = (source: Source, choice: Choice) => chosenBy(choice, source.brokers()[0]?.services.threadFor(FILTER_WORK));
+const chooserOf = (source: Source, choice: Choice) =>
+  chosenBy(choice, source.brokers()[0]?.services.getWorkerThread(FILTER_WORK));
 
 async function listOf(source: Source, parameters: PageParameters & Form, pace: Pace) {
   const { from, fromTimeMs } = parameters;

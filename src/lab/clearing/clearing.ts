@@ -105,7 +105,7 @@ async function moveGroup(running: RunningBroker, group: Group, ends: ReadonlyMap
 /** Writes what the leader of the partition would write with the next acknowledgement, so that the lag is right at once. */
 async function advanceStartOffset({ services }: RunningBroker, groupId: string, end: PartitionEnd): Promise<number> {
   const { topicId, partition, offset: startOffset } = end;
-  const persister = await services.shareState();
+  const persister = await services.loadSharePersister();
   const { results } = await persister.readSummary({
     groupId,
     topics: [{ topicId, partitions: [{ partition, leaderEpoch: 0 }] }],

@@ -1,5 +1,5 @@
 /** Names the ACL that a refused client lacks, or the one that denies it. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { type Cause, some } from '../../inspect/explain/cause.ts';
 import { allowing, commandAllowing, RESOURCES, verbOf } from '../../inspect/explain/rights.ts';
 import {
@@ -29,7 +29,7 @@ export function denialsSince(sinceMs: number, { clientErrors, services }: Runnin
 }
 
 /** Returns undefined if the client may not have noticed the denial. */
-export function denialInWords(denial: Denial, services: Services): string | undefined {
+export function denialInWords(denial: Denial, services: BrokerServices): string | undefined {
   const { request, operation, resourceType } = denial;
   // The registry also asks this for subjects that it only leaves out of a list.
   if (request === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
@@ -39,7 +39,7 @@ export function denialInWords(denial: Denial, services: Services): string | unde
 }
 
 /** `next`: the operation that the client will need after DESCRIBE, and that includes it. */
-export function causeOfDenial(denial: Denial, services: Services, next?: AclOperation): Explained {
+export function causeOfDenial(denial: Denial, services: BrokerServices, next?: AclOperation): Explained {
   const { requester, operation, resourceType, name, deny } = denial;
   const needed = nameOfId(AclOperation, operation === DESCRIBE && deny === undefined ? (next ?? operation) : operation);
   const principal = textOfPrincipal(requester.principal);
@@ -67,7 +67,7 @@ function denyInWords({ principal, operation, patternType, resourceName, host }: 
 /** The reasons why a client that works with another cluster is refused here. */
 function* hintsOn(
   { requester, operation, resourceType, name, request }: Denial,
-  { image, settings }: Services,
+  { image, settings }: BrokerServices,
 ): Iterable<string> {
   const principal = textOfPrincipal(requester.principal);
   const filter = {

@@ -136,7 +136,7 @@ function denied(
   );
   if (denial === undefined) return {};
   const isAllowed =
-    authorizer.allowed(requester, denial.operation, type, [name], { request: 'explain', kind: 'question' }).size > 0;
+    authorizer.filterAllowed(requester, denial.operation, type, [name], { request: 'explain', kind: 'question' }).size > 0;
   return isAllowed ? OVERCOME : { holds: true, ...causeOfDenial(denial, running.services, role && NEEDED[role]) };
 }
 

@@ -4,10 +4,10 @@
  * A fault `before` removes these parts from the request, and the broker processes the rest. A fault `after` only changes the
  * response.
  */
-import type { Services } from '../../api/context.ts';
-import type { Answer } from '../../api/dispatching.ts';
-import { unsupportedVersion } from '../../api/refusals/unsupported-version.ts';
-import { refusalOf } from '../../api/refusals/table.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { ResponseChunks } from '../../api/dispatching.ts';
+import { respondToUnsupportedVersion } from '../../api/refusals/unsupported-version.ts';
+import { buildErrorResponse } from '../../api/refusals/table.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
@@ -36,7 +36,12 @@ function harmless(name: ApiName, request: Struct, version: number): Struct | und
 
 const CREATES_BY_CHOICE_FROM_VERSION = 4;
 
-export function answerWithError(call: Call, fault: Fault, errorCode: number, services: Services): Answer | Promise<Answer> {
+export function answerWithError(
+  call: Call,
+  fault: Fault,
+  errorCode: number,
+  services: BrokerServices,
+): ResponseChunks | Promise<ResponseChunks> {
   const { head, request } = call;
   const at = { version: head.apiVersion, names: services.image };
   const parts = partsWithError(call, fault, errorCode, at);
@@ -48,7 +53,7 @@ export function answerWithError(call: Call, fault: Fault, errorCode: number, ser
 }
 
 /** Returns a successful response for the parts that were hit, and processes only the others. */
-export async function pretend({ head, request, hit, go }: Call, services: Services): Promise<Answer> {
+export async function pretend({ head, request, hit, go }: Call, services: BrokerServices): Promise<ResponseChunks> {
   const { name, api } = head.served;
   const at = { version: head.apiVersion, names: services.image };
   const rest = without(hit, request, name, at);
@@ -63,7 +68,7 @@ export async function pretend({ head, request, hit, go }: Call, services: Servic
 }
 
 /** Adds the offset that the records would have got. */
-function withOffsets(response: Struct, { topic, topicId, partition }: Part, { partitions }: Services): Struct {
+function withOffsets(response: Struct, { topic, topicId, partition }: Part, { partitions }: BrokerServices): Struct {
   const log = partitions.find(topic ?? '', partition ?? -1)?.log;
   const offsets = log && { baseOffset: log.logEndOffset, logStartOffset: log.logStartOffset };
   const responses = (response['responses'] as readonly Struct[]).map((one) => {
@@ -101,8 +106,8 @@ async function answerByPart(
   { head, request, hit, go }: Call,
   { isAfter, scope }: Fault,
   { errorCode, parts, at }: PartialError,
-  { fetchSessions }: Services,
-): Promise<Answer> {
+  { fetchSessions }: BrokerServices,
+): Promise<ResponseChunks> {
   const { name, api } = head.served;
   const isAll = asksForAll(request);
   const rest = isAfter ? request : (harmless(name, request, at.version) ?? without(hit, request, name, at));
@@ -144,11 +149,11 @@ function partsIn(message: Struct, places: readonly Place[], at: Messages, scope:
 }
 
 const refusal = ({ served, apiVersion }: RequestHead, request: Struct, errorCode: number): Struct =>
-  refusalOf(served.name, request as never, errorCode, apiVersion) as unknown as Struct;
+  buildErrorResponse(served.name, request as never, errorCode, apiVersion) as unknown as Struct;
 
 /** Throws for a Produce request with acks=0, which has no response, so that the connection is closed instead. */
-function refused(head: RequestHead, request: Struct, errorCode: number): Answer {
+function refused(head: RequestHead, request: Struct, errorCode: number): ResponseChunks {
   const { served, apiVersion, correlationId } = head;
-  if (served.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return unsupportedVersion(head);
+  if (served.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) return respondToUnsupportedVersion(head);
   return responseFrame(served.api, apiVersion, correlationId, refusal(head, request, errorCode) as never);
 }

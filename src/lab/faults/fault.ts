@@ -1,6 +1,6 @@
 /** Faults: which requests they apply to, what they do, and the requests that they have hit. */
-import type { Services } from '../../api/context.ts';
-import type { Layer } from '../../api/dispatching.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 
 /** A fault applies to requests that match all given values. In names and ids, `*` stands for any text, as in `orders-*`. */
@@ -143,6 +143,6 @@ export interface ActiveFault extends Fault {
 }
 
 export interface FaultyBroker {
-  readonly services: Services;
-  intercept(layer: Layer): () => void;
+  readonly services: BrokerServices;
+  intercept(layer: DispatchMiddleware): () => void;
 }

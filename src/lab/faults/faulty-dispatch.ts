@@ -4,8 +4,8 @@
  * The same code serves all APIs: `protocol/generator/places.ts` finds in the schemas which fields of a request name a topic, a
  * partition or a group, and which fields of the response contain its error. Requests wait while the first fault loads this file.
  */
-import type { Services } from '../../api/context.ts';
-import type { Answer, Dispatch, MutableConnection } from '../../api/dispatching.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
@@ -30,15 +30,20 @@ type Go = Call['go'];
 const MOST_HITS = 10_000;
 
 export class FaultyDispatch {
-  readonly #services: Services;
+  readonly #services: BrokerServices;
   readonly #source: FaultSource;
 
-  constructor(services: Services, source: FaultSource) {
+  constructor(services: BrokerServices, source: FaultSource) {
     this.#services = services;
     this.#source = source;
   }
 
-  dispatch(next: Dispatch, head: RequestHead, connection: MutableConnection, isLate?: boolean): Answer | Promise<Answer> {
+  dispatch(
+    next: Dispatch,
+    head: RequestHead,
+    connection: MutableConnection,
+    isLate?: boolean,
+  ): ResponseChunks | Promise<ResponseChunks> {
     const { served, apiVersion } = head;
     const go: Go = (changed) => next(changed, connection, isLate);
     if (apiVersion < served.minVersion || apiVersion > served.maxVersion) return go(head);
@@ -51,7 +56,7 @@ export class FaultyDispatch {
     head: RequestHead,
     connection: MutableConnection,
     next: Go,
-  ): Answer | Promise<Answer> {
+  ): ResponseChunks | Promise<ResponseChunks> {
     if (fault === undefined) return next(head);
     const go: Go = (changed) => this.#pass(others, changed, connection, next);
     if (fault.isOver || !isFor(fault, head)) return go(head);
@@ -92,10 +97,10 @@ export class FaultyDispatch {
     for (const run of listeners) run(noted);
   }
 
-  #act(fault: ActiveFault, call: Call, connection: MutableConnection): Answer | Promise<Answer> {
+  #act(fault: ActiveFault, call: Call, connection: MutableConnection): ResponseChunks | Promise<ResponseChunks> {
     const { isAfter, effect } = fault;
     const { head } = call;
-    const go = (): Answer | Promise<Answer> => call.go(head);
+    const go = (): ResponseChunks | Promise<ResponseChunks> => call.go(head);
     if (effect.kind === 'error') {
       noteErrorSource(connection, head, 'fault');
       return answerWithError(call, fault, effect.code, this.#services);
@@ -108,9 +113,9 @@ export class FaultyDispatch {
         (answer) => new Promise((resolve) => this.#wait(fault, connection, () => resolve(answer))),
       );
     }
-    const drop = (): Promise<Answer> => {
+    const drop = (): Promise<ResponseChunks> => {
       if ((effect.kind satisfies 'disconnect' | 'silence') === 'disconnect') connection.destroy();
-      else connection.closeWithClient?.();
+      else connection.closeWhenClientLeaves?.();
       return unanswered();
     };
     connection.withholdResponse?.(head.correlationId);
@@ -124,10 +129,10 @@ export class FaultyDispatch {
     fault: ActiveFault,
     head: RequestHead,
     connection: MutableConnection,
-    go: () => Answer | Promise<Answer>,
-  ): Promise<Answer> {
-    const keepOpen = connection.closeWithClient?.();
-    const start = async (): Promise<Answer> => {
+    go: () => ResponseChunks | Promise<ResponseChunks>,
+  ): Promise<ResponseChunks> {
+    const keepOpen = connection.closeWhenClientLeaves?.();
+    const start = async (): Promise<ResponseChunks> => {
       keepOpen?.();
       // The request arrived before a reset or restore could hold it. Followers have to go on meanwhile.
       const replacement = replacementIn(this.#services);
@@ -177,4 +182,4 @@ function chance(seed: number, n: number): number {
 }
 
 /** Never resolves. The connection drops the request when it closes. */
-const unanswered = (): Promise<Answer> => new Promise(() => undefined);
+const unanswered = (): Promise<ResponseChunks> => new Promise(() => undefined);

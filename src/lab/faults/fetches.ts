@@ -1,5 +1,5 @@
 /** Finds out which partitions a Fetch request reads, and whether a broker sent the request. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import type { Struct } from '../decoding.ts';
 
@@ -13,13 +13,13 @@ export function isOfBroker({ served, apiVersion }: RequestHead, { replicaId, rep
 }
 
 /** Test functions and the schema registry also send requests to other brokers, with the node's id as their client id. */
-export function isOtherBroker(clientId: string, { nodeId, image }: Services): boolean {
+export function isOtherBroker(clientId: string, { nodeId, image }: BrokerServices): boolean {
   const id = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
   return id !== nodeId && image.brokers.has(id);
 }
 
 /** Adds the unchanged partitions of the fetch session, which a Fetch request does not list (KIP-227). */
-export function fetchedBy(request: Struct, { fetchSessions, image }: Services): Struct {
+export function fetchedBy(request: Struct, { fetchSessions, image }: BrokerServices): Struct {
   const { sessionId, sessionEpoch, topics, forgottenTopicsData } = request as {
     readonly sessionId: number;
     readonly sessionEpoch: number;

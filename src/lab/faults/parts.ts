@@ -1,5 +1,5 @@
 /** The topics, partitions, groups and transactions in a message, and the error fields of each in the response. */
-import type { Answer } from '../../api/dispatching.ts';
+import type { ResponseChunks } from '../../api/dispatching.ts';
 import type { Place } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
@@ -23,7 +23,7 @@ export interface Call {
   /** The parts of the request that the fault applies to. */
   readonly hit: readonly Part[];
   /** Passes the request to the next fault, or to the broker. */
-  go(head: RequestHead): Answer | Promise<Answer>;
+  go(head: RequestHead): ResponseChunks | Promise<ResponseChunks>;
 }
 
 export interface TopicNames {

@@ -1,5 +1,5 @@
 /** A recorded client request, with its response if there is one. */
-import type { Answer, MutableConnection } from '../../api/dispatching.ts';
+import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { APIS, type ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import type { RequestHead } from '../../wire/header.ts';
@@ -119,7 +119,7 @@ export class RecordedRequest {
   }
 
   /** @internal Called once, with the response that the client gets. */
-  answered(answer: Answer, durationMs: number): void {
+  answered(answer: ResponseChunks, durationMs: number): void {
     this.durationMs = durationMs;
     this.responseBytes = answer?.reduce((sum, { length }) => sum + length, 0) ?? 0;
     this.#response = answer?.map(keptOf);

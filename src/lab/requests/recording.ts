@@ -1,6 +1,6 @@
 /** Records requests, and keeps the latest ones. */
-import type { Services } from '../../api/context.ts';
-import type { Answer, MutableConnection } from '../../api/dispatching.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { PLACES } from '../../wire/generated/places.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { requestOf, type Struct } from '../decoding.ts';
@@ -12,7 +12,7 @@ import { RecordedRequest } from './recorded-request.ts';
 export function recordedRequest(
   head: RequestHead,
   connection: MutableConnection,
-  services: Services,
+  services: BrokerServices,
   newId: () => number,
 ): RecordedRequest | undefined {
   const { served, apiVersion } = head;
@@ -25,15 +25,18 @@ export function recordedRequest(
 }
 
 /** Calls `onAnswer` before the client gets the answer. */
-export function whenAnswered(answer: Answer | Promise<Answer>, onAnswer: (answer: Answer) => void): Answer | Promise<Answer> {
-  const report = (one: Answer): Answer => {
+export function whenAnswered(
+  answer: ResponseChunks | Promise<ResponseChunks>,
+  onAnswer: (answer: ResponseChunks) => void,
+): ResponseChunks | Promise<ResponseChunks> {
+  const report = (one: ResponseChunks): ResponseChunks => {
     onAnswer(one);
     return one;
   };
   return answer instanceof Promise ? answer.then(report) : report(answer);
 }
 
-function topicsOf(request: Struct, { served, apiVersion }: RequestHead, services: Services): readonly string[] {
+function topicsOf(request: Struct, { served, apiVersion }: RequestHead, services: BrokerServices): readonly string[] {
   const topics = new Set<string>();
   const complete = served.name === 'fetch' ? fetchedBy(request, services) : request;
   sift(complete, PLACES[served.name].request, { version: apiVersion, names: services.image }, ({ topic }) => {

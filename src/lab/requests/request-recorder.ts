@@ -1,5 +1,5 @@
 /** Records the latest client requests with the responses that clients received, including responses from injected faults. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -85,7 +85,7 @@ export class RequestRecorder {
   }
 
   #record(
-    services: Services,
+    services: BrokerServices,
     go: () => ReturnType<Dispatch>,
     head: RequestHead,
     connection: MutableConnection,

@@ -1,5 +1,5 @@
 /** Samples requests while a console page is open: records a few of each connection and API, and counts the others. */
-import type { Answer, Dispatch, MutableConnection } from '../../api/dispatching.ts';
+import type { ResponseChunks, Dispatch, MutableConnection } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -85,7 +85,12 @@ export class RequestWatch {
     );
   }
 
-  #see(next: Dispatch, head: RequestHead, connection: MutableConnection, isLate?: boolean): Answer | Promise<Answer> {
+  #see(
+    next: Dispatch,
+    head: RequestHead,
+    connection: MutableConnection,
+    isLate?: boolean,
+  ): ResponseChunks | Promise<ResponseChunks> {
     const key = `${connection.id} ${head.served.name}`;
     const taken = this.#taken.get(key) ?? 0;
     if (taken >= MOST_OF_API || this.#takenOfAll >= MOST) {

@@ -3,8 +3,8 @@
  * partitions, and join again. Their commits belong to the former topics, and are confirmed but not stored, as if they had arrived
  * just before the reset.
  */
-import type { Answer, Dispatch, Layer } from '../../api/dispatching.ts';
-import { refusalOf } from '../../api/refusals/table.ts';
+import type { ResponseChunks, Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
+import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../wire/generated/join-group.ts';
 import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
@@ -28,7 +28,7 @@ interface OfMember {
   readonly members?: readonly { readonly memberId: string }[];
 }
 
-export function formerMembers(survivors: Survivors): Layer {
+export function formerMembers(survivors: Survivors): DispatchMiddleware {
   const memberships = Array.from(survivors.byClient.values()).flatMap((survivor) => survivor.memberships);
   const formerIds = new Set(memberships.flatMap(({ memberIds }) => memberIds));
   /** Connections and groups on which a former member has not got a new assignment yet. */
@@ -43,7 +43,7 @@ export function formerMembers(survivors: Survivors): Layer {
   async function join(place: string, head: RequestHead, request: OfMember, pass: () => ReturnType<Dispatch>) {
     const memberId = assignedIds.get(place);
     if (request.memberId === '' && memberId !== undefined) {
-      const refusal = refusalOf('joinGroup', request as never, ErrorCode.MEMBER_ID_REQUIRED, head.apiVersion);
+      const refusal = buildErrorResponse('joinGroup', request as never, ErrorCode.MEMBER_ID_REQUIRED, head.apiVersion);
       return answerWith(head, { ...refusal, memberId });
     }
     const answer = await pass();
@@ -63,7 +63,7 @@ export function formerMembers(survivors: Survivors): Layer {
       const errorCode = request.memberEpoch > JOINING ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE;
       const { memberId, memberEpoch } = request;
       return answerWith(head, {
-        ...refusalOf(head.served.name, request as never, errorCode, head.apiVersion),
+        ...buildErrorResponse(head.served.name, request as never, errorCode, head.apiVersion),
         memberId,
         memberEpoch,
       });
@@ -108,7 +108,7 @@ export function formerMembers(survivors: Survivors): Layer {
         if (!isFormer && !unassigned.has(place)) return pass();
         return answerWith(
           head,
-          refusalOf('offsetCommit', request as unknown as OffsetCommitRequest, ErrorCode.NONE, head.apiVersion),
+          buildErrorResponse('offsetCommit', request as unknown as OffsetCommitRequest, ErrorCode.NONE, head.apiVersion),
         );
       default:
         return heartbeat(head, request, membership, pass);
@@ -132,5 +132,5 @@ const OF_MEMBERS: ReadonlySet<string> = new Set([
   'streamsGroupHeartbeat',
 ]);
 
-export const answerWith = ({ served, apiVersion, correlationId }: RequestHead, response: object): Answer =>
+export const answerWith = ({ served, apiVersion, correlationId }: RequestHead, response: object): ResponseChunks =>
   responseFrame(served.api, apiVersion, correlationId, response as never);

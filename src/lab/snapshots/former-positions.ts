@@ -10,8 +10,8 @@
  * as a sign that it has a position. A member reads its committed offsets after each assignment, so later requests do count.
  */
 import type { Group } from '../../admin/group-kinds.ts';
-import type { Answer, Dispatch, Layer, MutableConnection } from '../../api/dispatching.ts';
-import { refusalOf } from '../../api/refusals/table.ts';
+import type { ResponseChunks, Dispatch, DispatchMiddleware, MutableConnection } from '../../api/dispatching.ts';
+import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { FetchRequest } from '../../wire/generated/fetch.ts';
@@ -74,7 +74,7 @@ interface Call {
 
 const nameOf = ({ topic, partition }: Place): string => partitionName(topic, partition);
 
-export function formerPositions(survivors: Survivors): Layer {
+export function formerPositions(survivors: Survivors): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
   return (next) => (head, connection, isLate) => positions.answer(head, connection, () => next(head, connection, isLate));
 }
@@ -172,7 +172,7 @@ class FormerPositions {
     return unchecked.length === 0 ? call.pass() : this.#firstFetch(call, request, unchecked);
   }
 
-  async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<Answer> {
+  async #firstFetch(call: Call, request: FetchRequest, positions: readonly Position[]): Promise<ResponseChunks> {
     const { survivor, connection, progress } = call;
     const memberships = survivor.memberships.filter((one) => positions.some(({ topic }) => reads(one, topic)));
     const isAfterJoin = memberships.every((one) => this.#hasReadOffsets(one));
@@ -200,10 +200,13 @@ class FormerPositions {
     return call.pass();
   }
 
-  async #validate({ head, survivor, pass }: Call, request: OffsetForLeaderEpochRequest): Promise<Answer> {
+  async #validate({ head, survivor, pass }: Call, request: OffsetForLeaderEpochRequest): Promise<ResponseChunks> {
     const memberships = survivor.memberships.filter((one) => request.topics.some(({ topic }) => reads(one, topic)));
     if (await this.#areBack(survivor, memberships)) return pass();
-    return answerWith(head, refusalOf('offsetForLeaderEpoch', request, ErrorCode.NOT_LEADER_OR_FOLLOWER, head.apiVersion));
+    return answerWith(
+      head,
+      buildErrorResponse('offsetForLeaderEpoch', request, ErrorCode.NOT_LEADER_OR_FOLLOWER, head.apiVersion),
+    );
   }
 
   async #areBack(survivor: Survivor, memberships: readonly Membership[]): Promise<boolean> {
@@ -224,7 +227,7 @@ class FormerPositions {
   }
 
   /** kafkajs joins its group immediately when it hears that a topic was deleted. */
-  async #withoutRecords(call: Call, request: FetchRequest, memberships: readonly Membership[]): Promise<Answer> {
+  async #withoutRecords(call: Call, request: FetchRequest, memberships: readonly Membership[]): Promise<ResponseChunks> {
     const { survivor, connection, progress } = call;
     const hasEpochs = request.topics.every(({ partitions }) => partitions.every((one) => one.currentLeaderEpoch !== NO_EPOCH));
     if (!progress.isToldOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
@@ -241,7 +244,7 @@ class FormerPositions {
   }
 
   /** Ends the fetch session, so that the next request shows all positions again. */
-  #empty({ head }: Call, request: FetchRequest, errorOf: (place: Place) => ErrorCode): Answer {
+  #empty({ head }: Call, request: FetchRequest, errorOf: (place: Place) => ErrorCode): ResponseChunks {
     if (request.sessionEpoch > 0)
       return answerWith(head, { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
     const missing = head.apiVersion >= TOPIC_IDS_FROM_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -278,7 +281,7 @@ class FormerPositions {
     return new Set(behindEnd.filter((position) => !isCommitted(position)).map(nameOf));
   }
 
-  async #lookUp(call: Call, request: ListOffsetsRequest): Promise<Answer> {
+  async #lookUp(call: Call, request: ListOffsetsRequest): Promise<ResponseChunks> {
     const { head, progress } = call;
     const asOfReset = new Set<string>();
     for (const { name: topic, partitions } of request.topics)

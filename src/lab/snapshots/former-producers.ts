@@ -2,7 +2,7 @@
  * Lets producers continue after a reset or a restore. A producer keeps its id, its epoch and its sequence numbers, and most
  * clients cannot recover if the broker has forgotten them or remembers older ones.
  */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { EPOCH_BUMP_VERSION, NO_PARTITIONS, type Transaction } from '../../machine/transaction/transaction.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 
@@ -27,7 +27,7 @@ const ALL = { producerIds: new Set<number>(), states: undefined, durationMs: -1,
 const NOT_LOADED: readonly ErrorCode[] = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NOT_COORDINATOR];
 
 /** The transactional ids that this broker coordinates. */
-export async function formerProducers({ transactions }: Services, until: Until): Promise<readonly FormerProducer[]> {
+export async function formerProducers({ transactions }: BrokerServices, until: Until): Promise<readonly FormerProducer[]> {
   let ids: readonly string[] = [];
   await until('loaded its transactions', async () => {
     const listed = await transactions.list(ALL);
@@ -46,7 +46,7 @@ export async function formerProducers({ transactions }: Services, until: Until):
 }
 
 /** The writes in the partitions that this broker leads. */
-export function openWrites({ partitions }: Services): readonly OpenWrite[] {
+export function openWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
   return Array.from(partitions.all()).flatMap((partition) => {
     if (!partition.isLeader) return [];
     const open = Array.from(partition.log.producerState.entries()).filter((one) => one.currentTxnFirstOffset >= 0);
@@ -76,7 +76,7 @@ export function withLosses(
 }
 
 /** `former`: those of all brokers, because the coordinator of an id may be another broker now. */
-export async function resumeProducers(services: Services, former: readonly FormerProducer[], until: Until): Promise<void> {
+export async function resumeProducers(services: BrokerServices, former: readonly FormerProducer[], until: Until): Promise<void> {
   const { transactions, partitions, nodeId } = services;
   // With transaction version 2, sequence numbers start at 0 in each transaction.
   const continuing = former.filter(({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION);

@@ -2,7 +2,7 @@
  * Lets clients use the ids that topics had before a reset or a restore, in every API. They continue with the new topic of the
  * same name, like clients that send names. Many would otherwise repeat their request for ever, without new metadata.
  */
-import type { Dispatch, Layer } from '../../api/dispatching.ts';
+import type { Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -67,7 +67,7 @@ function withIds(message: Struct, places: readonly Place[], idOf: (topicId: stri
 
 /** Install it as an outermost layer, so that faults also find the topics of these requests. */
 export const formerTopicIds =
-  ({ services }: RunningBroker): Layer =>
+  ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
     const translated: Dispatch = (head, connection, isLate) => {
       const { name } = head.served;

@@ -7,7 +7,7 @@
  * for single clients, because `clear` is the way for clients that stay connected.
  */
 import type { Group } from '../../admin/group-kinds.ts';
-import type { Layer } from '../../api/dispatching.ts';
+import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { formerMembers } from './former-members.ts';
@@ -18,7 +18,7 @@ import { awaitingRecords, keyOf, membershipsOf, type Survivor, survivorAt, type 
 
 interface Recovery {
   survivors: Survivors;
-  layers: readonly Layer[];
+  layers: readonly DispatchMiddleware[];
 }
 
 const recoveries = new WeakMap<RunningBroker['services'], Recovery>();

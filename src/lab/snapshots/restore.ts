@@ -2,7 +2,7 @@
  * Replaces the topics of running brokers by those of a snapshot, with their ids, configs and records. The metadata log is never
  * truncated, so that no producer id is assigned twice.
  */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
@@ -33,7 +33,7 @@ export function* imageOf({ records }: SnapshotContents): Stepwise<MetadataImage>
 /** Copies a log for the creation of the topic with this id. Resolves with the id of its log directory. */
 export async function receiveLog(
   files: BrokerAccess['files'],
-  { logDirectories, partitions, random }: Services,
+  { logDirectories, partitions, random }: BrokerServices,
   folders: readonly string[],
   { topic, index, place, ...offsets }: CopiedPartition,
   topicId: string,
@@ -42,7 +42,7 @@ export async function receiveLog(
   const storedId = readPartitionMetadata(files, source) ?? topicId;
   if (storedId !== topicId)
     throw new Refusal('conflict', `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`);
-  const home = logDirectories[Math.min(place, logDirectories.length - 1)] as Services['logDirectories'][number];
+  const home = logDirectories[Math.min(place, logDirectories.length - 1)] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
   const folder = `${home.path}/${retiredName(topic, index, 'delete', random)}`;
   getOrAdd(partitions.received, topicId, () => new Map()).set(index, { ...offsets, folder, home });

@@ -1,17 +1,17 @@
 /** Finds the topics that a reset need not create again. A profile may have thousands of partitions, and a test uses a few. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { partitionName } from '../../wire/topic-name.ts';
 
 /** The names of the partitions that this broker leads, and that have neither had a record nor have a waiting consumer. */
-export function unusedPartitions({ partitions }: Services): readonly string[] {
+export function unusedPartitions({ partitions }: BrokerServices): readonly string[] {
   return Array.from(partitions.all())
     .filter((one) => one.failure === ErrorCode.NONE && one.isLeader && one.log.logEndOffset === 0 && !one.hasWaitingConsumer)
     .map(({ name }) => name);
 }
 
 /** `unused`: the unused partitions of all brokers. One with a later epoch may have lost records, or have other replicas. */
-export function unusedTopics(names: readonly string[], unused: readonly string[], services: Services): readonly string[] {
+export function unusedTopics(names: readonly string[], unused: readonly string[], services: BrokerServices): readonly string[] {
   const { topicsByName } = services.image;
   // Only the deletion of a topic removes its share partitions.
   if (topicsByName.has(services.shareStateTopic().name)) return [];

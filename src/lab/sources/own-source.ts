@@ -1,5 +1,5 @@
 /** The brokers of this process as a source. Their logs are read directly, so faults and recordings do not see it. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
@@ -51,7 +51,7 @@ export function sourceOfCluster(running: Source['brokers'], world: Pick<Kafka, '
   return { ...sourceOfBrokers(brokers, kafkaOfBrokers(each, world), clock), outlastsOutage: true };
 }
 
-export const ledPartitions = ({ image, partitions }: Services, topic: string): readonly Partition[] =>
+export const ledPartitions = ({ image, partitions }: BrokerServices, topic: string): readonly Partition[] =>
   [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])]
     .flatMap((index) => partitions.find(topic, index) ?? [])
     .filter(({ isLeader }) => isLeader);
@@ -91,9 +91,9 @@ function notLed(name: string, brokerId: number, nodeId: number): Refusal {
 }
 
 /** Listeners of a controller cannot be removed, so one listener serves all signals. */
-const metadataSignals = new WeakMap<Services['controller'], Set<ChangeSignal>>();
+const metadataSignals = new WeakMap<BrokerServices['controller'], Set<ChangeSignal>>();
 
-const signalsOf = ({ controller }: Services): Set<ChangeSignal> =>
+const signalsOf = ({ controller }: BrokerServices): Set<ChangeSignal> =>
   getOrAdd(metadataSignals, controller, () => {
     const all = new Set<ChangeSignal>();
     controller.onChange(() => all.forEach((changes) => changes.wake()));

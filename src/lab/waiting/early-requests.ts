@@ -1,5 +1,5 @@
 /** Keeps the requests that arrive between a call of `waitFor` and the moment when its code is loaded. */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import type { RequestHead } from '../../wire/header.ts';
 import { Reader } from '../../wire/reader.ts';
@@ -11,7 +11,7 @@ export interface EarlyRequest {
 }
 
 /** Ends the keeping in one broker, and returns its requests. */
-export type TakeEarlyRequests = (services: Services) => readonly EarlyRequest[];
+export type TakeEarlyRequests = (services: BrokerServices) => readonly EarlyRequest[];
 
 export async function withEarlyRequests<T>(
   brokers: readonly FaultyBroker[],

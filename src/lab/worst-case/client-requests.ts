@@ -1,6 +1,6 @@
 /** Lets the requests of clients meet the delays. Followers get the plain services. */
-import type { Services } from '../../api/context.ts';
-import type { Answer, Dispatch } from '../../api/dispatching.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { ResponseChunks, Dispatch } from '../../api/dispatching.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
 import type { FetchOptions, ReadPartitions } from '../../partition/fetch.ts';
@@ -44,7 +44,7 @@ export class ClientRequests {
     this.#races = races;
   }
 
-  dispatch(services: Services, dispatchWith: (services: Services) => Dispatch): Dispatch {
+  dispatch(services: BrokerServices, dispatchWith: (services: BrokerServices) => Dispatch): Dispatch {
     const plain = dispatchWith(services);
     const late = dispatchWith({
       ...services,
@@ -70,7 +70,7 @@ export class ClientRequests {
         // A process that has waited for a CPU reads its sockets before it runs its timers.
         else if (first.api === 'metadata' && step.isOverdue()) held = this.#takeNow(step);
       }
-      const go = (): Answer | Promise<Answer> => late(head, connection, isLate);
+      const go = (): ResponseChunks | Promise<ResponseChunks> => late(head, connection, isLate);
       return watch.around(request, () => held?.then(go) ?? go());
     };
   }
@@ -81,7 +81,7 @@ export class ClientRequests {
   }
 
   /** Some delays begin with a request. */
-  #beginDelaysOf(asked: Asked, { olderRelease }: Services): void {
+  #beginDelaysOf(asked: Asked, { olderRelease }: BrokerServices): void {
     const { api, request, groupId = '' } = asked;
     if (
       !this.#hasProducerIds &&
@@ -141,7 +141,7 @@ const partOf = ({ partition: { topic, index } }: FetchedData): Part => ({ topic,
 const hasRecords = ({ sizeInBytes }: FetchedData): boolean => sizeInBytes > 0;
 
 /** Empty for a version that the broker does not serve. */
-export function partsOf(head: RequestHead, services: Services): readonly Asked[] {
+export function partsOf(head: RequestHead, services: BrokerServices): readonly Asked[] {
   const { served, apiVersion: version, clientId } = head;
   if (version < served.minVersion || version > served.maxVersion) return [];
   const api = served.name;

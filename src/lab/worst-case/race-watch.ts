@@ -1,6 +1,6 @@
 /** Notes a race if a delay has changed the response to a client, or has made it wait. A request during a delay is not enough. */
-import type { Services } from '../../api/context.ts';
-import type { Answer, MutableConnection } from '../../api/dispatching.ts';
+import type { BrokerServices } from '../../api/context.ts';
+import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
@@ -52,13 +52,13 @@ const VERBS: Partial<Record<ApiName, string>> = {
 const MOST_TOPICS = 100;
 
 export class RaceWatch {
-  readonly #services: Services;
+  readonly #services: BrokerServices;
   readonly #clock: Clock;
   readonly #pending: PendingSteps;
   readonly #races: Races;
 
   /** `clock` measures the delays. */
-  constructor(services: Services, clock: Clock, pending: PendingSteps, races: Races) {
+  constructor(services: BrokerServices, clock: Clock, pending: PendingSteps, races: Races) {
     this.#services = services;
     this.#clock = clock;
     this.#pending = pending;
@@ -66,7 +66,7 @@ export class RaceWatch {
   }
 
   /** `go` processes the request. */
-  around(request: ClientRequest, go: () => Answer | Promise<Answer>): Answer | Promise<Answer> {
+  around(request: ClientRequest, go: () => ResponseChunks | Promise<ResponseChunks>): ResponseChunks | Promise<ResponseChunks> {
     const { head, parts } = request;
     // The controller has all changes.
     if (FORWARDABLE.has(head.served.api.key)) return go();
@@ -76,7 +76,7 @@ export class RaceWatch {
     const met = this.#meetingsOf(parts);
     const held = met.find(({ step }) => step.delay === 'offsets');
     if (held !== undefined) this.#noteOffsets(request, held);
-    const answered = (answer: Answer): Answer => {
+    const answered = (answer: ResponseChunks): ResponseChunks => {
       const failed = answer && failedResponseOf(answer);
       if (failed === undefined) this.#rememberWrites(parts, arrivedAtMs);
       this.#judge(request, met, failed, arrivedAtMs);
@@ -198,7 +198,7 @@ export class RaceWatch {
   }
 
   /** The coordinator measures the delay `rebalance`. It begins when a join takes a group from empty to rebalancing. */
-  #join(request: ClientRequest, go: () => Answer | Promise<Answer>): Answer | Promise<Answer> {
+  #join(request: ClientRequest, go: () => ResponseChunks | Promise<ResponseChunks>): ResponseChunks | Promise<ResponseChunks> {
     const { head, connection, parts } = request;
     const { groups, settings } = this.#services;
     const delayMs = settings.int('group.initial.rebalance.delay.ms');

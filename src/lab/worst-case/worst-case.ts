@@ -5,7 +5,7 @@
  * Most steps are delayed where the broker takes them (`delayed-steps.ts`). New partitions, producer ids and fetched records are
  * late only in the services of clients' requests (`client-requests.ts`).
  */
-import type { Services } from '../../api/context.ts';
+import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -105,7 +105,7 @@ export class WorstCase {
   }
 
   /** The dispatch for the listeners. */
-  forClients(services: Services, dispatchWith: (services: Services) => Dispatch): Dispatch {
+  forClients(services: BrokerServices, dispatchWith: (services: BrokerServices) => Dispatch): Dispatch {
     const late = this.#clients.dispatch(services, dispatchWith);
     const plain = dispatchWith(services);
     const own = this.forOwnRequests(services, plain);
@@ -122,7 +122,7 @@ export class WorstCase {
   }
 
   /** The broker's own requests wait for the delays that they meet, and their changes take effect at once. */
-  forOwnRequests(services: Services, dispatch: Dispatch): Dispatch {
+  forOwnRequests(services: BrokerServices, dispatch: Dispatch): Dispatch {
     return async (head, connection, isLate) => {
       const { api, name } = head.served;
       const parts = this.#pending.all.size === 0 ? [] : partsOf(head, services);

@@ -32,7 +32,7 @@ interface Update {
 /** A release that the cluster imitates. It may support fewer levels than the log contains. */
 interface Release {
   readonly features: ReadonlyMap<string, FeatureRange>;
-  levelInForce(feature: string, stored: number): number;
+  getEffectiveFeatureLevel(feature: string, stored: number): number;
 }
 
 interface Accepted {
@@ -91,7 +91,7 @@ function updateOne(update: Update, proposed: Levels, around: Surroundings, relea
     return invalid(update, 'The controller does not support the given upgrade type.');
   }
   const stored = name === KRAFT_VERSION ? around.kraftVersion : around.image.featureLevel(name);
-  const current = release?.levelInForce(name, stored) ?? stored;
+  const current = release?.getEffectiveFeatureLevel(name, stored) ?? stored;
   if (level < 0) return invalid(update, 'A feature version cannot be less than 0.');
   const reason = reasonNotSupported(name, level, around, release?.features);
   if (reason !== undefined) return invalid(update, reason);

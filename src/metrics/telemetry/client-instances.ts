@@ -4,7 +4,7 @@
  *
  * Source: Apache Kafka's ClientMetricsManager and ClientMetricsInstance.
  */
-import type { ConnectionInfo, Context, Services } from '../../api/context.ts';
+import type { ConnectionInfo, RequestContext, BrokerServices } from '../../api/context.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { CODEC_NAMES, decompress, GZIP, LZ4, SNAPPY, ZSTD } from '../../wire/compression/codec.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
@@ -50,7 +50,7 @@ interface Instance {
 }
 
 export class ClientInstances {
-  readonly #services: Services;
+  readonly #services: BrokerServices;
   /** Connected instances by id, in the order of their last request. */
   readonly #instances = new Map<string, Instance>();
   /** Metrics of disconnected clients by instance id, in the order of their disconnection. */
@@ -60,7 +60,7 @@ export class ClientInstances {
   /** Incremented with each change of a subscription. */
   #version = 0;
 
-  constructor(services: Services) {
+  constructor(services: BrokerServices) {
     this.#services = services;
     services.controller.onChange((changes) => {
       const isOurs = changes.some(
@@ -82,7 +82,7 @@ export class ClientInstances {
     }
   }
 
-  subscribe(request: Request<'getTelemetrySubscriptions'>, context: Context): Response<'getTelemetrySubscriptions'> {
+  subscribe(request: Request<'getTelemetrySubscriptions'>, context: RequestContext): Response<'getTelemetrySubscriptions'> {
     const { clock, random } = this.#services;
     const id = request.clientInstanceId === ZERO_UUID ? randomUuid(random) : request.clientInstanceId;
     const instance = this.#of(id, context);
@@ -105,11 +105,11 @@ export class ClientInstances {
     };
   }
 
-  push(request: Request<'pushTelemetry'>, context: Context): Response<'pushTelemetry'> {
+  push(request: Request<'pushTelemetry'>, context: RequestContext): Response<'pushTelemetry'> {
     return { throttleTimeMs: 0, errorCode: this.#push(request, context) };
   }
 
-  #push(request: Request<'pushTelemetry'>, context: Context): ErrorCode {
+  #push(request: Request<'pushTelemetry'>, context: RequestContext): ErrorCode {
     if (NO_CLIENTS.has(request.clientInstanceId)) return ErrorCode.INVALID_REQUEST;
     const instance = this.#of(request.clientInstanceId, context);
     instance.error = this.#errorOf(request, instance);
@@ -146,7 +146,7 @@ export class ClientInstances {
     return request.metrics.length > this.#maxBytes ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
   }
 
-  #of(id: string, context: Context): Instance {
+  #of(id: string, context: RequestContext): Instance {
     const { image, clock } = this.#services;
     const nowMs = clock.monotonic();
     let instance = this.#instances.get(id);
@@ -212,7 +212,7 @@ const NOTHING = {
   requestedMetrics: [],
 };
 
-function traitsOf(id: string, { clientId, connection }: Context): ClientTraits {
+function traitsOf(id: string, { clientId, connection }: RequestContext): ClientTraits {
   return {
     client_instance_id: id,
     client_id: clientId ?? '',

@@ -28,7 +28,9 @@ export interface GroupFetchOptions extends Omit<ShareFetchOptions, 'partitions' 
 
 export type { Acknowledgement, TopicIdPartition, ShareSession };
 
-export type FetchedSharePartition = Pick<Delivered, 'error' | 'acquired' | 'records'> & { readonly place: TopicIdPartition };
+export type FetchedSharePartition = Pick<Delivered, 'error' | 'acquired' | 'records'> & {
+  readonly topicPartition: TopicIdPartition;
+};
 
 const ANY_EPOCH = -1;
 
@@ -65,7 +67,7 @@ export class SharePartitions {
     const found = new Map<SharePartition, TopicIdPartition>();
     for (const place of places) {
       const partition = this.#take(groupId, place);
-      if (typeof partition === 'number') refused.push({ place, error: partition, acquired: [], records: [] });
+      if (typeof partition === 'number') refused.push({ topicPartition: place, error: partition, acquired: [], records: [] });
       else found.set(partition, place);
     }
     if (found.size === 0) return refused;
@@ -74,7 +76,7 @@ export class SharePartitions {
     const answer = (all: readonly Delivered[]): readonly FetchedSharePartition[] => [
       ...all.flatMap(({ partition, error, acquired, records }) => {
         const place = found.get(partition);
-        return place === undefined ? [] : [{ place, error, acquired, records }];
+        return place === undefined ? [] : [{ topicPartition: place, error, acquired, records }];
       }),
       ...refused,
     ];

@@ -1,7 +1,7 @@
 /** Tests clusters and secured brokers that imitate an older release. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
-import { ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import type { RemoteController } from '../../../src/host/metadata/remote-controller.ts';
@@ -20,7 +20,7 @@ const AUTHORIZER = {
   'allow.everyone.if.no.acl.found': 'true',
 };
 const ACL = { resourceType: 2, resourceName: TOPIC, principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
-const clientOf = (server: string): PlainClient => new PlainClient(address(server), undefined, ALL_VERSIONS);
+const clientOf = (server: string): PlainClient => new PlainClient(address(server), undefined, APIS_WITH_ALL_VERSIONS);
 const succeeded = ({ errorCode }: { readonly errorCode: number }): boolean => errorCode === ErrorCode.NONE;
 
 describe('A cluster like a release with ZooKeeper', () => {
@@ -73,7 +73,7 @@ describe('A cluster like a release with ZooKeeper', () => {
   it('advertises the versions of that release to clients, even if their id is that of a broker', async () => {
     await start('kafka:2.4');
     const { apiKeys } = await at(1).call('apiVersions', { clientSoftwareName: 'app', clientSoftwareVersion: '1' }, 3, '2');
-    expect(apiKeys.find(({ apiKey }) => apiKey === ALL_VERSIONS.writeTxnMarkers.key)?.maxVersion).to.equal(0);
+    expect(apiKeys.find(({ apiKey }) => apiKey === APIS_WITH_ALL_VERSIONS.writeTxnMarkers.key)?.maxVersion).to.equal(0);
   });
 
   describe('while the metadata of broker 2 lags behind', () => {

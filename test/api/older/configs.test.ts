@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import type { BrokerOptions } from '../../../src/broker/options.ts';
 import { ConfigOperation, ConfigResourceType } from '../../../src/wire/config-resource.ts';
@@ -27,7 +27,7 @@ describe('The configs of a broker like an older release', () => {
   const start = (options: BrokerOptions = {}): Promise<void> => open({ like: 'kafka:2.8', ...options });
   const open = async (options: BrokerOptions): Promise<void> => {
     broker = await Broker.start({ port: 0, topics: { [TOPIC]: 1 }, logLevel: 'error', ...options });
-    client = new PlainClient(address(broker.bootstrapServers), undefined, ALL_VERSIONS);
+    client = new PlainClient(address(broker.bootstrapServers), undefined, APIS_WITH_ALL_VERSIONS);
   };
   const stop = async (): Promise<void> => {
     client?.close();

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { olderReleaseOf } from '../../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../../src/api/older/release.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import type { BrokerOptions } from '../../../src/broker/options.ts';
@@ -89,7 +89,7 @@ describe('A broker like a release of Apache Kafka 4', () => {
 
   it('takes the given levels that the release can have, and names the others', () => {
     const impossible = { 'streams.version': 1, 'eligible.leader.replicas.version': 1 };
-    const release = olderReleaseOf('kafka:4.1', { 'metadata.version': 22, 'share.version': 1, ...impossible });
+    const release = parseOlderRelease('kafka:4.1', { 'metadata.version': 22, 'share.version': 1, ...impossible });
     expect(Object.fromEntries(release.initialFeatures)).to.deep.equal({
       'metadata.version': 22,
       'group.version': 1,
@@ -102,7 +102,7 @@ describe('A broker like a release of Apache Kafka 4', () => {
     const flags = {
       features: ['group.version=0'],
       hasListedVoters: false,
-      imitated: olderReleaseOf('kafka:4.0').initialFeatures,
+      imitated: parseOlderRelease('kafka:4.0').initialFeatures,
     };
     const { levels } = formatFeatures({ ...flags, release: undefined });
     expect(Object.fromEntries(levels)).to.deep.equal({ 'metadata.version': 25, 'transaction.version': 2 });
@@ -118,8 +118,9 @@ describe('A broker like a release of Apache Kafka 4', () => {
     }));
 
   it('names the levels that a data directory of another release keeps', () => {
-    const release = olderReleaseOf('kafka:4.1');
-    const warningFor = (like: string, levels = {}) => release.levelsWarning(olderReleaseOf(like, levels).initialFeatures);
+    const release = parseOlderRelease('kafka:4.1');
+    const warningFor = (like: string, levels = {}) =>
+      release.buildFeatureLevelsWarning(parseOlderRelease(like, levels).initialFeatures);
     expect(warningFor('kafka:4.2')).to.include('share.version=1 instead of 0');
     expect(warningFor('kafka:4.0')).to.include('metadata.version=25 instead of 27');
     expect([warningFor('kafka:4.4'), warningFor('kafka:4.1', { 'share.version': 1 })]).to.deep.equal([undefined, undefined]);
@@ -137,8 +138,8 @@ describe('A broker like a release of Apache Kafka 4', () => {
   });
 
   it('has only KRaft', () => {
-    expect(olderReleaseOf('4.1.2-kraft').name).to.equal('kafka:4.1');
+    expect(parseOlderRelease('4.1.2-kraft').name).to.equal('kafka:4.1');
     for (const like of ['kafka:4.1-zookeeper', 'kafka:4.5'])
-      expect(() => olderReleaseOf(like)).to.throw('kafka:4.0 to kafka:4.4');
+      expect(() => parseOlderRelease(like)).to.throw('kafka:4.0 to kafka:4.4');
   });
 });

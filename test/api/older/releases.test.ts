@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
 import { Broker } from '../../../src/broker/broker.ts';
 import { Cluster } from '../../../src/broker/cluster.ts';
 import { APIS, type ApiName, type ApiTypes } from '../../../src/wire/generated/apis.ts';
@@ -89,7 +89,7 @@ describe('A broker like an older release', () => {
   let client: PlainClient;
   const start = async (like: string): Promise<void> => {
     broker = await Broker.start({ port: 0, like, topics: { [TOPIC]: 1 }, logLevel: 'error' });
-    client = new PlainClient(address(broker.bootstrapServers), undefined, ALL_VERSIONS);
+    client = new PlainClient(address(broker.bootstrapServers), undefined, APIS_WITH_ALL_VERSIONS);
   };
   const call = <N extends ApiName>(name: N, version: number, draft: ApiTypes[N]['requestDraft']) =>
     client.call(name, draft, version, 'test');
@@ -124,7 +124,7 @@ describe('A broker like an older release', () => {
     // The recorder decodes all requests and responses.
     await broker.requests();
     for (const [name, draft] of Object.entries(REQUESTS) as [ApiName, ApiTypes[ApiName]['requestDraft']][]) {
-      for (let version = ALL_VERSIONS[name].minVersion; version < APIS[name].minVersion; version++) {
+      for (let version = APIS_WITH_ALL_VERSIONS[name].minVersion; version < APIS[name].minVersion; version++) {
         const answer = await call(name, version, draft).catch((error: unknown) => error);
         expect(answer, `${name} ${version}`).not.to.be.instanceOf(Error);
       }
@@ -648,7 +648,7 @@ describe('A cluster like an older release', () => {
   const start = async (brokers: number): Promise<void> => {
     cluster = await Cluster.start({ brokers, like: 'kafka:1.1', topics: { [TOPIC]: { replicas: brokers } } });
     const leader = cluster.bootstrapServers.split(',')[0] ?? '';
-    client = new PlainClient(address(leader), undefined, ALL_VERSIONS);
+    client = new PlainClient(address(leader), undefined, APIS_WITH_ALL_VERSIONS);
   };
 
   it('forwards requests in older versions to its controller', async () => {

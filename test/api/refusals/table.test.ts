@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { refusalOf } from '../../../src/api/refusals/table.ts';
+import { buildErrorResponse } from '../../../src/api/refusals/table.ts';
 import { APIS, type Api, type ApiName } from '../../../src/wire/generated/apis.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
@@ -36,7 +36,7 @@ const inOrder = (value: unknown): unknown => {
 const bytesOf = (api: Api, request: Buffer, { version, error, message }: Refused): string => {
   const w = new Writer();
   const name = Object.keys(APIS).find((one) => APIS[one as ApiName].name === api.name) as ApiName;
-  api.writeResponse(w, refusalOf(name, api.readRequest(new Reader(request), version), error, version, message), version);
+  api.writeResponse(w, buildErrorResponse(name, api.readRequest(new Reader(request), version), error, version, message), version);
   return w.concat().toString('hex');
 };
 
@@ -63,12 +63,12 @@ describe('A request that fails as a whole', () => {
       { name: 'b', topicId: ZERO_UUID, partitionData: [{ index: 1, records: null }] },
     ];
     const request = { transactionalId: null, acks: 1, timeoutMs: 1, topicData };
-    const { responses } = refusalOf('produce', request, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 9);
+    const { responses } = buildErrorResponse('produce', request, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 9);
     expect(responses.map(({ name }) => name)).to.deep.equal(['b']);
   });
 
   it('closes the connection, if it is a Produce with acks=0', () => {
     const request = { transactionalId: null, acks: 0, timeoutMs: 1, topicData: [] };
-    expect(() => refusalOf('produce', request, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 9)).to.throw(ProtocolViolation);
+    expect(() => buildErrorResponse('produce', request, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 9)).to.throw(ProtocolViolation);
   });
 });

@@ -196,7 +196,7 @@ describe('updating features', () => {
   });
 
   it('writes nothing for the level that an imitated release shows', () => {
-    const release = { features: SUPPORTED_FEATURES, levelInForce: () => 21 };
+    const release = { features: SUPPORTED_FEATURES, getEffectiveFeatureLevel: () => 21 };
     const decision = updateFeatures({ ...requestOf([[METADATA, 21]]), release }, new Cluster().around());
     expect([decision.reply.error, decision.records]).to.deep.equal([ErrorCode.NONE, []]);
   });

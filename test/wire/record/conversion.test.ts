@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { olderReleaseOf } from '../../../src/api/older/release.ts';
+import { parseOlderRelease } from '../../../src/api/older/release.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/log/log-config.ts';
 import { type CompressionCodec, CODEC_NAMES } from '../../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
@@ -97,7 +97,7 @@ describe('Converting message sets to record batches', () => {
   it('joins compressed messages and both formats only for releases before 2.4', () => {
     const sent = Buffer.concat([messageSet({ codec: 1 }), messageSet({ magic: 0 }), messageSet({ codec: 2 })]);
     expect(errorOf(sent)).to.equal(ErrorCode.INVALID_RECORD);
-    const [batch, ...more] = fetchedBatches(converted(recordBatchOf(sent, TOPIC, olderReleaseOf('kafka:2.3').behaviour)));
+    const [batch, ...more] = fetchedBatches(converted(recordBatchOf(sent, TOPIC, parseOlderRelease('kafka:2.3').behaviour)));
     expect([batch?.codec, more.length]).to.deep.equal([2, 0]);
     expect(recordsOf(batch as RecordBatch).map(({ timestamp }) => timestamp)).to.deep.equal([
       1000, 1001, 1002, -1, -1, -1, 1000, 1001, 1002,
@@ -108,7 +108,7 @@ describe('Converting message sets to record batches', () => {
     const zstd = messageSet();
     zstd.writeUInt8(4, LEGACY_ATTRIBUTES_AT);
     zstd.writeUInt32BE(new RecordBatch(zstd).computeCrc(), LEGACY_CRC_AT);
-    const errors = ['kafka:2.0', 'kafka:2.1'].map((name) => recordBatchOf(zstd, TOPIC, olderReleaseOf(name).behaviour).error);
+    const errors = ['kafka:2.0', 'kafka:2.1'].map((name) => recordBatchOf(zstd, TOPIC, parseOlderRelease(name).behaviour).error);
     expect(errors).to.deep.equal([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
   });
 
@@ -185,7 +185,8 @@ describe('Converting record batches to message sets', () => {
   it('changes the size only for releases before 2.0', () => {
     const record = { key: null, value: Buffer.alloc(0), timestamp: 1, headers: [{ key: 'h', value: Buffer.alloc(500) }] };
     const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [record] });
-    const sizeLike = (release: string): number => converted(olderRecords(batch, 1, 0, olderReleaseOf(release).behaviour)).length;
+    const sizeLike = (release: string): number =>
+      converted(olderRecords(batch, 1, 0, parseOlderRelease(release).behaviour)).length;
     expect([sizeLike('kafka:1.1'), sizeLike('kafka:2.0')]).to.deep.equal([34, batch.length]);
   });
 
