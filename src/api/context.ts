@@ -41,10 +41,10 @@ export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { AppendResult, ReadBound } from '../log/log-contract.ts';
 export type { Prevalidated } from '../log/validator-contract.ts';
 export type { FetchContext, FetchedData, FetchedPartition } from '../partition/fetch-sessions.ts';
-export type { RackClient } from '../partition/nearest-replica.ts';
-export type { LookedUp } from '../partition/offset-lookup.ts';
-export type { Partition, PartitionAppend } from '../partition/partition.ts';
-export type { Found } from '../partition/partition-read.ts';
+export type { RackAwareClient } from '../partition/nearest-replica.ts';
+export type { OffsetLookupResult } from '../partition/offset-lookup.ts';
+export type { Partition, PartitionAppendOptions } from '../partition/partition.ts';
+export type { PartitionOrError } from '../partition/partition-read.ts';
 export type {
   Acknowledgement as ShareAcknowledgement,
   FetchedSharePartition as FetchedShare,

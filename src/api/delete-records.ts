@@ -68,6 +68,6 @@ function waitForLowWatermark(
       resolve();
     };
     const deadline = context.partitions.deadlines.after(timeoutMs, () => finish(ErrorCode.REQUEST_TIMED_OUT));
-    partition.onTrimmed(startOffset, finish);
+    partition.onLowWatermarkReached(startOffset, finish);
   });
 }

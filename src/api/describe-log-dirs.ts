@@ -48,7 +48,7 @@ function* describeLogDir(
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, logDir: directory.path, topics: [] };
   }
   const replicas: (PartitionInDirectory & { readonly topic: string })[] = [];
-  for (const partition of Array.from(context.partitions.in(directory))) {
+  for (const partition of Array.from(context.partitions.listInDirectory(directory))) {
     yield;
     const { topic, index } = partition;
     if (partition.failure !== ErrorCode.NONE || !isRequested(topic, index)) continue;

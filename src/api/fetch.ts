@@ -26,9 +26,9 @@ import type {
   FetchContext,
   FetchedData,
   FetchedPartition,
-  Found,
+  PartitionOrError,
   Handler,
-  RackClient,
+  RackAwareClient,
   Request,
   Response,
 } from './context.ts';
@@ -107,12 +107,12 @@ function readPartitions(fetchState: FetchState, partitions: readonly FetchedPart
   const replicaEpoch = context.apiVersion >= REPLICA_STATE_FROM_VERSION ? Number(request.replicaState.replicaEpoch) : NO_EPOCH;
   const results = context.partitions.fetch({
     partitions,
-    find: (partition) => findReplicaOrError(partition, context),
+    findPartition: (partition) => findReplicaOrError(partition, context),
     replicaId,
     readCommitted: isReadCommitted,
     replicaEpoch,
     isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
-    fromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
+    canReadFromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
     rackClient: isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
     maxBytes,
     minBytes,
@@ -136,12 +136,13 @@ function buildFetchResponse(
     leaderHints === undefined ? allResults : allResults.map((result) => adaptErrorToVersion(result, leaderHints, apiVersion));
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
     // This version has no field for the diverging epoch. The session advances nevertheless.
-    fetchSessions.answer(session, results);
+    fetchSessions.buildResponse(session, results);
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
   const throttleTimeMs =
-    quotaCharge?.chargeFetched(measureResponseSize(fetchSessions.preview(session, results), apiVersion)) ?? 0;
-  const sessionResponse = throttleTimeMs > 0 ? fetchSessions.answerNothing(session) : fetchSessions.answer(session, results);
+    quotaCharge?.chargeFetched(measureResponseSize(fetchSessions.previewResults(session, results), apiVersion)) ?? 0;
+  const sessionResponse =
+    throttleTimeMs > 0 ? fetchSessions.buildEmptyResponse(session) : fetchSessions.buildResponse(session, results);
   const response = {
     throttleTimeMs,
     errorCode: sessionResponse.error,
@@ -168,7 +169,7 @@ function isStaleBrokerEpoch(brokerId: number, brokerEpoch: number, { image }: Re
   return brokerEpoch !== NO_EPOCH && broker?.fenced === false && brokerEpoch < broker.epoch;
 }
 
-function createRackClient(rackId: string, context: RequestContext): RackClient {
+function createRackClient(rackId: string, context: RequestContext): RackAwareClient {
   return { rackId, isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined };
 }
 
@@ -206,10 +207,10 @@ function openSession(request: Request<'fetch'>, isFromFollower: boolean, context
     sessionId,
     sessionEpoch,
     usesTopicIds,
-    fromFollower: isFromFollower,
+    isFromFollower,
     partitions,
-    forgotten: forgottenPartitions,
-    nameOf: resolveTopicName,
+    forgottenPartitions,
+    resolveTopicName,
   });
 }
 
@@ -227,7 +228,7 @@ function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): Fe
 }
 
 /** The topic may be deleted after `validatePartitions`, while the request waits. */
-function findReplicaOrError(partition: FetchedPartition, context: RequestContext): Found {
+function findReplicaOrError(partition: FetchedPartition, context: RequestContext): PartitionOrError {
   const topic = partition.topic ?? '';
   const replica = context.partitions.find(topic, partition.index);
   if (replica !== undefined) return replica;

@@ -23,7 +23,7 @@ import {
 } from '../wire/list-offsets-timestamp.ts';
 import { writableInt64 } from '../wire/int64.ts';
 import { inLanes } from '../world/slices.ts';
-import type { RequestContext, LookedUp, ReadBound, Request, Response } from './context.ts';
+import type { RequestContext, OffsetLookupResult, ReadBound, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
 import { createTimeSlicedHandler } from './shared/sliced.ts';
@@ -100,7 +100,7 @@ function getReadBound(request: Request<'listOffsets'>): ReadBound {
 
 function buildPartitionResponse(
   partitionRequest: ListOffsetsPartitionRequest,
-  lookupResult: LookedUp,
+  lookupResult: OffsetLookupResult,
   context: RequestContext,
 ): ListOffsetsPartitionResponse {
   if ('error' in lookupResult) {

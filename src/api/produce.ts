@@ -209,7 +209,7 @@ function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendA
     origin: 'client',
     verificationGuard: verification?.guard,
     recordCheck: context.schemas.validation?.getRecordCheck(partition.topic),
-    loopWork: context.connection.eventLoopWork,
+    eventLoopWork: context.connection.eventLoopWork,
     prevalidated: batch.prevalidated,
   });
   if (attempt.kind !== 'done') return attempt;

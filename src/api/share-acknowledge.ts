@@ -21,7 +21,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   if (typeof member === 'number') return respondWithError(member);
   const { groupId, memberId } = member;
   const sharePartitions = await context.loadSharePartitions();
-  const error = sharePartitions.sessions.advance(groupId, memberId, shareSessionEpoch);
+  const error = sharePartitions.sessions.advanceEpoch(groupId, memberId, shareSessionEpoch);
   if (error !== ErrorCode.NONE) return respondWithError(error);
   const resolvedTopics = topics.map(({ topicId }) => ({ topic: context.image.topicsById.get(topicId)?.name }));
   const acknowledgeResults = await acknowledgeAll(

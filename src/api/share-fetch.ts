@@ -46,7 +46,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     memberId,
     epoch: request.shareSessionEpoch,
     partitions,
-    forgotten: toTopicIdPartitions(request.forgottenTopicsData, (index) => index, context),
+    forgottenPartitions: toTopicIdPartitions(request.forgottenTopicsData, (index) => index, context),
     hasAcknowledgements,
     connection: context.connection,
   });
@@ -119,7 +119,7 @@ async function fetchSharePartitions(
   const fetchablePartitions = sessionPartitions.filter((topicPartition) => {
     const { topic, index } = topicPartition;
     const rejectPartition = (error: ErrorCode): boolean =>
-      errorResults.push({ topicPartition, error, acquired: [], records: [] }) < 0;
+      errorResults.push({ topicPartition, error, acquiredRecords: [], records: [] }) < 0;
     if (topic === undefined) return rejectPartition(ErrorCode.UNKNOWN_TOPIC_ID);
     if (unreadableTopicNames.has(topic)) return rejectPartition(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     return context.image.partition(topic, index) === undefined ? rejectPartition(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) : true;
@@ -132,7 +132,7 @@ async function fetchSharePartitions(
   const fetchResults = await sharePartitions.fetch({
     ...member,
     partitions: fetchablePartitions,
-    isStrict: request.shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE,
+    isRecordLimitStrict: request.shareAcquireMode === RECORD_LIMIT_ACQUIRE_MODE,
     batchSize: request.batchSize,
     maxRecords: request.maxRecords,
     minBytes: Math.min(request.minBytes, maxBytes),
@@ -165,9 +165,9 @@ function buildShareFetchResponse(
     ...fetchResults,
     ...acknowledgeResults
       .filter(({ topicPartition }) => acknowledgeOnlyKeys.has(toPartitionKey(topicPartition)))
-      .map(({ topicPartition }) => ({ topicPartition, error: ErrorCode.NONE, acquired: [], records: [] })),
+      .map(({ topicPartition }) => ({ topicPartition, error: ErrorCode.NONE, acquiredRecords: [], records: [] })),
   ];
-  const toPartitionData = ({ topicPartition, error, acquired: acquiredRecords, records }: FetchedShare) => {
+  const toPartitionData = ({ topicPartition, error, acquiredRecords, records }: FetchedShare) => {
     const acknowledgement = acknowledgementsByKey.get(toPartitionKey(topicPartition));
     return {
       errorCode: error,

@@ -11,7 +11,7 @@ import { type Coordinators, type CoordinatorsOptions, startCoordinators, stopCoo
 import { shareSettingsOf } from '../host/share/share-settings.ts';
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import { topicsChangeOf } from '../machine/metadata/metadata-change.ts';
-import { FetchSessions, sessionSlots } from '../partition/fetch-sessions.ts';
+import { FetchSessions, computeSessionSlots } from '../partition/fetch-sessions.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { RunningBroker as ObservedBroker } from '../lab/broker-access.ts';
 import { Interception } from '../lab/interception.ts';
@@ -294,13 +294,13 @@ async function openServices(options: CompositionOptions, listening: Listening, u
     clock,
     random,
     image,
-    slots: sessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
-    movesEmpty: olderRelease?.behaviour.movesEmptyPartitions,
+    slots: computeSessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
+    rotatesEmptyPartitions: olderRelease?.behaviour.movesEmptyPartitions,
   });
   undo.push(() => fetchSessions.stop());
   controller.onChange((changes) => {
     if (changes.some(({ kind }) => kind === 'configsChanged')) compaction.reconfigure();
-    if (changes.some(({ kind }) => kind === 'topicDeleted')) fetchSessions.searchLater();
+    if (changes.some(({ kind }) => kind === 'topicDeleted')) fetchSessions.scheduleAbandonedSessionCheck();
   });
 
   const rack = settings.optional('broker.rack');

@@ -77,7 +77,7 @@ export class ShareParts {
     controller.onChange((changes) => {
       const isChanged = changes.some((change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION);
       if (isChanged && image.featureLevel(SHARE_VERSION) === 0) delivery.clear();
-      if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) delivery.removeLost();
+      if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) delivery.removeStalePartitions();
     });
     return delivery;
   }

@@ -1,5 +1,5 @@
 /** Creates this broker's coordinators, which depend on each other: transactions commit offsets of groups. */
-import type { TransactionEnd } from '../partition/transaction-end.ts';
+import type { EndTransactionMarker } from '../partition/transaction-end.ts';
 import type { Partitions } from '../partition/partitions.ts';
 import type { ErrorCode } from '../wire/generated/errors.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
@@ -35,7 +35,7 @@ export type ElsewhereApi =
   | 'produce';
 
 export interface Elsewhere {
-  writeMarker(brokerId: number, topic: string, index: number, end: TransactionEnd): Promise<ErrorCode>;
+  writeMarker(brokerId: number, topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode>;
   coordinator(here: TransactionCoordinator): VerificationCoordinator;
   /** Resolves with undefined if the broker does not respond. */
   listOffsets(

@@ -12,7 +12,7 @@ import type { Log } from '../log/log.ts';
 import type { VerificationGuard } from '../log/verification.ts';
 import type { Instant, Machine, Step } from '../machine/machine.ts';
 import type { Partition } from '../partition/partition.ts';
-import { appendEndMarker, type TransactionEnd } from '../partition/transaction-end.ts';
+import { appendEndMarker, type EndTransactionMarker } from '../partition/transaction-end.ts';
 import type { CompressionCodec } from '../wire/compression/codec.ts';
 import { readControlRecord } from '../wire/control-record.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -110,7 +110,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
   }
 
   /** Appends a transaction marker. Resolves with NONE when it is committed. */
-  completeTransaction(end: TransactionEnd): Promise<ErrorCode> {
+  completeTransaction(end: EndTransactionMarker): Promise<ErrorCode> {
     const error = this.#unavailable();
     if (error !== ErrorCode.NONE) return Promise.resolve(error);
     const { partition, clock } = this.#options;
@@ -137,9 +137,9 @@ export class Host<Input, Record, Reply, After, Effect = never> {
     this.#state = 'loading';
     const incarnation = ++this.#incarnation;
     const { partition } = this.#options;
-    const late = partition.lateSteps?.loading(partition.topic);
+    const late = partition.worstCaseDelays?.delayCoordinatorLoad(partition.topic);
     if (late !== undefined) {
-      void late.over.then(() => incarnation === this.#incarnation && this.#load());
+      void late.whenElapsed.then(() => incarnation === this.#incarnation && this.#load());
       return;
     }
     const { log } = partition;

@@ -39,7 +39,9 @@ export class RemoteLeader implements LeaderEndPoint {
     this.#o.peer.hangUp();
   }
 
-  async offsets(partition: Partition): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
+  async fetchOffsetRange(
+    partition: Partition,
+  ): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined> {
     const [startOffset, endOffset] = [
       await this.#offset(partition, EARLIEST_LOCAL_TIMESTAMP),
       await this.#offset(partition, LATEST_TIMESTAMP),

@@ -170,7 +170,7 @@ const deadLetters: Step = (services) => {
   let begun: readonly Promise<unknown>[] | undefined;
   return async () => {
     if (!services.image.topicsByName.has(SHARE_STATE_TOPIC)) return [];
-    const { archiving } = await services.loadSharePartitions();
+    const { pendingDeadLetterWrites: archiving } = await services.loadSharePartitions();
     begun = (begun ?? [...archiving]).filter((one) => archiving.has(one));
     return begun.length === 0
       ? []
@@ -182,7 +182,7 @@ const replication: Step = ({ partitions }, awaited, stuck) => {
   const isBehind = ([partition, endOffset]: readonly [Partition, number]): boolean =>
     partition.isLeader && partition.highWatermark < Math.min(endOffset, partition.log.logEndOffset);
   const sentenceOf = ({ name }: Partition): string => `the newest records of ${name} are not on enough replicas`;
-  let ends = Array.from(partitions.all())
+  let ends = Array.from(partitions.listAll())
     .filter(({ isLeader, topic }) => isLeader && isAwaited(topic, awaited))
     .map((partition) => [partition, partition.log.logEndOffset] as const);
   return () => {

@@ -85,9 +85,9 @@ export class Metrics {
     this.#watched = running;
     const { partitions, controller, nodeId } = running.services;
     running.intercept(this.#times.layer);
-    this.#traffic.watch(partitions.traffic);
-    const { fetching } = partitions.traffic;
-    partitions.traffic.fetching = (replicaId, results) => {
+    this.#traffic.watch(partitions.trafficHooks);
+    const { onFetch: fetching } = partitions.trafficHooks;
+    partitions.trafficHooks.onFetch = (replicaId, results) => {
       if (replicaId >= 0) this.#times.noteFollower();
       fetching?.(replicaId, results);
     };

@@ -25,7 +25,7 @@ export function* writePartitions(
 ): Generator<undefined> {
   const all = { partitions: 0, leaders: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0, reassigning: 0 };
   writeLog(controller.log, labelsOf({ partition: 0, topic: CLUSTER_METADATA_TOPIC }), to);
-  for (const partition of partitions.all()) {
+  for (const partition of partitions.listAll()) {
     yield;
     const { topic, index, failure, isLeader } = partition;
     if (failure === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;

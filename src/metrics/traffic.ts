@@ -1,7 +1,7 @@
 /** Counts appends and fetches by topic, like Apache Kafka's BrokerTopicMetrics. */
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from '../partition/fetch-sessions.ts';
-import type { TrafficWatch } from '../partition/traffic.ts';
+import type { TrafficHooks } from '../partition/traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 import { REPLICATION_BYTES_OUT, TRAFFIC_METRICS } from './names.ts';
@@ -43,9 +43,9 @@ export class Traffic {
   readonly #all = none();
   #replicationBytesOut = 0;
 
-  watch(traffic: TrafficWatch): void {
-    traffic.appended = (topic, sizeInBytes, result) => this.#appended(topic, sizeInBytes, result);
-    traffic.fetching = (replicaId, results) => {
+  watch(traffic: TrafficHooks): void {
+    traffic.onAppend = (topic, sizeInBytes, result) => this.#appended(topic, sizeInBytes, result);
+    traffic.onFetch = (replicaId, results) => {
       const count = (all: readonly FetchedData[]): void => this.#fetched(replicaId, all);
       if (results instanceof Promise) results.then(count, () => undefined);
       else count(results);

@@ -14,128 +14,128 @@ export interface Deadline {
   cancel(): void;
 }
 
-interface Entry extends Deadline {
-  readonly atMs: number;
-  run: (() => void) | undefined;
+interface DeadlineEntry extends Deadline {
+  readonly dueAtMs: number;
+  callback: (() => void) | undefined;
 }
 
-const COMPACT_FROM = 64;
+const MIN_HEAP_SIZE_TO_COMPACT = 64;
 
 export class Deadlines {
   readonly #clock: Clock;
-  #heap: Entry[] = [];
-  #cancelled = 0;
+  #heap: DeadlineEntry[] = [];
+  #cancelledCount = 0;
   #timer: Timer | undefined;
-  #timerAtMs = Number.POSITIVE_INFINITY;
+  #timerDueAtMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get size(): number {
-    return this.#heap.length - this.#cancelled;
+    return this.#heap.length - this.#cancelledCount;
   }
 
-  /** Calls `run` once after at least `delayMs`, unless it is cancelled. Entries run in the order of their deadlines. */
-  after(delayMs: number, run: () => void): Deadline {
-    const entry: Entry = {
-      atMs: this.#clock.monotonic() + Math.max(0, delayMs),
-      run,
+  /** Calls `callback` once after at least `delayMs`, unless it is cancelled. Entries run in the order of their deadlines. */
+  after(delayMs: number, callback: () => void): Deadline {
+    const entry: DeadlineEntry = {
+      dueAtMs: this.#clock.monotonic() + Math.max(0, delayMs),
+      callback,
       cancel: () => {
-        if (entry.run === undefined) return;
-        entry.run = undefined;
-        this.#cancelled++;
+        if (entry.callback === undefined) return;
+        entry.callback = undefined;
+        this.#cancelledCount++;
         this.#compact();
       },
     };
     this.#heap.push(entry);
     siftUp(this.#heap, this.#heap.length - 1);
-    this.#arm();
+    this.#armTimer();
     return entry;
   }
 
   /** Cancels all entries, and leaves no timer behind. */
   stop(): void {
-    for (const entry of this.#heap) entry.run = undefined;
+    for (const entry of this.#heap) entry.callback = undefined;
     this.#heap = [];
-    this.#cancelled = 0;
+    this.#cancelledCount = 0;
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#timerAtMs = Number.POSITIVE_INFINITY;
+    this.#timerDueAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #arm(): void {
-    const first = this.#heap[0];
-    if (first === undefined || first.atMs >= this.#timerAtMs) return;
+  #armTimer(): void {
+    const earliestEntry = this.#heap[0];
+    if (earliestEntry === undefined || earliestEntry.dueAtMs >= this.#timerDueAtMs) return;
     this.#timer?.cancel();
-    this.#timerAtMs = first.atMs;
-    this.#timer = this.#clock.after(Math.max(0, Math.ceil(first.atMs - this.#clock.monotonic())), () => {
+    this.#timerDueAtMs = earliestEntry.dueAtMs;
+    this.#timer = this.#clock.after(Math.max(0, Math.ceil(earliestEntry.dueAtMs - this.#clock.monotonic())), () => {
       this.#timer = undefined;
-      this.#timerAtMs = Number.POSITIVE_INFINITY;
-      this.#fire();
+      this.#timerDueAtMs = Number.POSITIVE_INFINITY;
+      this.#runDueEntries();
     });
   }
 
-  #fire(): void {
+  #runDueEntries(): void {
     const now = this.#clock.monotonic();
-    for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
-      if (first.run !== undefined && first.atMs > now) break;
+    for (let earliestEntry = this.#heap[0]; earliestEntry !== undefined; earliestEntry = this.#heap[0]) {
+      if (earliestEntry.callback !== undefined && earliestEntry.dueAtMs > now) break;
       removeFirst(this.#heap);
-      const run = first.run;
-      if (run === undefined) {
-        this.#cancelled--;
+      const callback = earliestEntry.callback;
+      if (callback === undefined) {
+        this.#cancelledCount--;
         continue;
       }
-      first.run = undefined;
-      run();
+      earliestEntry.callback = undefined;
+      callback();
     }
-    this.#arm();
+    this.#armTimer();
   }
 
   #compact(): void {
     if (this.size === 0) {
       this.#heap = [];
-      this.#cancelled = 0;
+      this.#cancelledCount = 0;
       return;
     }
-    if (this.#heap.length < COMPACT_FROM || this.#cancelled * 2 <= this.#heap.length) return;
-    this.#heap = this.#heap.filter((entry) => entry.run !== undefined);
-    this.#cancelled = 0;
+    if (this.#heap.length < MIN_HEAP_SIZE_TO_COMPACT || this.#cancelledCount * 2 <= this.#heap.length) return;
+    this.#heap = this.#heap.filter((entry) => entry.callback !== undefined);
+    this.#cancelledCount = 0;
     // A sorted array is a heap.
-    this.#heap.sort((a, b) => a.atMs - b.atMs);
+    this.#heap.sort((a, b) => a.dueAtMs - b.dueAtMs);
   }
 }
 
-function siftUp(heap: Entry[], from: number): void {
-  const entry = heap[from];
+function siftUp(heap: DeadlineEntry[], startIndex: number): void {
+  const entry = heap[startIndex];
   if (entry === undefined) return;
-  let index = from;
+  let index = startIndex;
   while (index > 0) {
     const parentIndex = (index - 1) >> 1;
     const parent = heap[parentIndex];
-    if (parent === undefined || parent.atMs <= entry.atMs) break;
+    if (parent === undefined || parent.dueAtMs <= entry.dueAtMs) break;
     heap[index] = parent;
     index = parentIndex;
   }
   heap[index] = entry;
 }
 
-function removeFirst(heap: Entry[]): void {
-  const last = heap.pop();
-  if (last === undefined || heap.length === 0) return;
+function removeFirst(heap: DeadlineEntry[]): void {
+  const lastEntry = heap.pop();
+  if (lastEntry === undefined || heap.length === 0) return;
   let index = 0;
   for (;;) {
     let childIndex = 2 * index + 1;
     let child = heap[childIndex];
     if (child === undefined) break;
-    const right = heap[childIndex + 1];
-    if (right !== undefined && right.atMs < child.atMs) {
-      child = right;
+    const rightChild = heap[childIndex + 1];
+    if (rightChild !== undefined && rightChild.dueAtMs < child.dueAtMs) {
+      child = rightChild;
       childIndex++;
     }
-    if (child.atMs >= last.atMs) break;
+    if (child.dueAtMs >= lastEntry.dueAtMs) break;
     heap[index] = child;
     index = childIndex;
   }
-  heap[index] = last;
+  heap[index] = lastEntry;
 }

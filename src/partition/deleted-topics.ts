@@ -13,25 +13,25 @@ import { eachRecordOf } from '../wire/record.ts';
 import type { Pace } from '../world/slices.ts';
 
 /** Reads the log at the first question. An ordinary startup asks none. */
-export function deletedTopics(metadataLog: Log | undefined, pace: Pace): WasDeleted {
-  let ids: Promise<ReadonlySet<string>> | undefined;
+export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: Pace): WasDeleted {
+  let removedTopicIds: Promise<ReadonlySet<string>> | undefined;
   return async (topicId) => {
     if (metadataLog === undefined) return false;
     // Damage before the newest snapshot must not prevent the startup. The directories then become strays, with a warning.
-    ids ??= removedIds(metadataLog, pace).catch(() => new Set<string>());
-    return (await ids).has(topicId);
+    removedTopicIds ??= readRemovedTopicIds(metadataLog, timeSlicer).catch(() => new Set<string>());
+    return (await removedTopicIds).has(topicId);
   };
 }
 
-async function removedIds(metadataLog: Log, pace: Pace): Promise<ReadonlySet<string>> {
-  const ids = new Set<string>();
+async function readRemovedTopicIds(metadataLog: Log, timeSlicer: Pace): Promise<ReadonlySet<string>> {
+  const removedTopicIds = new Set<string>();
   for await (const batch of metadataLog.batches()) {
     if (batch.lastOffset >= metadataLog.highWatermark) break;
     for (const { value } of batch.isControl ? [] : eachRecordOf(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
-      if (record?.kind === 'RemoveTopicRecord') ids.add(record.value.topicId);
-      if (pace.isDue()) await pace.rest();
+      if (record?.kind === 'RemoveTopicRecord') removedTopicIds.add(record.value.topicId);
+      if (timeSlicer.isDue()) await timeSlicer.rest();
     }
   }
-  return ids;
+  return removedTopicIds;
 }

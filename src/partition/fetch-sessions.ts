@@ -19,15 +19,15 @@ import type { Clock, Timer } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
 
 const MAX_INT32 = 0x7fffffff;
-const EVICTION_MS = 120_000;
-const ABANDONED_MS = 30_000;
+const EVICTION_AGE_MS = 120_000;
+const ABANDONED_AFTER_MS = 30_000;
 
 /** Kafka splits its session cache into this many equal shards. */
-const SHARDS = 8;
+const CACHE_SHARD_COUNT = 8;
 
 /** Number of sessions for `max.incremental.fetch.session.cache.slots`, rounded down to a multiple of SHARDS. */
-export function sessionSlots(configured: number): number {
-  return Math.trunc(configured / SHARDS) * SHARDS;
+export function computeSessionSlots(configuredSlots: number): number {
+  return Math.trunc(configuredSlots / CACHE_SHARD_COUNT) * CACHE_SHARD_COUNT;
 }
 
 /** A partition that the client fetches, with the request's fields and the offsets that the last response returned. */
@@ -56,23 +56,23 @@ export interface FetchedData {
 
 export interface FetchSession {
   readonly id: number;
-  readonly fromFollower: boolean;
+  readonly isFromFollower: boolean;
   readonly usesTopicIds: boolean;
   readonly createdMs: number;
   readonly partitions: Map<string, FetchedPartition>;
   epoch: number;
-  usedMs: number;
+  lastUsedMs: number;
   /** The number of partitions, and whether the session was older than EVICTION_MS, both at its last use. */
   size: number;
-  seasoned: boolean;
+  isPastEvictionAge: boolean;
 }
 
 /** The partitions to read for one request, and the session that they belong to. */
 export type FetchContext = { readonly partitions: readonly FetchedPartition[] } & (
   | { readonly kind: 'refused'; readonly error: ErrorCode }
   | { readonly kind: 'sessionless' }
-  | { readonly kind: 'full'; readonly usesTopicIds: boolean; readonly fromFollower: boolean }
-  | { readonly kind: 'incremental'; readonly session: FetchSession; readonly epochAfter: number }
+  | { readonly kind: 'full'; readonly usesTopicIds: boolean; readonly isFromFollower: boolean }
+  | { readonly kind: 'incremental'; readonly session: FetchSession; readonly expectedEpoch: number }
 );
 
 export interface SessionRequest {
@@ -80,14 +80,18 @@ export interface SessionRequest {
   readonly sessionEpoch: number;
   /** True for Fetch version 13 and later. */
   readonly usesTopicIds: boolean;
-  readonly fromFollower: boolean;
+  readonly isFromFollower: boolean;
   /** New or changed partitions. If a partition is repeated, the last entry applies. */
   readonly partitions: readonly FetchedPartition[];
-  readonly forgotten: readonly { readonly topic: string | undefined; readonly topicId: string; readonly index: number }[];
-  nameOf(topicId: string): string | undefined;
+  readonly forgottenPartitions: readonly {
+    readonly topic: string | undefined;
+    readonly topicId: string;
+    readonly index: number;
+  }[];
+  resolveTopicName(topicId: string): string | undefined;
 }
 
-export interface SessionAnswer {
+export interface FetchSessionResponse {
   readonly error: ErrorCode;
   readonly sessionId: number;
   readonly results: readonly FetchedData[];
@@ -97,29 +101,29 @@ export interface FetchSessionsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>;
-  /** The return value of `sessionSlots`. */
+  /** The return value of `computeSessionSlots`. */
   readonly slots: number;
   /** Moves partitions without records as well, as older releases do. */
-  readonly movesEmpty?: boolean | undefined;
+  readonly rotatesEmptyPartitions?: boolean | undefined;
 }
 
 export class FetchSessions {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #image: FetchSessionsOptions['image'];
-  readonly #slots: number;
-  readonly #movesEmpty: boolean;
+  readonly #maxSessions: number;
+  readonly #rotatesEmptyPartitions: boolean;
   /** By session id, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
-  #search: Timer | undefined;
+  #evictionTimer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: FetchSessionsOptions) {
     this.#clock = options.clock;
     this.#random = options.random;
     this.#image = options.image;
-    this.#slots = options.slots;
-    this.#movesEmpty = options.movesEmpty === true;
+    this.#maxSessions = options.slots;
+    this.#rotatesEmptyPartitions = options.rotatesEmptyPartitions === true;
   }
 
   get size(): number {
@@ -135,47 +139,55 @@ export class FetchSessions {
     const { sessionEpoch, sessionId } = request;
     if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH) return this.#openIncremental(request);
     if (sessionId !== NO_SESSION) this.#sessions.delete(sessionId);
-    const partitions = withoutRepeats(request.partitions);
+    const partitions = deduplicatePartitions(request.partitions);
     if (sessionEpoch === FINAL_EPOCH) return { kind: 'sessionless', partitions };
-    return { kind: 'full', partitions, usesTopicIds: request.usesTopicIds, fromFollower: request.fromFollower };
+    return { kind: 'full', partitions, usesTopicIds: request.usesTopicIds, isFromFollower: request.isFromFollower };
   }
 
   /** Selects the results to return, and the session id. Must be called once for each opened context. */
-  answer(context: FetchContext, results: readonly FetchedData[]): SessionAnswer {
+  buildResponse(context: FetchContext, results: readonly FetchedData[]): FetchSessionResponse {
     switch (context.kind) {
       case 'refused':
         return { error: context.error, sessionId: NO_SESSION, results: [] };
       case 'sessionless':
         return { error: ErrorCode.NONE, sessionId: NO_SESSION, results };
       case 'full':
-        return { error: ErrorCode.NONE, sessionId: this.#create(context.usesTopicIds, context.fromFollower, results), results };
+        return {
+          error: ErrorCode.NONE,
+          sessionId: this.#createSession(context.usesTopicIds, context.isFromFollower, results),
+          results,
+        };
       case 'incremental':
-        if (hasMovedOn(context)) return this.answerNothing(context);
-        return { error: ErrorCode.NONE, sessionId: context.session.id, results: this.#changed(context.session, results) };
+        if (isSuperseded(context)) return this.buildEmptyResponse(context);
+        return {
+          error: ErrorCode.NONE,
+          sessionId: context.session.id,
+          results: this.#collectChangedResults(context.session, results),
+        };
     }
   }
 
-  /** Returns the same results as `answer`, but does not change the session. */
-  preview(context: FetchContext, results: readonly FetchedData[]): readonly FetchedData[] {
-    if (context.kind === 'refused' || hasMovedOn(context)) return [];
+  /** Returns the same results as `buildResponse`, but does not change the session. */
+  previewResults(context: FetchContext, results: readonly FetchedData[]): readonly FetchedData[] {
+    if (context.kind === 'refused' || isSuperseded(context)) return [];
     return context.kind === 'incremental' ? results.filter(mustRespond) : results;
   }
 
-  /** Replaces `answer` for a throttled client, which will receive the results in response to its next request. */
-  answerNothing(context: FetchContext): SessionAnswer {
-    const error = hasMovedOn(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
+  /** Replaces `buildResponse` for a throttled client, which will receive the results in response to its next request. */
+  buildEmptyResponse(context: FetchContext): FetchSessionResponse {
+    const error = isSuperseded(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
     return { error, sessionId: context.kind === 'incremental' ? context.session.id : NO_SESSION, results: [] };
   }
 
   /** Must be called when a topic is deleted. */
-  searchLater(): void {
-    if (this.#search !== undefined || this.#isStopped || this.#sessions.size === 0) return;
-    this.#search = this.#clock.after(ABANDONED_MS, () => this.#evictAbandoned());
+  scheduleAbandonedSessionCheck(): void {
+    if (this.#evictionTimer !== undefined || this.#isStopped || this.#sessions.size === 0) return;
+    this.#evictionTimer = this.#clock.after(ABANDONED_AFTER_MS, () => this.#evictAbandoned());
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#search?.cancel();
+    this.#evictionTimer?.cancel();
   }
 
   /**
@@ -183,72 +195,72 @@ export class FetchSessions {
    * open new sessions. Active sessions remain, because their clients must get the error of the deleted partition.
    */
   #evictAbandoned(): void {
-    this.#search = undefined;
+    this.#evictionTimer = undefined;
     const { topicsByName, topicsById } = this.#image;
     const isDeleted = ({ topic = '', topicId }: FetchedPartition): boolean =>
       topicId === ZERO_UUID ? !topicsByName.has(topic) : !topicsById.has(topicId);
     const now = this.#clock.monotonic();
-    for (const { id, usedMs, partitions } of this.#sessions.values()) {
-      if (now - usedMs < ABANDONED_MS) return this.searchLater();
+    for (const { id, lastUsedMs, partitions } of this.#sessions.values()) {
+      if (now - lastUsedMs < ABANDONED_AFTER_MS) return this.scheduleAbandonedSessionCheck();
       if ([...partitions.values()].some(isDeleted)) this.#sessions.delete(id);
     }
   }
 
   #openIncremental(request: SessionRequest): FetchContext {
     const session = this.#sessions.get(request.sessionId);
-    if (session === undefined) return refused(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
-    if (session.epoch !== request.sessionEpoch) return refused(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-    if (session.usesTopicIds !== request.usesTopicIds) return refused(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
-    update(session, request);
+    if (session === undefined) return buildErrorContext(ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+    if (session.epoch !== request.sessionEpoch) return buildErrorContext(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+    if (session.usesTopicIds !== request.usesTopicIds) return buildErrorContext(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
+    updateSession(session, request);
     if (session.partitions.size === 0) {
       this.#sessions.delete(session.id);
-      return { kind: 'sessionless', partitions: withoutRepeats(request.partitions) };
+      return { kind: 'sessionless', partitions: deduplicatePartitions(request.partitions) };
     }
     this.#touch(session);
-    session.epoch = epochAfter(session.epoch);
-    return { kind: 'incremental', partitions: [...session.partitions.values()], session, epochAfter: session.epoch };
+    session.epoch = getNextEpoch(session.epoch);
+    return { kind: 'incremental', partitions: [...session.partitions.values()], session, expectedEpoch: session.epoch };
   }
 
-  #changed(session: FetchSession, results: readonly FetchedData[]): readonly FetchedData[] {
-    const changed = results.filter((result) => {
+  #collectChangedResults(session: FetchSession, results: readonly FetchedData[]): readonly FetchedData[] {
+    const changedResults = results.filter((result) => {
       const isIncluded = mustRespond(result);
-      remember(result.partition, result.data);
+      recordReturnedOffsets(result.partition, result.data);
       return isIncluded;
     });
-    if (session.partitions.size === 1) return changed;
-    for (const { partition, sizeInBytes } of changed) {
-      if (sizeInBytes === 0 && !this.#movesEmpty) continue;
-      const key = keyOf(partition);
+    if (session.partitions.size === 1) return changedResults;
+    for (const { partition, sizeInBytes } of changedResults) {
+      if (sizeInBytes === 0 && !this.#rotatesEmptyPartitions) continue;
+      const key = toPartitionKey(partition);
       session.partitions.delete(key);
       session.partitions.set(key, partition);
     }
-    return changed;
+    return changedResults;
   }
 
-  #create(usesTopicIds: boolean, fromFollower: boolean, results: readonly FetchedData[]): number {
-    if (this.#sessions.size >= this.#slots && !this.#evictFor(fromFollower, results.length)) return NO_SESSION;
+  #createSession(usesTopicIds: boolean, isFromFollower: boolean, results: readonly FetchedData[]): number {
+    if (this.#sessions.size >= this.#maxSessions && !this.#tryEvictSession(isFromFollower, results.length)) return NO_SESSION;
     const partitions = new Map<string, FetchedPartition>();
     for (const { partition, data } of results) {
-      remember(partition, data);
-      partitions.set(keyOf(partition), partition);
+      recordReturnedOffsets(partition, data);
+      partitions.set(toPartitionKey(partition), partition);
     }
     const now = this.#clock.monotonic();
     const session: FetchSession = {
-      id: this.#freeId(),
-      fromFollower,
+      id: this.#generateSessionId(),
+      isFromFollower,
       usesTopicIds,
       createdMs: now,
       partitions,
-      epoch: epochAfter(INITIAL_EPOCH),
-      usedMs: now,
+      epoch: getNextEpoch(INITIAL_EPOCH),
+      lastUsedMs: now,
       size: 0,
-      seasoned: false,
+      isPastEvictionAge: false,
     };
     this.#touch(session);
     return session.id;
   }
 
-  #freeId(): number {
+  #generateSessionId(): number {
     for (;;) {
       const id = 1 + this.#random.below(MAX_INT32 - 1);
       if (!this.#sessions.has(id)) return id;
@@ -257,79 +269,84 @@ export class FetchSessions {
 
   #touch(session: FetchSession): void {
     const now = this.#clock.monotonic();
-    session.usedMs = now;
+    session.lastUsedMs = now;
     session.size = session.partitions.size;
-    session.seasoned = now - session.createdMs > EVICTION_MS;
+    session.isPastEvictionAge = now - session.createdMs > EVICTION_AGE_MS;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
-    this.searchLater();
+    this.scheduleAbandonedSessionCheck();
   }
 
   /** Followers' sessions are evicted only for other followers, and only if they are old enough. */
-  #evictFor(fromFollower: boolean, size: number): boolean {
-    const [oldest] = this.#sessions.values();
-    if (oldest === undefined) return false;
-    if (this.#clock.monotonic() - oldest.usedMs > EVICTION_MS) return this.#sessions.delete(oldest.id);
-    let least: FetchSession | undefined;
+  #tryEvictSession(isFromFollower: boolean, size: number): boolean {
+    const [oldestSession] = this.#sessions.values();
+    if (oldestSession === undefined) return false;
+    if (this.#clock.monotonic() - oldestSession.lastUsedMs > EVICTION_AGE_MS) return this.#sessions.delete(oldestSession.id);
+    let evictionCandidate: FetchSession | undefined;
     for (const session of this.#sessions.values()) {
-      if (!session.seasoned && (!fromFollower || session.fromFollower)) continue;
-      if (least === undefined || worth(session, least) < 0) least = session;
+      if (!session.isPastEvictionAge && (!isFromFollower || session.isFromFollower)) continue;
+      if (evictionCandidate === undefined || compareEvictionOrder(session, evictionCandidate) < 0) evictionCandidate = session;
     }
-    if (least === undefined || worth({ fromFollower, size, id: 0 }, least) < 0) return false;
-    return this.#sessions.delete(least.id);
+    if (evictionCandidate === undefined || compareEvictionOrder({ isFromFollower, size, id: 0 }, evictionCandidate) < 0)
+      return false;
+    return this.#sessions.delete(evictionCandidate.id);
   }
 }
 
-type Worth = Pick<FetchSession, 'fromFollower' | 'size' | 'id'>;
+type EvictionKey = Pick<FetchSession, 'isFromFollower' | 'size' | 'id'>;
 
 /** Negative if `a` must be evicted before `b`. */
-function worth(a: Worth, b: Worth): number {
-  if (a.fromFollower !== b.fromFollower) return a.fromFollower ? 1 : -1;
+function compareEvictionOrder(a: EvictionKey, b: EvictionKey): number {
+  if (a.isFromFollower !== b.isFromFollower) return a.isFromFollower ? 1 : -1;
   return a.size === b.size ? a.id - b.id : a.size - b.size;
 }
 
-function refused(error: ErrorCode): FetchContext {
+function buildErrorContext(error: ErrorCode): FetchContext {
   return { kind: 'refused', error, partitions: [] };
 }
 
 /** The largest int32 is followed by 1, because epoch 0 opens a new session. */
-function epochAfter(epoch: number): number {
+function getNextEpoch(epoch: number): number {
   return epoch === MAX_INT32 ? 1 : epoch + 1;
 }
 
-function keyOf(partition: { readonly topic: string | undefined; readonly topicId: string; readonly index: number }): string {
+function toPartitionKey(partition: {
+  readonly topic: string | undefined;
+  readonly topicId: string;
+  readonly index: number;
+}): string {
   return partition.topicId === ZERO_UUID ? `${partition.topic}/${partition.index}` : `${partition.topicId}/${partition.index}`;
 }
 
 /** Removes duplicates: keeps the position of the first entry and the values of the last. */
-function withoutRepeats(partitions: readonly FetchedPartition[]): readonly FetchedPartition[] {
+function deduplicatePartitions(partitions: readonly FetchedPartition[]): readonly FetchedPartition[] {
   if (partitions.length < 2) return partitions;
-  const byKey = new Map<string, FetchedPartition>();
-  for (const partition of partitions) byKey.set(keyOf(partition), partition);
-  return byKey.size === partitions.length ? partitions : [...byKey.values()];
+  const partitionsByKey = new Map<string, FetchedPartition>();
+  for (const partition of partitions) partitionsByKey.set(toPartitionKey(partition), partition);
+  return partitionsByKey.size === partitions.length ? partitions : [...partitionsByKey.values()];
 }
 
-function update(session: FetchSession, request: SessionRequest): void {
+function updateSession(session: FetchSession, request: SessionRequest): void {
   for (const partition of request.partitions) {
-    const key = keyOf(partition);
-    const known = session.partitions.get(key);
+    const key = toPartitionKey(partition);
+    const cachedPartition = session.partitions.get(key);
     // The request replaces all fields except the offsets last returned to the client. If the topic was deleted in the meantime,
     // its name is kept, too.
-    if (known !== undefined) {
-      partition.topic ??= known.topic;
-      partition.returnedHighWatermark = known.returnedHighWatermark;
-      partition.returnedLogStartOffset = known.returnedLogStartOffset;
+    if (cachedPartition !== undefined) {
+      partition.topic ??= cachedPartition.topic;
+      partition.returnedHighWatermark = cachedPartition.returnedHighWatermark;
+      partition.returnedLogStartOffset = cachedPartition.returnedLogStartOffset;
     }
     session.partitions.set(key, partition);
   }
-  for (const forgotten of request.forgotten) session.partitions.delete(keyOf(forgotten));
+  for (const forgottenPartition of request.forgottenPartitions) session.partitions.delete(toPartitionKey(forgottenPartition));
   if (!session.usesTopicIds) return;
-  for (const partition of session.partitions.values()) partition.topic ??= request.nameOf(partition.topicId);
+  for (const partition of session.partitions.values()) partition.topic ??= request.resolveTopicName(partition.topicId);
 }
 
 /** Whether the session has received another request in the meantime. */
-function hasMovedOn(context: FetchContext): boolean {
-  return context.kind === 'incremental' && context.session.epoch !== context.epochAfter;
+function isSuperseded(context: FetchContext): boolean {
+  return context.kind === 'incremental' && context.session.epoch !== context.expectedEpoch;
 }
 
 function mustRespond({ partition, data, sizeInBytes }: FetchedData): boolean {
@@ -347,7 +364,7 @@ function hasChanged(partition: FetchedPartition, data: FetchResponsePartitionDat
 }
 
 /** After an error, the high watermark counts as not returned, so that the next response includes the partition again. */
-function remember(partition: FetchedPartition, data: FetchResponsePartitionDataDraft): void {
+function recordReturnedOffsets(partition: FetchedPartition, data: FetchResponsePartitionDataDraft): void {
   partition.returnedHighWatermark = data.errorCode === ErrorCode.NONE ? Number(data.highWatermark) : -1;
   partition.returnedLogStartOffset = Number(data.logStartOffset ?? -1);
 }

@@ -1,64 +1,93 @@
 /** Fetches several partitions with shared limits. Returns the available records, or waits until there are enough. */
 import type { FetchedData } from './fetch-sessions.ts';
-import { type Closable, type Parking, parkFetch } from './parked-fetch.ts';
-import { type FetchedPartitions, isUrgent, PartitionsRead, type Reader } from './partition-read.ts';
+import { type ClosableConnection, type DelayedFetchScheduler, startDelayedFetch } from './parked-fetch.ts';
+import {
+  type MultiPartitionReadRequest,
+  needsImmediateResponse,
+  MultiPartitionRead,
+  type FetcherInfo,
+} from './partition-read.ts';
 import type { Replication } from './replication.ts';
 
 export interface FetchOptions
-  extends FetchedPartitions,
-    Pick<Reader, 'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'fromAnyReplica' | 'rackClient'> {
+  extends MultiPartitionReadRequest,
+    Pick<FetcherInfo, 'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'canReadFromAnyReplica' | 'rackClient'> {
   readonly readCommitted: boolean;
   readonly minBytes: number;
   readonly maxWaitMs: number;
   /** If the connection closes while the fetch waits, the fetch is dropped and its promise never settles. */
-  readonly connection: Closable;
+  readonly connection: ClosableConnection;
 }
 
-type Results = readonly FetchedData[];
-export type ReadPartitions = (options: FetchOptions) => Results | Promise<Results>;
+type FetchResults = readonly FetchedData[];
+export type ReadPartitions = (options: FetchOptions) => FetchResults | Promise<FetchResults>;
 
 /** Returns a promise only if the fetch reads from a file, gives way or waits. `replication` is undefined on a single node. */
-export function fetchPartitions(options: FetchOptions, parking: Parking, replication?: Replication): Results | Promise<Results> {
-  const { connection, find, maxWaitMs, minBytes } = options;
-  const reader = readerOf(options, replication);
-  const answer = (results: Results): Results => counted(results, reader);
-  const wait = (results: Results, stale: boolean): Promise<Results> =>
+export function fetchPartitions(
+  options: FetchOptions,
+  scheduler: DelayedFetchScheduler,
+  replication?: Replication,
+): FetchResults | Promise<FetchResults> {
+  const { connection, findPartition, maxWaitMs, minBytes } = options;
+  const fetcher = buildFetcherInfo(options, replication);
+  const completeFetch = (results: FetchResults): FetchResults => recordReplicationBytes(results, fetcher);
+  const waitForMoreData = (results: FetchResults, areResultsStale: boolean): Promise<FetchResults> =>
     new Promise((resolve) => {
       // The follower's fetch offset was recorded when its request arrived, and must not be recorded again later.
-      const later = reader.replicaId < 0 ? reader : { ...reader, isNoted: true };
-      const done = (): void => {
-        const all = new PartitionsRead(options, later, parking).results();
-        resolve(all instanceof Promise ? all.then(answer) : answer(all));
+      const delayedFetcher = fetcher.replicaId < 0 ? fetcher : { ...fetcher, isFetchOffsetRecorded: true };
+      const onReady = (): void => {
+        const finalResults = new MultiPartitionRead(options, delayedFetcher, scheduler).readAll();
+        resolve(finalResults instanceof Promise ? finalResults.then(completeFetch) : completeFetch(finalResults));
       };
-      parkFetch({ parking, connection, results, stale, find, reader: later, minBytes, maxWaitMs, done });
+      startDelayedFetch({
+        scheduler,
+        connection,
+        results,
+        areResultsStale,
+        findPartition,
+        fetcher: delayedFetcher,
+        minBytes,
+        maxWaitMs,
+        onReady,
+      });
     });
-  const results = new PartitionsRead(options, reader, parking).results();
+  const results = new MultiPartitionRead(options, fetcher, scheduler).readAll();
   if (results instanceof Promise)
-    return results.then((later) => (isEnough(later, options, reader) ? answer(later) : wait(later, true)));
-  return isEnough(results, options, reader) ? answer(results) : wait(results, false);
+    return results.then((asyncResults) =>
+      canRespondNow(asyncResults, options, fetcher) ? completeFetch(asyncResults) : waitForMoreData(asyncResults, true),
+    );
+  return canRespondNow(results, options, fetcher) ? completeFetch(results) : waitForMoreData(results, false);
 }
 
 /** Counts the bytes returned to a follower, for the replication throttle. */
-function counted(results: Results, { replicaId, replication }: Reader): Results {
+function recordReplicationBytes(results: FetchResults, { replicaId, replication }: FetcherInfo): FetchResults {
   if (replicaId < 0 || replication === undefined) return results;
-  for (const { partition, sizeInBytes } of results) if (sizeInBytes > 0) replication.sent(partition, sizeInBytes);
+  for (const { partition, sizeInBytes } of results) if (sizeInBytes > 0) replication.recordSentBytes(partition, sizeInBytes);
   return results;
 }
 
-function readerOf(options: FetchOptions, replication: Replication | undefined): Reader {
-  const { fromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch, isReplicaEpochStale } = options;
+function buildFetcherInfo(options: FetchOptions, replication: Replication | undefined): FetcherInfo {
+  const { canReadFromAnyReplica, rackClient, readCommitted, replicaId, replicaEpoch, isReplicaEpochStale } = options;
   if (replicaId >= 0)
-    return { replicaId, replicaEpoch, isReplicaEpochStale, upTo: 'logEnd', fromAnyReplica: false, replication, isNoted: false };
-  const upTo = readCommitted ? 'lastStable' : 'highWatermark';
-  return { replicaId, replicaEpoch, upTo, fromAnyReplica, replication, rackClient };
+    return {
+      replicaId,
+      replicaEpoch,
+      isReplicaEpochStale,
+      readBound: 'logEnd',
+      canReadFromAnyReplica: false,
+      replication,
+      isFetchOffsetRecorded: false,
+    };
+  const readBound = readCommitted ? 'lastStable' : 'highWatermark';
+  return { replicaId, replicaEpoch, readBound, canReadFromAnyReplica, replication, rackClient };
 }
 
-function isEnough(results: Results, { maxWaitMs, minBytes }: FetchOptions, reader: Reader): boolean {
+function canRespondNow(results: FetchResults, { maxWaitMs, minBytes }: FetchOptions, fetcher: FetcherInfo): boolean {
   if (maxWaitMs <= 0) return true;
-  let bytes = 0;
+  let totalBytes = 0;
   for (const result of results) {
-    if (isUrgent(result, reader)) return true;
-    bytes += result.sizeInBytes;
+    if (needsImmediateResponse(result, fetcher)) return true;
+    totalBytes += result.sizeInBytes;
   }
-  return bytes >= minBytes;
+  return totalBytes >= minBytes;
 }

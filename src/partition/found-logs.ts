@@ -16,7 +16,7 @@ import { directoryOf } from '../wire/directory-id.ts';
 import { partitionName } from '../wire/topic-name.ts';
 import { StorageFailure } from '../world/files.ts';
 
-export interface FoundLogsOptions {
+export interface ExistingLogsOptions {
   readonly directories: readonly LogDirectory[];
   readonly image: MetadataImage;
   readonly nodeId: number;
@@ -25,48 +25,53 @@ export interface FoundLogsOptions {
 }
 
 /** A future log that has not yet replaced the current log. */
-export interface FoundCopy {
-  readonly copy: Log;
+export interface ExistingFutureLog {
+  readonly futureLog: Log;
   readonly directory: LogDirectory;
 }
 
 /** Rejects if a partition has logs in two directories and the metadata log names neither of them. */
-export async function openFoundLogs(o: FoundLogsOptions): Promise<void> {
-  for (const directory of o.directories) {
-    await despiteDiskFailure(() => open(directory, o));
-    for (const other of o.directories) if (other !== directory) await resolveDuplicates(directory, other, o);
+export async function openExistingLogs(options: ExistingLogsOptions): Promise<void> {
+  for (const directory of options.directories) {
+    await runIgnoringDiskFailure(() => openDirectoryLogs(directory, options));
+    for (const otherDirectory of options.directories)
+      if (otherDirectory !== directory) await resolveDuplicates(directory, otherDirectory, options);
   }
-  for (const directory of o.directories) {
-    for (const copy of [...directory.futures()]) await despiteDiskFailure(() => completeMove(copy, directory, o));
+  for (const directory of options.directories) {
+    for (const futureLog of [...directory.futures()])
+      await runIgnoringDiskFailure(() => completeMove(futureLog, directory, options));
   }
 }
 
-/** The future logs that remain after `openFoundLogs`. */
-export function foundCopies(o: FoundLogsOptions): FoundCopy[] {
-  const found: FoundCopy[] = [];
-  for (const directory of o.directories) {
+/** The future logs that remain after `openExistingLogs`. */
+export function listFutureLogs(options: ExistingLogsOptions): ExistingFutureLog[] {
+  const futureLogs: ExistingFutureLog[] = [];
+  for (const directory of options.directories) {
     if (directory.failure !== undefined) continue;
-    for (const copy of directory.futures()) found.push({ copy, directory });
+    for (const futureLog of directory.futures()) futureLogs.push({ futureLog, directory });
   }
-  return found;
+  return futureLogs;
 }
 
 /** Ignores a disk failure, which has taken the directory offline. */
-export async function despiteDiskFailure(run: () => Promise<void>): Promise<void> {
+export async function runIgnoringDiskFailure(action: () => Promise<void>): Promise<void> {
   try {
-    await run();
+    await action();
   } catch (failure) {
     if (!(failure instanceof StorageFailure)) throw failure;
   }
 }
 
-async function open(directory: LogDirectory, { image, nodeId, logConfigOf, wasDeleted }: FoundLogsOptions): Promise<void> {
+async function openDirectoryLogs(
+  directory: LogDirectory,
+  { image, nodeId, logConfigOf, wasDeleted }: ExistingLogsOptions,
+): Promise<void> {
   if (directory.failure !== undefined) return;
   await directory.openLogs(
     (topic, index, topicId) => {
-      const known = image.topicsByName.get(topic);
-      const ours = known?.partitions.get(index)?.replicas.includes(nodeId) === true;
-      return ours && (topicId === null || topicId === known.id) ? logConfigOf(topic) : undefined;
+      const topicImage = image.topicsByName.get(topic);
+      const isLocalReplica = topicImage?.partitions.get(index)?.replicas.includes(nodeId) === true;
+      return isLocalReplica && (topicId === null || topicId === topicImage.id) ? logConfigOf(topic) : undefined;
     },
     (topic) => image.topicsByName.get(topic)?.id,
     async (topicId) => !image.topicsById.has(topicId) && (await wasDeleted(topicId)),
@@ -77,43 +82,53 @@ async function open(directory: LogDirectory, { image, nodeId, logConfigOf, wasDe
  * If a partition has two logs, keeps the log in the directory that the metadata log names. Renames the other log to `-stray`: its
  * directory failed before the log could be renamed. If the metadata log names neither directory, an operator has to decide.
  */
-async function resolveDuplicates(one: LogDirectory, other: LogDirectory, o: FoundLogsOptions): Promise<void> {
-  for (const log of [...one.partitionLogs()]) {
-    const same = other.get(log.topic, log.partition);
-    if (same === undefined) continue;
-    if (isRecorded(log, one, o)) await despiteDiskFailure(() => other.setAside(same));
-    else if (isRecorded(log, other, o)) await despiteDiskFailure(() => one.setAside(log));
-    else throw duplicate(log, same);
+async function resolveDuplicates(
+  directory: LogDirectory,
+  otherDirectory: LogDirectory,
+  options: ExistingLogsOptions,
+): Promise<void> {
+  for (const log of [...directory.partitionLogs()]) {
+    const duplicateLog = otherDirectory.get(log.topic, log.partition);
+    if (duplicateLog === undefined) continue;
+    if (isAssignedToDirectory(log, directory, options)) await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
+    else if (isAssignedToDirectory(log, otherDirectory, options)) await runIgnoringDiskFailure(() => directory.setAside(log));
+    else throw createDuplicateLogError(log, duplicateLog);
   }
-  for (const log of one.futures()) {
-    const same = other.future(log.topic, log.partition);
-    if (same !== undefined) throw duplicate(log, same);
+  for (const log of directory.futures()) {
+    const duplicateLog = otherDirectory.future(log.topic, log.partition);
+    if (duplicateLog !== undefined) throw createDuplicateLogError(log, duplicateLog);
   }
 }
 
 /** Completes an interrupted move: a recorded future log becomes the current log, unless it is behind the current one. */
-async function completeMove(copy: Log, directory: LogDirectory, o: FoundLogsOptions): Promise<void> {
-  if (!isRecorded(copy, directory, o)) return;
-  const home = o.directories.find((one) => one.failure === undefined && one.get(copy.topic, copy.partition) !== undefined);
-  const current = home?.get(copy.topic, copy.partition);
-  if (current !== undefined && current.logEndOffset > copy.logEndOffset) return;
-  if (home !== undefined && current !== undefined) {
-    copy.setHighWatermark(current.highWatermark);
-    copy.advanceLogStartOffset(Math.min(current.logStartOffset, copy.highWatermark));
-    await home.retire(current);
+async function completeMove(futureLog: Log, directory: LogDirectory, options: ExistingLogsOptions): Promise<void> {
+  if (!isAssignedToDirectory(futureLog, directory, options)) return;
+  const currentDirectory = options.directories.find(
+    (candidate) => candidate.failure === undefined && candidate.get(futureLog.topic, futureLog.partition) !== undefined,
+  );
+  const currentLog = currentDirectory?.get(futureLog.topic, futureLog.partition);
+  if (currentLog !== undefined && currentLog.logEndOffset > futureLog.logEndOffset) return;
+  if (currentDirectory !== undefined && currentLog !== undefined) {
+    futureLog.setHighWatermark(currentLog.highWatermark);
+    futureLog.advanceLogStartOffset(Math.min(currentLog.logStartOffset, futureLog.highWatermark));
+    await currentDirectory.retire(currentLog);
   }
-  directory.adopt(copy);
-  await directory.settle(copy);
+  directory.adopt(futureLog);
+  await directory.settle(futureLog);
 }
 
-function isRecorded({ topic, partition: index }: Log, directory: LogDirectory, { image, nodeId }: FoundLogsOptions): boolean {
-  const known = image.topicsByName.get(topic)?.partitions.get(index);
-  return known !== undefined && directoryOf(known, nodeId) === directory.directoryId;
+function isAssignedToDirectory(
+  { topic, partition: index }: Log,
+  directory: LogDirectory,
+  { image, nodeId }: ExistingLogsOptions,
+): boolean {
+  const partitionImage = image.topicsByName.get(topic)?.partitions.get(index);
+  return partitionImage !== undefined && directoryOf(partitionImage, nodeId) === directory.directoryId;
 }
 
-function duplicate({ topic, partition, directory }: Log, other: Log): Error {
+function createDuplicateLogError({ topic, partition, directory }: Log, otherLog: Log): Error {
   return new Error(
-    `Duplicate log directories for ${partitionName(topic, partition)} are found in both ${directory} and ${other.directory}: a data directory may have failed ` +
+    `Duplicate log directories for ${partitionName(topic, partition)} are found in both ${directory} and ${otherLog.directory}: a data directory may have failed ` +
       'while the partition was being moved; remove the one in the directory that has failed last',
   );
 }

@@ -12,7 +12,7 @@
  * Source: Apache Kafka's Partition and Replica; KIP-497, KIP-841, KIP-903.
  */
 /** Leader, replicas and ISR of a partition, as in PartitionRecord and PartitionChangeRecord. */
-export interface Leadership {
+export interface LeaderAndIsr {
   /** -1 if there is no leader. */
   readonly leader: number;
   readonly leaderEpoch: number;
@@ -21,7 +21,7 @@ export interface Leadership {
   readonly isr: readonly number[];
 }
 
-export interface Follower {
+export interface FollowerState {
   endOffset: number;
   startOffset: number;
   /** -1 if the follower does not send it. */
@@ -30,7 +30,7 @@ export interface Follower {
   /** The leader's log end offset at the follower's last fetch. */
   lastLeaderEndOffset: number;
   /** The last time at which the follower had all of the leader's records. */
-  caughtUpMs: number;
+  lastCaughtUpMs: number;
 }
 
 export interface FollowerFetch {
@@ -56,21 +56,22 @@ export interface LeaderLog {
 
 const UNKNOWN = -1;
 
-export class InSyncSet {
+export class IsrTracker {
   readonly #nodeId: number;
-  readonly #followers = new Map<number, Follower>();
-  #leadership: Leadership | undefined;
-  #pending: IsrProposal | undefined;
+  readonly #followers = new Map<number, FollowerState>();
+  #leaderAndIsr: LeaderAndIsr | undefined;
+  #pendingProposal: IsrProposal | undefined;
 
   constructor(nodeId: number) {
     this.#nodeId = nodeId;
   }
 
   /** A new leader epoch resets the state of the followers, because their logs may have been truncated. */
-  lead(leadership: Leadership, isNewEpoch: boolean, nowMs: number): void {
-    const { replicas, isr } = leadership;
-    if (this.#pending !== undefined && leadership.partitionEpoch > this.#pending.partitionEpoch) this.#pending = undefined;
-    this.#leadership = leadership;
+  applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean, nowMs: number): void {
+    const { replicas, isr } = leaderAndIsr;
+    if (this.#pendingProposal !== undefined && leaderAndIsr.partitionEpoch > this.#pendingProposal.partitionEpoch)
+      this.#pendingProposal = undefined;
+    this.#leaderAndIsr = leaderAndIsr;
     for (const id of [...this.#followers.keys()]) if (isNewEpoch || !replicas.includes(id)) this.#followers.delete(id);
     for (const id of replicas) {
       if (id === this.#nodeId || this.#followers.has(id)) continue;
@@ -81,30 +82,30 @@ export class InSyncSet {
         lastFetchMs: 0,
         lastLeaderEndOffset: 0,
         // An in-sync replica has replica.lag.time.max.ms to send its first fetch.
-        caughtUpMs: isr.includes(id) ? nowMs : Number.NEGATIVE_INFINITY,
+        lastCaughtUpMs: isr.includes(id) ? nowMs : Number.NEGATIVE_INFINITY,
       });
     }
   }
 
-  get followers(): ReadonlyMap<number, Follower> {
+  get followers(): ReadonlyMap<number, FollowerState> {
     return this.#followers;
   }
 
   get isr(): readonly number[] {
-    return this.#leadership?.isr ?? [];
+    return this.#leaderAndIsr?.isr ?? [];
   }
 
-  get isInFlight(): boolean {
-    return this.#pending !== undefined;
+  get hasPendingProposal(): boolean {
+    return this.#pendingProposal !== undefined;
   }
 
   /** The follower has all records below `fetchOffset`. Returns false if the broker is not a replica. */
-  noteFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
+  recordFollowerFetch(fetch: FollowerFetch, leaderEndOffset: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);
     if (follower === undefined) return false;
-    if (fetch.fetchOffset >= leaderEndOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, nowMs);
+    if (fetch.fetchOffset >= leaderEndOffset) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
     else if (fetch.fetchOffset >= follower.lastLeaderEndOffset) {
-      follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs);
+      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
     }
     follower.endOffset = fetch.fetchOffset;
     follower.startOffset = fetch.startOffset;
@@ -115,66 +116,70 @@ export class InSyncSet {
   }
 
   /** What all in-sync and joining replicas have reached. Undefined if the high watermark must not advance. */
-  committedOffset(o: {
+  computeHighWatermark(options: {
     readonly endOffset: number;
     readonly minInsyncReplicas: number;
     readonly maxLagMs: number;
     readonly nowMs: number;
     readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean;
   }): number | undefined {
-    if (this.isr.length < o.minInsyncReplicas) return undefined;
-    let offset = o.endOffset;
+    if (this.isr.length < options.minInsyncReplicas) return undefined;
+    let offset = options.endOffset;
     for (const [id, follower] of this.#followers) {
       if (follower.endOffset >= offset) continue;
-      const isCounted = this.isr.includes(id) || (this.#pending?.isr.includes(id) ?? false);
+      const isInMaximalIsr = this.isr.includes(id) || (this.#pendingProposal?.isr.includes(id) ?? false);
       // The high watermark waits for a replica that is about to join the ISR. Otherwise, the replica might never catch up with
       // it.
-      const isJoining = !isCounted && o.nowMs - follower.caughtUpMs <= o.maxLagMs && o.isEligible(id, follower.brokerEpoch);
-      if (isCounted || isJoining) offset = follower.endOffset;
+      const isJoining =
+        !isInMaximalIsr &&
+        options.nowMs - follower.lastCaughtUpMs <= options.maxLagMs &&
+        options.isEligible(id, follower.brokerEpoch);
+      if (isInMaximalIsr || isJoining) offset = follower.endOffset;
     }
     return offset < 0 ? undefined : offset;
   }
 
-  /** Proposes to add a follower that has caught up. The change is in flight until `lead` or `settle` is called. */
-  expandBy(
+  /** Proposes to add a follower that has caught up. The change is in flight until `applyLeaderAndIsr` or `discardProposal` is called. */
+  proposeExpansion(
     brokerId: number,
     log: LeaderLog,
     isEligible: (brokerId: number, brokerEpoch: number) => boolean,
   ): IsrProposal | undefined {
     const follower = this.#followers.get(brokerId);
-    if (follower === undefined || this.#pending !== undefined || this.isr.includes(brokerId)) return undefined;
+    if (follower === undefined || this.#pendingProposal !== undefined || this.isr.includes(brokerId)) return undefined;
     const isCaughtUp = follower.endOffset >= log.highWatermark && follower.endOffset >= log.epochStartOffset;
     if (!isCaughtUp || !isEligible(brokerId, follower.brokerEpoch)) return undefined;
     return this.#propose([...this.isr, brokerId]);
   }
 
   /** Proposes an ISR without the replicas that have lagged for too long. */
-  shrink(endOffset: number, maxLagMs: number, nowMs: number): IsrProposal | undefined {
-    if (this.#pending !== undefined) return undefined;
-    const isBehind = (id: number): boolean => {
+  proposeShrink(endOffset: number, maxLagMs: number, nowMs: number): IsrProposal | undefined {
+    if (this.#pendingProposal !== undefined) return undefined;
+    const isLagging = (id: number): boolean => {
       const follower = this.#followers.get(id);
-      return follower !== undefined && follower.endOffset !== endOffset && nowMs - follower.caughtUpMs > maxLagMs;
+      return follower !== undefined && follower.endOffset !== endOffset && nowMs - follower.lastCaughtUpMs > maxLagMs;
     };
-    const isr = this.isr.filter((id) => id === this.#nodeId || !isBehind(id));
+    const isr = this.isr.filter((id) => id === this.#nodeId || !isLagging(id));
     return isr.length === this.isr.length ? undefined : this.#propose(isr);
   }
 
   #propose(isr: readonly number[]): IsrProposal | undefined {
-    const { leaderEpoch, partitionEpoch } = this.#leadership ?? {};
+    const { leaderEpoch, partitionEpoch } = this.#leaderAndIsr ?? {};
     if (leaderEpoch === undefined || partitionEpoch === undefined) return undefined;
-    this.#pending = { isr, leaderEpoch, partitionEpoch };
-    return this.#pending;
+    this.#pendingProposal = { isr, leaderEpoch, partitionEpoch };
+    return this.#pendingProposal;
   }
 
   /** Called if the controller has definitely not recorded the proposal. The ISR stays as it is. */
-  settle(proposal: IsrProposal): void {
-    if (this.#pending === proposal) this.#pending = undefined;
+  discardProposal(proposal: IsrProposal): void {
+    if (this.#pendingProposal === proposal) this.#pendingProposal = undefined;
   }
 
   /** The lowest log start offset of all live replicas. DeleteRecords waits until this offset is high enough. */
-  lowWatermark(startOffset: number, isAlive: (brokerId: number) => boolean): number {
-    let lowest = startOffset;
-    for (const [id, follower] of this.#followers) if (isAlive(id)) lowest = Math.min(lowest, follower.startOffset);
-    return lowest;
+  computeLowWatermark(startOffset: number, isAlive: (brokerId: number) => boolean): number {
+    let minStartOffset = startOffset;
+    for (const [id, follower] of this.#followers)
+      if (isAlive(id)) minStartOffset = Math.min(minStartOffset, follower.startOffset);
+    return minStartOffset;
   }
 }

@@ -2,15 +2,15 @@
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../machine/transaction/transaction.ts';
 
-export interface LateStep {
+export interface StepDelay {
   /** Resolves when the step may be taken. */
-  readonly over: Promise<void>;
-  isOver(): boolean;
+  readonly whenElapsed: Promise<void>;
+  hasElapsed(): boolean;
   /** Ends the delay now. */
   end(): void;
 }
 
-export interface LatePartition {
+export interface DelayablePartition {
   readonly name: string;
   readonly isInternal: boolean;
   readonly highWatermark: number;
@@ -20,14 +20,14 @@ export interface LatePartition {
 }
 
 /** A result of undefined means that the step is taken at once. */
-export interface LateSteps {
+export interface WorstCaseDelays {
   /** Before committed changes reach the image that handlers read. */
-  publication(changes: readonly MetadataChange[]): LateStep | undefined;
+  delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined;
   /** Before a coordinator learns that this broker leads a partition of its internal topic. */
-  election(topic: string): LateStep | undefined;
+  delayCoordinatorElection(topic: string): StepDelay | undefined;
   /** Before a coordinator has loaded a partition of its internal topic. */
-  loading(topic: string): LateStep | undefined;
-  markers(transactionalId: string, partitions: TopicPartitions): LateStep | undefined;
+  delayCoordinatorLoad(topic: string): StepDelay | undefined;
+  delayTransactionMarkers(transactionalId: string, partitions: TopicPartitions): StepDelay | undefined;
   /** Returns how far the high watermark may advance towards `offset` now. `isAwaited`: a write with acks=all waits for it. */
-  highWatermark(partition: LatePartition, offset: number, isAwaited: boolean): number;
+  highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number;
 }

@@ -4,50 +4,50 @@ import type { LogConfig } from '../log/log-config.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 
-/** Reads the effective config of a topic, from the current image or from the later image `ahead`. */
-export type ReadLogConfig = (topic: string, ahead?: MetadataImage) => LogConfig;
+/** Reads the effective config of a topic, from the current image or from the later image `pendingImage`. */
+export type ReadLogConfig = (topic: string, pendingImage?: MetadataImage) => LogConfig;
 
-export class LogConfigs {
-  readonly #read: ReadLogConfig;
-  readonly #byTopic = new Map<string, LogConfig>();
-  readonly #distinct = new Map<string, LogConfig>();
+export class LogConfigCache {
+  readonly #readConfig: ReadLogConfig;
+  readonly #configsByTopic = new Map<string, LogConfig>();
+  readonly #internedConfigs = new Map<string, LogConfig>();
 
-  constructor(read: ReadLogConfig) {
-    this.#read = read;
+  constructor(readConfig: ReadLogConfig) {
+    this.#readConfig = readConfig;
   }
 
-  of(topic: string): LogConfig {
-    const known = this.#byTopic.get(topic);
-    if (known !== undefined) return known;
-    const config = this.#shared(this.#read(topic));
-    this.#byTopic.set(topic, config);
+  get(topic: string): LogConfig {
+    const cachedConfig = this.#configsByTopic.get(topic);
+    if (cachedConfig !== undefined) return cachedConfig;
+    const config = this.#intern(this.#readConfig(topic));
+    this.#configsByTopic.set(topic, config);
     return config;
   }
 
   /** Most new topics have no configs and share one object, since reading all configs takes longer than creating a log. */
-  ofNewTopics(ahead: MetadataImage): (topic: string) => LogConfig {
-    let common: LogConfig | undefined;
+  createNewTopicLookup(pendingImage: MetadataImage): (topic: string) => LogConfig {
+    let defaultConfig: LogConfig | undefined;
     return (topic) => {
-      const hasOwn = ahead.configsOf(ConfigResourceType.TOPIC, topic).size > 0;
-      if (hasOwn) return this.#shared(this.#read(topic, ahead));
-      common ??= this.#shared(this.#read(topic, ahead));
-      return common;
+      const hasOverrides = pendingImage.configsOf(ConfigResourceType.TOPIC, topic).size > 0;
+      if (hasOverrides) return this.#intern(this.#readConfig(topic, pendingImage));
+      defaultConfig ??= this.#intern(this.#readConfig(topic, pendingImage));
+      return defaultConfig;
     };
   }
 
-  forget(topic: string): void {
-    this.#byTopic.delete(topic);
+  evict(topic: string): void {
+    this.#configsByTopic.delete(topic);
   }
 
   /** Called when configs have changed. `topic` is undefined if the defaults of all topics have changed. */
-  changed(topic: string | undefined): void {
-    if (topic === undefined) this.#byTopic.clear();
-    else this.#byTopic.delete(topic);
-    this.#distinct.clear();
+  invalidate(topic: string | undefined): void {
+    if (topic === undefined) this.#configsByTopic.clear();
+    else this.#configsByTopic.delete(topic);
+    this.#internedConfigs.clear();
   }
 
-  #shared(read: LogConfig): LogConfig {
-    const contents = JSON.stringify(read);
-    return getOrAdd(this.#distinct, contents, () => read);
+  #intern(config: LogConfig): LogConfig {
+    const serializedConfig = JSON.stringify(config);
+    return getOrAdd(this.#internedConfigs, serializedConfig, () => config);
   }
 }

@@ -6,7 +6,7 @@
  */
 import type { Partition } from './partition.ts';
 
-export interface RackClient {
+export interface RackAwareClient {
   /** The consumer's client.rack. */
   readonly rackId: string;
   /** Whether the broker has an address that the client can use. */
@@ -14,21 +14,22 @@ export interface RackClient {
 }
 
 /** Returns the broker from which the consumer should read. Undefined if it should read from the leader, which is this broker. */
-export function nearestReplica(
+export function selectPreferredReadReplica(
   partition: Partition,
   fetchOffset: number,
-  client: RackClient,
+  client: RackAwareClient,
   rackOf: (brokerId: number) => string | null,
 ): number | undefined {
   const { followers, isr, leaderId } = partition;
   if (followers === undefined || rackOf(leaderId) === client.rackId) return undefined;
-  let nearest: { readonly id: number; readonly endOffset: number; readonly caughtUpMs: number } | undefined;
-  for (const [id, { endOffset, startOffset, caughtUpMs }] of followers) {
+  let bestReplica: { readonly id: number; readonly endOffset: number; readonly caughtUpMs: number } | undefined;
+  for (const [id, { endOffset, startOffset, lastCaughtUpMs }] of followers) {
     // Only in-sync replicas are selected. A lagging replica would send the consumer back to the leader again and again.
     const canServe = isr.includes(id) && startOffset <= fetchOffset && fetchOffset <= endOffset;
     if (!canServe || rackOf(id) !== client.rackId || !client.isReachable(id)) continue;
-    const order = nearest && (endOffset - nearest.endOffset || caughtUpMs - nearest.caughtUpMs || id - nearest.id);
-    if (order === undefined || order > 0) nearest = { id, endOffset, caughtUpMs };
+    const comparison =
+      bestReplica && (endOffset - bestReplica.endOffset || lastCaughtUpMs - bestReplica.caughtUpMs || id - bestReplica.id);
+    if (comparison === undefined || comparison > 0) bestReplica = { id, endOffset, caughtUpMs: lastCaughtUpMs };
   }
-  return nearest?.id;
+  return bestReplica?.id;
 }

@@ -12,82 +12,99 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Pace } from '../world/slices.ts';
 import { Partition, type ReplicaControl } from './partition.ts';
-import type { LateSteps } from './late-steps.ts';
-import type { ReplicaHomes } from './replica-homes.ts';
-import type { TrafficWatch } from './traffic.ts';
+import type { WorstCaseDelays } from './late-steps.ts';
+import type { ReplicaDirectories } from './replica-homes.ts';
+import type { TrafficHooks } from './traffic.ts';
 
 export interface NewReplicasOptions {
   readonly nodeId: number;
-  readonly homes: ReplicaHomes;
-  readonly control: ReplicaControl | undefined;
-  readonly traffic: TrafficWatch;
-  readonly lateSteps: LateSteps | undefined;
+  readonly replicaDirectories: ReplicaDirectories;
+  readonly replicaControl: ReplicaControl | undefined;
+  readonly trafficHooks: TrafficHooks;
+  readonly worstCaseDelays: WorstCaseDelays | undefined;
   /** Records in the metadata log which directory contains the partition, or that its directory is lost. */
   assignDirectory(partition: Partition, directoryId: string): void;
 }
 
 /** The copied logs with which the partitions of a restored topic begin, by index. A log leaves the map when it is used. */
-export type ReceivedLogs = Map<number, ReceivedLog & { readonly home: LogDirectory }>;
+export type ReceivedLogs = Map<number, ReceivedLog & { readonly logDirectory: LogDirectory }>;
 
 export class NewReplicas {
-  readonly #o: NewReplicasOptions;
+  readonly #options: NewReplicasOptions;
   /** By topic id and index. */
-  readonly #made = new Map<string, Map<number, Partition>>();
+  readonly #preparedByTopicId = new Map<string, Map<number, Partition>>();
 
   constructor(options: NewReplicasOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Creates the logs that do not exist yet. One at a time is enough, because creating a log does not wait for the disk. */
-  async make(
+  async preparePartitions(
     topic: TopicImage,
-    images: Iterable<PartitionImage>,
+    partitionImages: Iterable<PartitionImage>,
     config: LogConfig,
-    pace: Pace,
-    received?: ReceivedLogs,
+    timeSlicer: Pace,
+    restoredLogs?: ReceivedLogs,
   ): Promise<void> {
-    for (const image of images) {
-      if (this.#made.get(topic.id)?.has(image.index) === true) continue;
-      const partition = await this.#make(topic, image, config, received);
+    for (const partitionImage of partitionImages) {
+      if (this.#preparedByTopicId.get(topic.id)?.has(partitionImage.index) === true) continue;
+      const partition = await this.#createPartition(topic, partitionImage, config, restoredLogs);
       // This shortens the one step in which all new partitions become visible. A later state may not be committed yet.
-      if (image.partitionEpoch === 0) partition.lead(image);
-      this.#made.set(topic.id, (this.#made.get(topic.id) ?? new Map<number, Partition>()).set(image.index, partition));
-      if (pace.isDue()) await pace.rest();
+      if (partitionImage.partitionEpoch === 0) partition.applyLeaderAndIsr(partitionImage);
+      this.#preparedByTopicId.set(
+        topic.id,
+        (this.#preparedByTopicId.get(topic.id) ?? new Map<number, Partition>()).set(partitionImage.index, partition),
+      );
+      if (timeSlicer.isDue()) await timeSlicer.rest();
     }
   }
 
   /** Hands over the partitions, each with the leader of its image. Takes none and returns undefined if one is not made yet. */
-  takeAll(topicId: string, images: readonly PartitionImage[]): readonly Partition[] | undefined {
-    const made = this.#made.get(topicId);
+  takeAll(topicId: string, partitionImages: readonly PartitionImage[]): readonly Partition[] | undefined {
+    const preparedPartitions = this.#preparedByTopicId.get(topicId);
     const partitions: Partition[] = [];
-    for (const { index } of images) {
-      const partition = made?.get(index);
+    for (const { index } of partitionImages) {
+      const partition = preparedPartitions?.get(index);
       if (partition === undefined) return undefined;
       partitions.push(partition);
     }
-    for (const image of images) if (image.partitionEpoch > 0) made?.get(image.index)?.lead(image);
-    if (made?.size === images.length) this.#made.delete(topicId);
-    else for (const { index } of images) made?.delete(index);
+    for (const partitionImage of partitionImages)
+      if (partitionImage.partitionEpoch > 0) preparedPartitions?.get(partitionImage.index)?.applyLeaderAndIsr(partitionImage);
+    if (preparedPartitions?.size === partitionImages.length) this.#preparedByTopicId.delete(topicId);
+    else for (const { index } of partitionImages) preparedPartitions?.delete(index);
     return partitions;
   }
 
-  async #make(
+  async #createPartition(
     topic: TopicImage,
-    image: PartitionImage,
+    partitionImage: PartitionImage,
     config: LogConfig,
-    received: ReceivedLogs | undefined,
+    restoredLogs: ReceivedLogs | undefined,
   ): Promise<Partition> {
-    const { nodeId, homes, control, traffic, lateSteps, assignDirectory } = this.#o;
-    const { index } = image;
-    const copy = received?.get(index);
-    received?.delete(index);
-    const home = copy?.home ?? homes.choose(topic.name, index, directoryOf(image, nodeId));
-    const log = typeof home === 'number' ? home : await openLog(home, topic, index, config, copy);
-    const partition = new Partition({ nodeId, topic: topic.name, topicId: topic.id, index, log, control, traffic, lateSteps });
-    if (typeof home !== 'number') homes.set(partition, home);
+    const { nodeId, replicaDirectories, replicaControl, trafficHooks, worstCaseDelays, assignDirectory } = this.#options;
+    const { index } = partitionImage;
+    const restoredLog = restoredLogs?.get(index);
+    restoredLogs?.delete(index);
+    const directoryOrError =
+      restoredLog?.logDirectory ?? replicaDirectories.chooseDirectory(topic.name, index, directoryOf(partitionImage, nodeId));
+    const log =
+      typeof directoryOrError === 'number'
+        ? directoryOrError
+        : await openLog(directoryOrError, topic, index, config, restoredLog);
+    const partition = new Partition({
+      nodeId,
+      topic: topic.name,
+      topicId: topic.id,
+      index,
+      log,
+      replicaControl,
+      trafficHooks,
+      worstCaseDelays,
+    });
+    if (typeof directoryOrError !== 'number') replicaDirectories.set(partition, directoryOrError);
     // The disk failed while the log was being created.
-    if (typeof home !== 'number' && typeof log === 'number') assignDirectory(partition, DIRECTORY_LOST);
-    if (typeof log !== 'number') homes.forget(topic.name, index);
+    if (typeof directoryOrError !== 'number' && typeof log === 'number') assignDirectory(partition, DIRECTORY_LOST);
+    if (typeof log !== 'number') replicaDirectories.clearPreferredDirectory(topic.name, index);
     return partition;
   }
 }
@@ -97,12 +114,12 @@ async function openLog(
   topic: TopicImage,
   index: number,
   config: LogConfig,
-  copy?: ReceivedLog,
+  restoredLog?: ReceivedLog,
 ): Promise<Log | ErrorCode> {
   const log = directory.get(topic.name, index);
   if (log !== undefined) return log;
   try {
-    return await directory.create(topic.name, index, topic.id, config, copy);
+    return await directory.create(topic.name, index, topic.id, config, restoredLog);
   } catch (failure) {
     if (!(failure instanceof StorageFailure)) throw failure;
     return ErrorCode.KAFKA_STORAGE_ERROR;

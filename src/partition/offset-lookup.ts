@@ -15,61 +15,72 @@ import {
 } from '../wire/list-offsets-timestamp.ts';
 import { StorageFailure } from '../world/files.ts';
 
-export interface LedLog {
+export interface LeaderLogView {
   readonly log: Log;
   readonly leaderEpoch: number;
   readonly epochStartOffset: number;
 }
 
-export type LookedUp = { readonly error: ErrorCode } | TimestampedOffset;
+export type OffsetLookupResult = { readonly error: ErrorCode } | TimestampedOffset;
 
 /** The result if no record matches, which is not an error. */
-const NOWHERE: TimestampedOffset = { offset: -1, timestamp: -1, leaderEpoch: -1 };
+const NO_MATCHING_OFFSET: TimestampedOffset = { offset: -1, timestamp: -1, leaderEpoch: -1 };
 
-/** `seen`: the end of the log for this client. Only replicas may use 'logEnd'. */
-export function lookUpOffset(partition: LedLog, timestamp: number, seen: ReadBound): LookedUp | Promise<LookedUp> {
+/** `readBound`: the end of the log for this client. Only replicas may use 'logEnd'. */
+export function lookUpOffset(
+  partition: LeaderLogView,
+  timestamp: number,
+  readBound: ReadBound,
+): OffsetLookupResult | Promise<OffsetLookupResult> {
   const { log } = partition;
-  const notYet = seen !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
+  const isHighWatermarkBehindEpoch = readBound !== 'logEnd' && partition.epochStartOffset > log.highWatermark;
   switch (timestamp) {
     case LATEST_TIMESTAMP:
-      if (notYet) return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
-      return { offset: endOf(partition, seen), timestamp: -1, leaderEpoch: partition.leaderEpoch };
+      if (isHighWatermarkBehindEpoch) return { error: ErrorCode.OFFSET_NOT_AVAILABLE };
+      return { offset: getVisibleEndOffset(partition, readBound), timestamp: -1, leaderEpoch: partition.leaderEpoch };
     case EARLIEST_TIMESTAMP:
     case EARLIEST_LOCAL_TIMESTAMP:
-      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: epochOfStart(partition) };
+      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: getLogStartEpoch(partition) };
     case LATEST_TIERED_TIMESTAMP:
     case EARLIEST_PENDING_UPLOAD_TIMESTAMP:
-      return NOWHERE;
+      return NO_MATCHING_OFFSET;
     default:
-      return search(partition, timestamp, endOf(partition, seen), notYet);
+      return searchByTimestamp(partition, timestamp, getVisibleEndOffset(partition, readBound), isHighWatermarkBehindEpoch);
   }
 }
 
-async function search(partition: LedLog, timestamp: number, end: number, notYet: boolean): Promise<LookedUp> {
+async function searchByTimestamp(
+  partition: LeaderLogView,
+  timestamp: number,
+  endOffset: number,
+  isHighWatermarkBehindEpoch: boolean,
+): Promise<OffsetLookupResult> {
   const { log } = partition;
-  let found: TimestampedOffset | undefined;
+  let match: TimestampedOffset | undefined;
   try {
-    found = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp));
+    match = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp));
   } catch (failure) {
     // The partition has moved to another log directory in the meantime, and its old files are deleted.
-    if (partition.log !== log) return search(partition, timestamp, end, notYet);
+    if (partition.log !== log) return searchByTimestamp(partition, timestamp, endOffset, isHighWatermarkBehindEpoch);
     // The search decodes records on disk, which may be corrupt.
     if (failure instanceof DecodeError || failure instanceof CorruptBatch) return { error: ErrorCode.CORRUPT_MESSAGE };
     if (failure instanceof StorageFailure) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
     throw failure;
   }
-  if (found !== undefined && found.offset < end) return found;
-  return notYet ? { error: ErrorCode.OFFSET_NOT_AVAILABLE } : NOWHERE;
+  if (match !== undefined && match.offset < endOffset) return match;
+  return isHighWatermarkBehindEpoch ? { error: ErrorCode.OFFSET_NOT_AVAILABLE } : NO_MATCHING_OFFSET;
 }
 
-function endOf(partition: LedLog, seen: ReadBound): number {
+function getVisibleEndOffset(partition: LeaderLogView, readBound: ReadBound): number {
   const { log } = partition;
-  if (seen === 'logEnd') return log.logEndOffset;
-  return seen === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
+  if (readBound === 'logEnd') return log.logEndOffset;
+  return readBound === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
 }
 
 /** The leader epoch of the first record; -1 if the leader epoch cache starts after that record. */
-function epochOfStart(partition: LedLog): number {
-  const { earliest } = partition.log.leaderEpochs;
-  return earliest !== undefined && earliest.startOffset <= partition.log.logStartOffset ? earliest.epoch : -1;
+function getLogStartEpoch(partition: LeaderLogView): number {
+  const { earliest: earliestEpochEntry } = partition.log.leaderEpochs;
+  return earliestEpochEntry !== undefined && earliestEpochEntry.startOffset <= partition.log.logStartOffset
+    ? earliestEpochEntry.epoch
+    : -1;
 }

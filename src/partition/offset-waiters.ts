@@ -8,49 +8,49 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 
 /** `failure` is NONE if the offset was reached; otherwise, it is the error that prevented this. */
-export type WhenReached = (failure: ErrorCode) => void;
+export type OffsetReachedCallback = (failure: ErrorCode) => void;
 
 interface Waiter {
   readonly offset: number;
-  readonly run: WhenReached;
+  readonly callback: OffsetReachedCallback;
 }
 
 export class OffsetWaiters {
-  #waiting: Waiter[] = [];
+  #waiters: Waiter[] = [];
 
   get size(): number {
-    return this.#waiting.length;
+    return this.#waiters.length;
   }
 
-  add(offset: number, run: WhenReached): void {
-    const waiting = this.#waiting;
-    const last = waiting.at(-1);
-    const waiter = { offset, run };
-    if (last === undefined) this.#waiting = [waiter];
-    else if (last.offset <= offset) waiting.push(waiter);
+  add(offset: number, callback: OffsetReachedCallback): void {
+    const waiters = this.#waiters;
+    const lastWaiter = waiters.at(-1);
+    const waiter = { offset, callback };
+    if (lastWaiter === undefined) this.#waiters = [waiter];
+    else if (lastWaiter.offset <= offset) waiters.push(waiter);
     else {
-      const index = waiting.findIndex((other) => other.offset > offset);
-      waiting.splice(index, 0, waiter);
+      const index = waiters.findIndex((otherWaiter) => otherWaiter.offset > offset);
+      waiters.splice(index, 0, waiter);
     }
   }
 
   /** Runs the callbacks that wait for `offset` or a lower offset. Callbacks added in the meantime wait for the next call. */
-  reached(offset: number): void {
-    const waiting = this.#waiting;
-    let count = 0;
-    for (const waiter of waiting) {
+  notifyReached(offset: number): void {
+    const waiters = this.#waiters;
+    let dueCount = 0;
+    for (const waiter of waiters) {
       if (waiter.offset > offset) break;
-      count++;
+      dueCount++;
     }
-    if (count === 0) return;
-    const due = count === waiting.length ? waiting : waiting.splice(0, count);
-    if (due === waiting) this.#waiting = [];
-    for (const waiter of due) waiter.run(ErrorCode.NONE);
+    if (dueCount === 0) return;
+    const dueWaiters = dueCount === waiters.length ? waiters : waiters.splice(0, dueCount);
+    if (dueWaiters === waiters) this.#waiters = [];
+    for (const waiter of dueWaiters) waiter.callback(ErrorCode.NONE);
   }
 
   fail(failure: ErrorCode): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const waiter of waiting) waiter.run(failure);
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const waiter of waiters) waiter.callback(failure);
   }
 }

@@ -10,141 +10,152 @@ import { fillsSlice, Slices } from '../world/slices.ts';
 import type { Deadline, Deadlines } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import { Partition } from './partition.ts';
-import { type Found, isHeldBack, isUrgent, type Reader, readPartition, readableEnd, type Turns } from './partition-read.ts';
+import {
+  type PartitionOrError,
+  isFollowerThrottled,
+  needsImmediateResponse,
+  type FetcherInfo,
+  readPartition,
+  getReadableEndOffset,
+  type YieldScheduler,
+} from './partition-read.ts';
 
-export interface Parking extends Turns {
+export interface DelayedFetchScheduler extends YieldScheduler {
   readonly deadlines: Deadlines;
 }
 
-export interface Closable {
+export interface ClosableConnection {
   readonly closed: boolean;
-  /** The returned function unregisters `run`. */
-  onClosed(run: () => void): () => void;
+  /** The returned function unregisters `listener`. */
+  onClosed(listener: () => void): () => void;
 }
 
-export interface ParkOptions {
-  readonly parking: Parking;
-  readonly connection: Closable;
+export interface DelayedFetchOptions {
+  readonly scheduler: DelayedFetchScheduler;
+  readonly connection: ClosableConnection;
   /** The results so far, which contain too few bytes. */
   readonly results: readonly FetchedData[];
   /** True if `results` are from an earlier turn of the event loop. They are then checked again before the fetch waits. */
-  readonly stale: boolean;
-  find(partition: FetchedPartition): Found;
-  readonly reader: Reader;
+  readonly areResultsStale: boolean;
+  findPartition(partition: FetchedPartition): PartitionOrError;
+  readonly fetcher: FetcherInfo;
   readonly minBytes: number;
   readonly maxWaitMs: number;
   /** Called when it is time to read the partitions again and respond. Never called if the connection is closed. */
-  done(): void;
+  onReady(): void;
 }
 
 /** Runs continuations as soon as the current synchronous code ends. */
-const NOW = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 
 /** The waiting fetches of each connection. They share one listener for the end of the connection. */
-const parkedFor = new WeakMap<Closable, Set<ParkedFetch>>();
+const delayedFetchesByConnection = new WeakMap<ClosableConnection, Set<DelayedFetch>>();
 
-export function parkFetch(options: ParkOptions): void {
+export function startDelayedFetch(options: DelayedFetchOptions): void {
   if (options.connection.closed) return;
-  new ParkedFetch(options).start();
+  new DelayedFetch(options).start();
 }
 
-class ParkedFetch {
-  readonly #options: ParkOptions;
+class DelayedFetch {
+  readonly #options: DelayedFetchOptions;
   /** For each partition: the fetch parameters, and the number of bytes available at the last check. */
-  readonly #partitions = new Map<Partition, { readonly wanted: FetchedPartition; bytes: number }>();
-  readonly #woken = new Set<Partition>();
-  /** The sum of the bytes in `#partitions`. */
-  #bytes = 0;
+  readonly #statesByPartition = new Map<Partition, { readonly partitionRequest: FetchedPartition; availableBytes: number }>();
+  readonly #partitionsToCheck = new Set<Partition>();
+  /** The sum of the bytes in `#statesByPartition`. */
+  #totalBytes = 0;
   #deadline: Deadline | undefined;
-  #ended = false;
+  #hasEnded = false;
 
-  constructor(options: ParkOptions) {
+  constructor(options: DelayedFetchOptions) {
     this.#options = options;
   }
 
-  get isOfFollower(): boolean {
-    return this.#options.reader.replicaId >= 0;
+  get isFromFollower(): boolean {
+    return this.#options.fetcher.replicaId >= 0;
   }
 
   start(): void {
-    const { connection, parking, maxWaitMs, results, stale } = this.#options;
-    this.#deadline = parking.deadlines.after(maxWaitMs, () => this.#end(true));
-    keepFor(connection, this);
-    for (const { partition: wanted, sizeInBytes } of results) {
-      const found = this.#options.find(wanted);
-      if (!(found instanceof Partition)) return this.#end(true);
-      this.#partitions.set(found, { wanted, bytes: sizeInBytes });
-      this.#bytes += sizeInBytes;
-      found.park(this);
+    const { connection, scheduler, maxWaitMs, results, areResultsStale } = this.#options;
+    this.#deadline = scheduler.deadlines.after(maxWaitMs, () => this.#end(true));
+    trackForConnection(connection, this);
+    for (const { partition: partitionRequest, sizeInBytes } of results) {
+      const partitionOrError = this.#options.findPartition(partitionRequest);
+      if (!(partitionOrError instanceof Partition)) return this.#end(true);
+      this.#statesByPartition.set(partitionOrError, { partitionRequest, availableBytes: sizeInBytes });
+      this.#totalBytes += sizeInBytes;
+      partitionOrError.addWaitingFetch(this);
     }
-    if (stale) for (const partition of this.#partitions.keys()) this.wake(partition);
+    if (areResultsStale) for (const partition of this.#statesByPartition.keys()) this.wake(partition);
   }
 
   wake(partition: Partition): void {
-    if (this.#ended) return;
-    if (this.#woken.size === 0) void NOW.then(() => this.#check());
-    this.#woken.add(partition);
+    if (this.#hasEnded) return;
+    if (this.#partitionsToCheck.size === 0) void RESOLVED_PROMISE.then(() => this.#tryComplete());
+    this.#partitionsToCheck.add(partition);
   }
 
   drop(): void {
     this.#end(false);
   }
 
-  #check(): void {
-    if (this.#ended) return;
-    const { minBytes, parking } = this.#options;
-    const pace = fillsSlice(parking.clock, this.#woken.size) ? new Slices(parking.clock) : undefined;
-    for (const partition of this.#woken) {
-      // The partition stays in `#woken` during the pause, so `wake` starts no second check.
-      if (pace?.isDue() === true) return void parking.track(pace.rest()).then(() => this.#check());
-      const state = this.#partitions.get(partition);
+  #tryComplete(): void {
+    if (this.#hasEnded) return;
+    const { minBytes, scheduler } = this.#options;
+    const timeSlicer = fillsSlice(scheduler.clock, this.#partitionsToCheck.size) ? new Slices(scheduler.clock) : undefined;
+    for (const partition of this.#partitionsToCheck) {
+      // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second check.
+      if (timeSlicer?.isDue() === true) return void scheduler.track(timeSlicer.rest()).then(() => this.#tryComplete());
+      const state = this.#statesByPartition.get(partition);
       if (state !== undefined) {
-        const bytes = this.#bytesAt(state.wanted, partition);
+        const bytes = this.#measureAvailableBytes(state.partitionRequest, partition);
         if (bytes === undefined) return this.#end(true);
-        this.#bytes += bytes - state.bytes;
-        state.bytes = bytes;
-        if (this.#bytes >= minBytes) return this.#end(true);
+        this.#totalBytes += bytes - state.availableBytes;
+        state.availableBytes = bytes;
+        if (this.#totalBytes >= minBytes) return this.#end(true);
       }
-      this.#woken.delete(partition);
+      this.#partitionsToCheck.delete(partition);
     }
   }
 
   /** Returns the number of bytes available in the partition, or undefined if the fetch must be answered immediately. */
-  #bytesAt(wanted: FetchedPartition, partition: Partition): number | undefined {
-    const { reader, minBytes } = this.#options;
-    const ready =
+  #measureAvailableBytes(partitionRequest: FetchedPartition, partition: Partition): number | undefined {
+    const { fetcher, minBytes } = this.#options;
+    const hasReadableRecords =
       partition.failure === ErrorCode.NONE &&
-      wanted.fetchOffset < readableEnd(partition, reader) &&
-      !isHeldBack(partition, reader);
-    if (ready && minBytes <= 1) return 1;
-    const read = readPartition(wanted, partition, reader, { maxBytes: wanted.maxBytes, minOneBatch: ready });
+      partitionRequest.fetchOffset < getReadableEndOffset(partition, fetcher) &&
+      !isFollowerThrottled(partition, fetcher);
+    if (hasReadableRecords && minBytes <= 1) return 1;
+    const readResult = readPartition(partitionRequest, partition, fetcher, {
+      maxBytes: partitionRequest.maxBytes,
+      minOneBatch: hasReadableRecords,
+    });
     // The records are no longer in memory, which happens only to old records. So there are enough bytes.
-    if (read instanceof Promise) {
-      read.catch(() => {});
+    if (readResult instanceof Promise) {
+      readResult.catch(() => {});
       return undefined;
     }
-    return isUrgent(read, reader) ? undefined : read.sizeInBytes;
+    return needsImmediateResponse(readResult, fetcher) ? undefined : readResult.sizeInBytes;
   }
 
-  #end(answer: boolean): void {
-    if (this.#ended) return;
-    this.#ended = true;
+  #end(shouldRespond: boolean): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#deadline?.cancel();
-    for (const partition of this.#partitions.keys()) partition.unpark(this);
-    parkedFor.get(this.#options.connection)?.delete(this);
-    if (answer) this.#options.done();
+    for (const partition of this.#statesByPartition.keys()) partition.removeWaitingFetch(this);
+    delayedFetchesByConnection.get(this.#options.connection)?.delete(this);
+    if (shouldRespond) this.#options.onReady();
   }
 }
 
-function keepFor(connection: Closable, parked: ParkedFetch): void {
-  const known = parkedFor.get(connection);
-  if (known !== undefined) {
-    known.add(parked);
+function trackForConnection(connection: ClosableConnection, delayedFetch: DelayedFetch): void {
+  const existingFetches = delayedFetchesByConnection.get(connection);
+  if (existingFetches !== undefined) {
+    existingFetches.add(delayedFetch);
     return;
   }
-  const all = new Set([parked]);
-  parkedFor.set(connection, all);
+  const connectionFetches = new Set([delayedFetch]);
+  delayedFetchesByConnection.set(connection, connectionFetches);
   connection.onClosed(() => {
-    for (const each of all) each.drop();
+    for (const pendingFetch of connectionFetches) pendingFetch.drop();
   });
 }

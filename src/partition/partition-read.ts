@@ -20,31 +20,31 @@ import { ZERO_UUID } from '../wire/uuid.ts';
 import { StorageFailure } from '../world/files.ts';
 import { fillsSlice, type SliceClock, Slices } from '../world/slices.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
-import type { RackClient } from './nearest-replica.ts';
+import type { RackAwareClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
 import type { Replication } from './replication.ts';
 
 /** For smaller reads, copying the records takes no longer than checking whether they can be sent from the file. */
-const UNREAD_FROM_BYTES = 64 * 1024;
+const MIN_FILE_RANGE_BYTES = 64 * 1024;
 
 const NO_RECORDS = Buffer.alloc(0);
 
 /** The consumer or follower that fetches, and the records that it may read. */
-export interface Reader {
+export interface FetcherInfo {
   /** Negative for a consumer. */
   readonly replicaId: number;
   /** The follower's broker epoch; -1 if the follower does not send it. */
   readonly replicaEpoch: number;
   /** True if the follower has registered again since it sent the fetch. It may have lost the records that the fetch confirms. */
   readonly isReplicaEpochStale?: boolean | undefined;
-  readonly upTo: ReadBound;
+  readonly readBound: ReadBound;
   /** Whether a consumer may also read from followers, and from partitions without a leader. */
-  readonly fromAnyReplica: boolean;
+  readonly canReadFromAnyReplica: boolean;
   /** Undefined on a single node. */
   readonly replication: Replication | undefined;
-  readonly rackClient?: RackClient | undefined;
+  readonly rackClient?: RackAwareClient | undefined;
   /** True if the follower's fetch offset has already been recorded. */
-  readonly isNoted?: boolean;
+  readonly isFetchOffsetRecorded?: boolean;
 }
 
 export interface ReadLimits {
@@ -53,176 +53,188 @@ export interface ReadLimits {
   readonly minOneBatch: boolean;
 }
 
-export type Found = Partition | ErrorCode;
+export type PartitionOrError = Partition | ErrorCode;
 
-type Data = FetchResponsePartitionDataDraft;
+type FetchPartitionData = FetchResponsePartitionDataDraft;
 
-export interface FetchedPartitions {
+export interface MultiPartitionReadRequest {
   /** In order of priority: earlier partitions use up the limits first. */
   readonly partitions: readonly FetchedPartition[];
   /** Finds the partition. Called again after the fetch has waited. */
-  readonly find: (partition: FetchedPartition) => Found;
+  readonly findPartition: (partition: FetchedPartition) => PartitionOrError;
   readonly maxBytes: number;
 }
 
 /** Lets a fetch give way to other clients. It passes each pause to `track`, so that a reset waits for the fetch. */
-export interface Turns {
+export interface YieldScheduler {
   readonly clock: SliceClock;
   track(pause: Promise<void>): Promise<void>;
 }
 
 /** One read of `partitions`, in order and in slices, of at most `maxBytes` in total. */
-export class PartitionsRead {
+export class MultiPartitionRead {
   readonly #partitions: readonly FetchedPartition[];
   /** All are found in one step, so that a fetch does not read on in a topic that has replaced another during a pause. */
-  readonly #found: readonly Found[];
-  readonly #reader: Reader;
-  readonly #turns: Turns;
+  readonly #resolvedPartitions: readonly PartitionOrError[];
+  readonly #fetcher: FetcherInfo;
+  readonly #scheduler: YieldScheduler;
   readonly #results: FetchedData[] = [];
-  #leftBytes: number;
+  #remainingBytes: number;
   #minOneBatch = true;
-  #pace: Slices | undefined;
+  #timeSlicer: Slices | undefined;
 
-  constructor(wanted: FetchedPartitions, reader: Reader, turns: Turns) {
-    this.#partitions = wanted.partitions;
-    this.#found = wanted.partitions.map(wanted.find);
-    this.#leftBytes = wanted.maxBytes;
-    this.#reader = reader;
-    this.#turns = turns;
+  constructor(request: MultiPartitionReadRequest, fetcher: FetcherInfo, scheduler: YieldScheduler) {
+    this.#partitions = request.partitions;
+    this.#resolvedPartitions = request.partitions.map(request.findPartition);
+    this.#remainingBytes = request.maxBytes;
+    this.#fetcher = fetcher;
+    this.#scheduler = scheduler;
   }
 
-  results(): FetchedData[] | Promise<FetchedData[]> {
-    const stop = this.#readSome();
-    return stop === undefined ? this.#results : this.#readRest(stop);
+  readAll(): FetchedData[] | Promise<FetchedData[]> {
+    const pendingStep = this.#readUntilBlocked();
+    return pendingStep === undefined ? this.#results : this.#readRemaining(pendingStep);
   }
 
-  async #readRest(first: Promise<FetchedData | void>): Promise<FetchedData[]> {
-    for (let stop: typeof first | undefined = first; stop !== undefined; stop = this.#readSome()) {
-      const fromDisk = await stop;
-      if (fromDisk !== undefined) this.#take(fromDisk);
+  async #readRemaining(firstPendingStep: Promise<FetchedData | void>): Promise<FetchedData[]> {
+    for (
+      let pendingStep: typeof firstPendingStep | undefined = firstPendingStep;
+      pendingStep !== undefined;
+      pendingStep = this.#readUntilBlocked()
+    ) {
+      const diskResult = await pendingStep;
+      if (diskResult !== undefined) this.#addResult(diskResult);
     }
     return this.#results;
   }
 
   /** Returns a promise if it has to stop for the disk or for other clients. */
-  #readSome(): Promise<FetchedData | void> | undefined {
+  #readUntilBlocked(): Promise<FetchedData | void> | undefined {
     const { length } = this.#partitions;
-    const { clock } = this.#turns;
+    const { clock } = this.#scheduler;
     for (let index = this.#results.length; index < length; index++) {
-      const wanted = this.#partitions[index] as FetchedPartition;
-      const limits = { maxBytes: Math.min(wanted.maxBytes, this.#leftBytes), minOneBatch: this.#minOneBatch };
-      const result = readPartition(wanted, this.#found[index] as Found, this.#reader, limits);
+      const partitionRequest = this.#partitions[index] as FetchedPartition;
+      const limits = { maxBytes: Math.min(partitionRequest.maxBytes, this.#remainingBytes), minOneBatch: this.#minOneBatch };
+      const result = readPartition(partitionRequest, this.#resolvedPartitions[index] as PartitionOrError, this.#fetcher, limits);
       if (result instanceof Promise) return result;
-      this.#take(result);
+      this.#addResult(result);
       // A look at the clock would be a good part of a read that finds no records.
       if (index === length - 1 || (result.sizeInBytes === 0 && !fillsSlice(clock, length))) continue;
-      this.#pace ??= new Slices(clock);
-      if (this.#pace.isDue()) return this.#turns.track(this.#pace.rest());
+      this.#timeSlicer ??= new Slices(clock);
+      if (this.#timeSlicer.isDue()) return this.#scheduler.track(this.#timeSlicer.rest());
     }
     return undefined;
   }
 
-  #take(result: FetchedData): void {
+  #addResult(result: FetchedData): void {
     this.#results.push(result);
     if (result.sizeInBytes > 0) this.#minOneBatch = false;
-    this.#leftBytes = Math.max(0, this.#leftBytes - result.sizeInBytes);
+    this.#remainingBytes = Math.max(0, this.#remainingBytes - result.sizeInBytes);
   }
 }
 
 export function readPartition(
-  wanted: FetchedPartition,
-  found: Found,
-  reader: Reader,
+  partitionRequest: FetchedPartition,
+  replica: PartitionOrError,
+  fetcher: FetcherInfo,
   limits: ReadLimits,
 ): FetchedData | Promise<FetchedData> {
-  if (typeof found === 'number') return failed(wanted, found);
-  const error = errorOfRead(wanted, found, reader);
-  if (error !== ErrorCode.NONE) return failed(wanted, error);
-  const { log } = found;
-  const { fetchOffset } = wanted;
-  if (reader.rackClient !== undefined && found.isLeader) {
-    const preferredReadReplica = reader.replication?.nearestTo(reader.rackClient, found, fetchOffset);
-    if (preferredReadReplica !== undefined) return redirected(wanted, found, { preferredReadReplica });
+  if (typeof replica === 'number') return buildErrorResult(partitionRequest, replica);
+  const error = validateRead(partitionRequest, replica, fetcher);
+  if (error !== ErrorCode.NONE) return buildErrorResult(partitionRequest, error);
+  const { log } = replica;
+  const { fetchOffset } = partitionRequest;
+  if (fetcher.rackClient !== undefined && replica.isLeader) {
+    const preferredReadReplica = fetcher.replication?.findPreferredReadReplica(fetcher.rackClient, replica, fetchOffset);
+    if (preferredReadReplica !== undefined) return buildRedirectResult(partitionRequest, replica, { preferredReadReplica });
   }
-  if (fetchOffset < log.logStartOffset) return failed(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
-  if (wanted.lastFetchedEpoch >= 0) {
-    const { leaderEpoch, endOffset } = log.endOffsetForEpoch(wanted.lastFetchedEpoch);
-    if (leaderEpoch < 0 || endOffset < 0) return failed(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
-    if (leaderEpoch < wanted.lastFetchedEpoch || endOffset < fetchOffset) {
-      return redirected(wanted, found, { divergingEpoch: { epoch: leaderEpoch, endOffset } });
+  if (fetchOffset < log.logStartOffset) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+  if (partitionRequest.lastFetchedEpoch >= 0) {
+    const { leaderEpoch, endOffset } = log.endOffsetForEpoch(partitionRequest.lastFetchedEpoch);
+    if (leaderEpoch < 0 || endOffset < 0) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+    if (leaderEpoch < partitionRequest.lastFetchedEpoch || endOffset < fetchOffset) {
+      return buildRedirectResult(partitionRequest, replica, { divergingEpoch: { epoch: leaderEpoch, endOffset } });
     }
   }
-  if (fetchOffset > log.logEndOffset) return failed(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
-  if (reader.replicaId >= 0 && reader.isNoted !== true) {
-    if (reader.isReplicaEpochStale === true) return failed(wanted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    found.followerFetched({
-      brokerId: reader.replicaId,
-      brokerEpoch: reader.replicaEpoch,
+  if (fetchOffset > log.logEndOffset) return buildErrorResult(partitionRequest, ErrorCode.OFFSET_OUT_OF_RANGE);
+  if (fetcher.replicaId >= 0 && fetcher.isFetchOffsetRecorded !== true) {
+    if (fetcher.isReplicaEpochStale === true) return buildErrorResult(partitionRequest, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    replica.recordFollowerFetch({
+      brokerId: fetcher.replicaId,
+      brokerEpoch: fetcher.replicaEpoch,
       fetchOffset,
-      startOffset: wanted.logStartOffset,
+      startOffset: partitionRequest.logStartOffset,
     });
   }
-  const isEmpty = fetchOffset >= readableEnd(found, reader) || (limits.maxBytes <= 0 && !limits.minOneBatch);
-  if (isEmpty || isHeldBack(found, reader)) return given(wanted, found, reader, undefined);
+  const isEmpty = fetchOffset >= getReadableEndOffset(replica, fetcher) || (limits.maxBytes <= 0 && !limits.minOneBatch);
+  if (isEmpty || isFollowerThrottled(replica, fetcher)) return buildSuccessResult(partitionRequest, replica, fetcher, undefined);
   try {
     // An object spread here would add 2.5 % to the cost of a small fetch.
     const { maxBytes, minOneBatch } = limits;
-    const read = log.read(fetchOffset, {
+    const logRead = log.read(fetchOffset, {
       maxBytes,
       minOneBatch,
       cutsLast: true,
-      upTo: reader.upTo,
-      unreadFromBytes: UNREAD_FROM_BYTES,
+      upTo: fetcher.readBound,
+      unreadFromBytes: MIN_FILE_RANGE_BYTES,
     });
-    if (!(read instanceof Promise)) return given(wanted, found, reader, read);
-    return read.then(
-      (later) => given(wanted, found, reader, later),
+    if (!(logRead instanceof Promise)) return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
+    return logRead.then(
+      (asyncRead) => buildSuccessResult(partitionRequest, replica, fetcher, asyncRead),
       // If the partition has moved to another log directory in the meantime, its old files are deleted, and the new log is read.
       (reason: unknown) =>
-        found.log === log ? failed(wanted, errorOfFailure(reason)) : readPartition(wanted, found, reader, limits),
+        replica.log === log
+          ? buildErrorResult(partitionRequest, toReadErrorCode(reason))
+          : readPartition(partitionRequest, replica, fetcher, limits),
     );
   } catch (reason) {
-    return failed(wanted, errorOfFailure(reason));
+    return buildErrorResult(partitionRequest, toReadErrorCode(reason));
   }
 }
 
 /** Whether the replication throttle currently withholds the partition's records from this follower. */
-export function isHeldBack(partition: Partition, { replicaId, replication }: Reader): boolean {
-  return replicaId >= 0 && replication?.isHeldBack(partition, replicaId) === true;
+export function isFollowerThrottled(partition: Partition, { replicaId, replication }: FetcherInfo): boolean {
+  return replicaId >= 0 && replication?.isFollowerThrottled(partition, replicaId) === true;
 }
 
 /** Whether the result must be returned immediately, even if it contains too few bytes. */
-export function isUrgent({ data, partition }: FetchedData, { replicaId, replication }: Reader): boolean {
+export function needsImmediateResponse({ data, partition }: FetchedData, { replicaId, replication }: FetcherInfo): boolean {
   if (data.errorCode !== ErrorCode.NONE || data.divergingEpoch !== undefined) return true;
   if (replicaId < 0) return data.preferredReadReplica !== undefined;
   // The offsets last returned to the follower are known only if it uses a fetch session.
   if (partition.returnedHighWatermark < 0) return false;
-  const isTrimmed = Number(data.logStartOffset) > partition.returnedLogStartOffset;
-  return isTrimmed || (replication?.servesConsumers === true && Number(data.highWatermark) > partition.returnedHighWatermark);
+  const hasLogStartAdvanced = Number(data.logStartOffset) > partition.returnedLogStartOffset;
+  return (
+    hasLogStartAdvanced ||
+    (replication?.isFetchFromFollowerEnabled === true && Number(data.highWatermark) > partition.returnedHighWatermark)
+  );
 }
 
-export function readableEnd({ log }: Partition, reader: Pick<Reader, 'upTo'>): number {
-  if (reader.upTo === 'logEnd') return log.writtenOffset;
-  return reader.upTo === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
+export function getReadableEndOffset({ log }: Partition, fetcher: Pick<FetcherInfo, 'readBound'>): number {
+  if (fetcher.readBound === 'logEnd') return log.writtenOffset;
+  return fetcher.readBound === 'highWatermark' ? log.highWatermark : log.lastStableOffset;
 }
 
-function errorOfRead(wanted: FetchedPartition, found: Partition, reader: Reader): ErrorCode {
-  if (found.failure !== ErrorCode.NONE) return found.failure;
-  if (wanted.topicId !== ZERO_UUID && wanted.topicId !== found.topicId) return ErrorCode.INCONSISTENT_TOPIC_ID;
-  const { currentLeaderEpoch } = wanted;
-  const error = reader.fromAnyReplica ? found.checkLeaderEpoch(currentLeaderEpoch) : found.checkLeader(currentLeaderEpoch);
-  if (error !== ErrorCode.NONE || reader.replicaId < 0 || found.followers?.has(reader.replicaId) === true) return error;
+function validateRead(partitionRequest: FetchedPartition, replica: Partition, fetcher: FetcherInfo): ErrorCode {
+  if (replica.failure !== ErrorCode.NONE) return replica.failure;
+  if (partitionRequest.topicId !== ZERO_UUID && partitionRequest.topicId !== replica.topicId)
+    return ErrorCode.INCONSISTENT_TOPIC_ID;
+  const { currentLeaderEpoch } = partitionRequest;
+  const error = fetcher.canReadFromAnyReplica
+    ? replica.checkLeaderEpoch(currentLeaderEpoch)
+    : replica.checkLeader(currentLeaderEpoch);
+  if (error !== ErrorCode.NONE || fetcher.replicaId < 0 || replica.followers?.has(fetcher.replicaId) === true) return error;
   return currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH;
 }
 
-export function errorOfFailure(reason: unknown): ErrorCode {
+export function toReadErrorCode(reason: unknown): ErrorCode {
   if (reason instanceof OffsetOutOfRange) return ErrorCode.OFFSET_OUT_OF_RANGE;
   if (reason instanceof CorruptBatch) return ErrorCode.CORRUPT_MESSAGE;
   if (reason instanceof StorageFailure) return ErrorCode.KAFKA_STORAGE_ERROR;
   throw reason;
 }
 
-function failed(partition: FetchedPartition, errorCode: ErrorCode): FetchedData {
+function buildErrorResult(partition: FetchedPartition, errorCode: ErrorCode): FetchedData {
   return {
     partition,
     data: {
@@ -237,39 +249,44 @@ function failed(partition: FetchedPartition, errorCode: ErrorCode): FetchedData 
   };
 }
 
-function given(wanted: FetchedPartition, found: Partition, reader: Reader, read: LogRead | undefined): FetchedData {
-  const { log } = found;
-  const data: Data = {
-    partitionIndex: wanted.index,
+function buildSuccessResult(
+  partitionRequest: FetchedPartition,
+  replica: Partition,
+  fetcher: FetcherInfo,
+  logRead: LogRead | undefined,
+): FetchedData {
+  const { log } = replica;
+  const data: FetchPartitionData = {
+    partitionIndex: partitionRequest.index,
     errorCode: ErrorCode.NONE,
     highWatermark: log.highWatermark,
     lastStableOffset: log.lastStableOffset,
     logStartOffset: log.logStartOffset,
     // Like Apache Kafka, returns no aborted transactions if the first batch does not fit.
     abortedTransactions:
-      reader.upTo === 'lastStable' && read?.sizeInBytes !== 0 ? (read?.abortedTransactions ?? NO_TRANSACTIONS) : null,
-    records: read?.unread ?? read?.records ?? NO_RECORDS,
+      fetcher.readBound === 'lastStable' && logRead?.sizeInBytes !== 0 ? (logRead?.abortedTransactions ?? NO_TRANSACTIONS) : null,
+    records: logRead?.unread ?? logRead?.records ?? NO_RECORDS,
   };
-  return { partition: wanted, data, sizeInBytes: read?.sizeInBytes ?? 0 };
+  return { partition: partitionRequest, data, sizeInBytes: logRead?.sizeInBytes ?? 0 };
 }
 
 const NO_TRANSACTIONS: readonly never[] = [];
 
 /** Tells the reader to continue elsewhere: at another replica, or where the logs diverge. */
-function redirected(
-  wanted: FetchedPartition,
+function buildRedirectResult(
+  partitionRequest: FetchedPartition,
   { log }: Partition,
-  where: Pick<Data, 'preferredReadReplica' | 'divergingEpoch'>,
+  redirectFields: Pick<FetchPartitionData, 'preferredReadReplica' | 'divergingEpoch'>,
 ): FetchedData {
-  const data: Data = {
-    partitionIndex: wanted.index,
+  const data: FetchPartitionData = {
+    partitionIndex: partitionRequest.index,
     errorCode: ErrorCode.NONE,
     highWatermark: log.highWatermark,
     lastStableOffset: log.lastStableOffset,
     logStartOffset: log.logStartOffset,
     abortedTransactions: null,
     records: NO_RECORDS,
-    ...where,
+    ...redirectFields,
   };
-  return { partition: wanted, data, sizeInBytes: 0 };
+  return { partition: partitionRequest, data, sizeInBytes: 0 };
 }

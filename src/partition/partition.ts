@@ -19,11 +19,11 @@ import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS, partitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
-import { type Follower, type FollowerFetch, InSyncSet, type IsrProposal, type Leadership } from './in-sync-set.ts';
-import type { LateSteps } from './late-steps.ts';
-import { type LookedUp, lookUpOffset } from './offset-lookup.ts';
-import { OffsetWaiters, type WhenReached } from './offset-waiters.ts';
-import type { TrafficWatch } from './traffic.ts';
+import { type FollowerState, type FollowerFetch, IsrTracker, type IsrProposal, type LeaderAndIsr } from './in-sync-set.ts';
+import type { WorstCaseDelays } from './late-steps.ts';
+import { type OffsetLookupResult, lookUpOffset } from './offset-lookup.ts';
+import { OffsetWaiters, type OffsetReachedCallback } from './offset-waiters.ts';
+import type { TrafficHooks } from './traffic.ts';
 import { ALL_REPLICAS, NO_EPOCH } from '../wire/special-values.ts';
 
 export interface ReplicaControl {
@@ -32,11 +32,11 @@ export interface ReplicaControl {
   readonly maxLagMs: number;
   /** Whether the broker is unfenced, not shutting down, and registered with this epoch (-1 accepts any epoch). */
   isEligible(brokerId: number, brokerEpoch: number): boolean;
-  /** Proposes an ISR to the controller. Afterwards, either `lead` or `isrRefused` is called. */
+  /** Proposes an ISR to the controller. Afterwards, either `applyLeaderAndIsr` or `handleIsrProposalRejected` is called. */
   alterIsr(partition: Partition, proposal: IsrProposal): void;
 }
 
-export interface PartitionAppend {
+export interface PartitionAppendOptions {
   /** With -1, the append fails if there are fewer in-sync replicas than min.insync.replicas. */
   readonly requiredAcks: number;
   readonly origin: AppendOrigin;
@@ -45,12 +45,12 @@ export interface PartitionAppend {
   /** The transaction.version whose rules apply to an end marker. */
   readonly transactionVersion?: number;
   readonly recordCheck?: RecordCheck | undefined;
-  readonly loopWork?: LoopWork | undefined;
+  readonly eventLoopWork?: LoopWork | undefined;
   readonly prevalidated?: Prevalidated | undefined;
 }
 
-export interface Parked {
-  readonly isOfFollower?: boolean;
+export interface WaitingFetch {
+  readonly isFromFollower?: boolean;
   /** Called, possibly repeatedly, when the readable end, log start offset or leader of `partition` has changed. */
   wake(partition: Partition): void;
 }
@@ -63,13 +63,13 @@ export interface PartitionOptions {
   /** The log, or the error to return because the log directory is offline. */
   readonly log: Log | ErrorCode;
   /** Undefined on a single node, where every partition has one replica. */
-  readonly control?: ReplicaControl | undefined;
-  readonly traffic?: TrafficWatch | undefined;
-  readonly lateSteps?: LateSteps | undefined;
+  readonly replicaControl?: ReplicaControl | undefined;
+  readonly trafficHooks?: TrafficHooks | undefined;
+  readonly worstCaseDelays?: WorstCaseDelays | undefined;
 }
 
 /** In DeleteRecords, this offset stands for the high watermark. */
-const HIGH_WATERMARK = -1;
+const HIGH_WATERMARK_SENTINEL = -1;
 
 export class Partition {
   readonly topic: string;
@@ -78,24 +78,24 @@ export class Partition {
   /** True for internal topics, to which clients cannot write. */
   readonly isInternal: boolean;
   /** Set only with `--worst-case`. */
-  readonly lateSteps: LateSteps | undefined;
+  readonly worstCaseDelays: WorstCaseDelays | undefined;
   /** Called when a truncation begins. Set during a move, whose future log has to lose the same records. */
   onTruncation: ((offset: number) => void) | undefined;
   readonly #nodeId: number;
   #log: Log | undefined;
-  readonly #written = new OffsetWaiters();
-  readonly #committed = new OffsetWaiters();
-  readonly #parked = new Set<Parked>();
+  readonly #writeWaiters = new OffsetWaiters();
+  readonly #commitWaiters = new OffsetWaiters();
+  readonly #waitingFetches = new Set<WaitingFetch>();
   /** Callbacks that wait until the log start offset of all live replicas has reached their offset. */
-  readonly #trimmed = new OffsetWaiters();
-  readonly #control: ReplicaControl | undefined;
-  readonly #traffic: TrafficWatch | undefined;
+  readonly #lowWatermarkWaiters = new OffsetWaiters();
+  readonly #replicaControl: ReplicaControl | undefined;
+  readonly #trafficHooks: TrafficHooks | undefined;
   /** Defined only while this broker leads the partition and has followers. */
-  #inSync: InSyncSet | undefined;
-  #leadership: Leadership = { leader: -1, leaderEpoch: -1, partitionEpoch: -1, replicas: [], isr: [] };
+  #isrTracker: IsrTracker | undefined;
+  #leaderAndIsr: LeaderAndIsr = { leader: -1, leaderEpoch: -1, partitionEpoch: -1, replicas: [], isr: [] };
   #failure: ErrorCode = ErrorCode.NONE;
   #epochStartOffset = -1;
-  #truncating: Promise<void> | undefined;
+  #pendingTruncation: Promise<void> | undefined;
 
   constructor(options: PartitionOptions) {
     this.topic = options.topic;
@@ -103,14 +103,14 @@ export class Partition {
     this.index = options.index;
     this.isInternal = INTERNAL_TOPICS.has(options.topic);
     this.#nodeId = options.nodeId;
-    this.#control = options.control;
-    this.#traffic = options.traffic;
-    this.lateSteps = options.lateSteps;
+    this.#replicaControl = options.replicaControl;
+    this.#trafficHooks = options.trafficHooks;
+    this.worstCaseDelays = options.worstCaseDelays;
     if (typeof options.log === 'number') this.#failure = options.log;
-    else this.#use(options.log);
+    else this.#attachLog(options.log);
   }
 
-  #use(log: Log): void {
+  #attachLog(log: Log): void {
     this.#log = log;
     log.onWritten((failure) => {
       if (this.#log !== log) return;
@@ -120,10 +120,10 @@ export class Partition {
   }
 
   /** Callbacks that wait for an offset then wait for the future log, which must have the same end offset. */
-  replaceLog(copy: Log): void {
-    this.#use(copy);
+  replaceLog(futureLog: Log): void {
+    this.#attachLog(futureLog);
     // The leader epoch is not copied if it has no records.
-    if (this.#epochStartOffset >= 0) copy.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
+    if (this.#epochStartOffset >= 0) futureLog.leaderEpochs.assign(this.leaderEpoch, this.#epochStartOffset);
     this.#onLogWritten();
   }
 
@@ -131,7 +131,7 @@ export class Partition {
   async clear(): Promise<void> {
     await this.#trackTruncation(0, this.log.truncateFullyAndStartAt(0));
     this.#beginEpoch(this.leaderEpoch);
-    this.wakeParked();
+    this.wakeWaitingFetches();
   }
 
   /** Throws if the log directory is offline. Check `failure` first. */
@@ -145,11 +145,11 @@ export class Partition {
   }
 
   get leaderId(): number {
-    return this.#leadership.leader;
+    return this.#leaderAndIsr.leader;
   }
 
   get leaderEpoch(): number {
-    return this.#leadership.leaderEpoch;
+    return this.#leaderAndIsr.leaderEpoch;
   }
 
   /** The offset at which the current leader epoch starts; -1 if this broker does not lead. */
@@ -158,20 +158,20 @@ export class Partition {
   }
 
   get partitionEpoch(): number {
-    return this.#leadership.partitionEpoch;
+    return this.#leaderAndIsr.partitionEpoch;
   }
 
   get replicas(): readonly number[] {
-    return this.#leadership.replicas;
+    return this.#leaderAndIsr.replicas;
   }
 
   get isr(): readonly number[] {
-    return this.#leadership.isr;
+    return this.#leaderAndIsr.isr;
   }
 
   /** The state of the followers; undefined if there are no followers or this broker does not lead. */
-  get followers(): ReadonlyMap<number, Follower> | undefined {
-    return this.#inSync?.followers;
+  get followers(): ReadonlyMap<number, FollowerState> | undefined {
+    return this.#isrTracker?.followers;
   }
 
   get highWatermark(): number {
@@ -179,7 +179,7 @@ export class Partition {
   }
 
   get isLeader(): boolean {
-    return this.#leadership.leader === this.#nodeId && this.#failure === ErrorCode.NONE;
+    return this.#leaderAndIsr.leader === this.#nodeId && this.#failure === ErrorCode.NONE;
   }
 
   /** KAFKA_STORAGE_ERROR if the log directory is offline; UNKNOWN_TOPIC_OR_PARTITION if the partition was deleted. */
@@ -187,12 +187,12 @@ export class Partition {
     return this.#failure;
   }
 
-  get waiting(): number {
-    return this.#written.size + this.#committed.size + this.#trimmed.size + this.#parked.size;
+  get waiterCount(): number {
+    return this.#writeWaiters.size + this.#commitWaiters.size + this.#lowWatermarkWaiters.size + this.#waitingFetches.size;
   }
 
   get hasWaitingConsumer(): boolean {
-    return [...this.#parked].some(({ isOfFollower }) => isOfFollower !== true);
+    return [...this.#waitingFetches].some(({ isFromFollower }) => isFromFollower !== true);
   }
 
   /** The number of in-sync replicas that acks=all requires: min.insync.replicas, but no more than there are replicas. */
@@ -201,17 +201,17 @@ export class Partition {
   }
 
   /** Nothing is written yet when this returns: wait for `lastOffset + 1` with `onWritten` or `onCommitted`. */
-  append(records: Buffer, options: PartitionAppend): AppendResult {
+  append(records: Buffer, options: PartitionAppendOptions): AppendResult {
     const result = this.#append(records, options);
-    this.#traffic?.appended?.(this.topic, records.length, result);
+    this.#trafficHooks?.onAppend?.(this.topic, records.length, result);
     return result;
   }
 
-  #append(records: Buffer, options: PartitionAppend): AppendResult {
-    if (this.#failure !== ErrorCode.NONE) return refused(this.#failure, null);
-    if (!this.isLeader) return refused(ErrorCode.NOT_LEADER_OR_FOLLOWER, null);
+  #append(records: Buffer, options: PartitionAppendOptions): AppendResult {
+    if (this.#failure !== ErrorCode.NONE) return buildAppendFailure(this.#failure, null);
+    if (!this.isLeader) return buildAppendFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, null);
     if (options.requiredAcks === ALL_REPLICAS && this.isr.length < this.effectiveMinIsr) {
-      return refused(ErrorCode.NOT_ENOUGH_REPLICAS, null);
+      return buildAppendFailure(ErrorCode.NOT_ENOUGH_REPLICAS, null);
     }
     return this.log.append(records, {
       leaderEpoch: this.leaderEpoch,
@@ -219,7 +219,7 @@ export class Partition {
       verificationGuard: options.verificationGuard,
       transactionVersion: options.transactionVersion,
       recordCheck: options.recordCheck,
-      loopWork: options.loopWork,
+      loopWork: options.eventLoopWork,
       prevalidated: options.prevalidated,
     });
   }
@@ -231,19 +231,19 @@ export class Partition {
     return this.log.startVerification(batch);
   }
 
-  /** Calls `run` once all records below `offset` are written; immediately if they already are. */
-  onWritten(offset: number, run: WhenReached): void {
-    if (this.#failure !== ErrorCode.NONE) run(this.#failure);
-    else if (this.log.writtenOffset >= offset) run(ErrorCode.NONE);
-    else this.#written.add(offset, run);
+  /** Calls `callback` once all records below `offset` are written; immediately if they already are. */
+  onWritten(offset: number, callback: OffsetReachedCallback): void {
+    if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
+    else if (this.log.writtenOffset >= offset) callback(ErrorCode.NONE);
+    else this.#writeWaiters.add(offset, callback);
   }
 
-  /** Calls `run` once the high watermark has reached `offset`; immediately if it already has. */
-  onCommitted(offset: number, run: WhenReached): void {
-    if (this.#failure !== ErrorCode.NONE) run(this.#failure);
-    else if (!this.isLeader) run(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    else if (this.log.highWatermark >= offset) run(ErrorCode.NONE);
-    else this.#committed.add(offset, run);
+  /** Calls `callback` once the high watermark has reached `offset`; immediately if it already has. */
+  onCommitted(offset: number, callback: OffsetReachedCallback): void {
+    if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
+    else if (!this.isLeader) callback(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    else if (this.log.highWatermark >= offset) callback(ErrorCode.NONE);
+    else this.#commitWaiters.add(offset, callback);
   }
 
   /** Compares leader epochs (KIP-320). `currentLeaderEpoch` is -1 if the request does not contain it. */
@@ -266,119 +266,124 @@ export class Partition {
     if (error !== ErrorCode.NONE) return error;
     const { cleanupPolicy } = this.log.config;
     if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) return ErrorCode.POLICY_VIOLATION;
-    const newStartOffset = offset === HIGH_WATERMARK ? this.log.highWatermark : offset;
+    const newStartOffset = offset === HIGH_WATERMARK_SENTINEL ? this.log.highWatermark : offset;
     if (newStartOffset < 0 || newStartOffset > this.log.highWatermark) return ErrorCode.OFFSET_OUT_OF_RANGE;
     if (newStartOffset <= this.log.logStartOffset) return ErrorCode.NONE;
     this.log.advanceLogStartOffset(newStartOffset);
-    // Waiting fetches must return now, because they tell followers the new log start offset. `onTrimmed` waits for the followers.
-    if (this.#inSync !== undefined) this.wakeParked();
+    // Waiting fetches must return now, because they tell followers the new log start offset. `onLowWatermarkReached` waits for the followers.
+    if (this.#isrTracker !== undefined) this.wakeWaitingFetches();
     return ErrorCode.NONE;
   }
 
-  /** Calls `run` once the log start offset of all live replicas has reached `offset`; immediately if it already has. */
-  onTrimmed(offset: number, run: WhenReached): void {
-    if (this.#failure !== ErrorCode.NONE) run(this.#failure);
-    else if (!this.isLeader) run(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    else if (this.lowWatermark >= offset) run(ErrorCode.NONE);
-    else this.#trimmed.add(offset, run);
+  /** Calls `callback` once the log start offset of all live replicas has reached `offset`; immediately if it already has. */
+  onLowWatermarkReached(offset: number, callback: OffsetReachedCallback): void {
+    if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
+    else if (!this.isLeader) callback(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    else if (this.lowWatermark >= offset) callback(ErrorCode.NONE);
+    else this.#lowWatermarkWaiters.add(offset, callback);
   }
 
   get lowWatermark(): number {
     const { logStartOffset } = this.log;
-    const control = this.#control;
-    if (this.#inSync === undefined || control === undefined) return logStartOffset;
-    return this.#inSync.lowWatermark(logStartOffset, (id) => control.isEligible(id, NO_EPOCH));
+    const replicaControl = this.#replicaControl;
+    if (this.#isrTracker === undefined || replicaControl === undefined) return logStartOffset;
+    return this.#isrTracker.computeLowWatermark(logStartOffset, (id) => replicaControl.isEligible(id, NO_EPOCH));
   }
 
-  /** Finds the offset for a timestamp of ListOffsets, within the bound `seen`. Call `checkLeader` first. */
-  lookUpOffset(timestamp: number, seen: ReadBound): LookedUp | Promise<LookedUp> {
-    return lookUpOffset(this, timestamp, seen);
+  /** Finds the offset for a timestamp of ListOffsets, within the bound `readBound`. Call `checkLeader` first. */
+  lookUpOffset(timestamp: number, readBound: ReadBound): OffsetLookupResult | Promise<OffsetLookupResult> {
+    return lookUpOffset(this, timestamp, readBound);
   }
 
-  park(parked: Parked): void {
-    this.#parked.add(parked);
+  addWaitingFetch(waitingFetch: WaitingFetch): void {
+    this.#waitingFetches.add(waitingFetch);
   }
 
-  unpark(parked: Parked): void {
-    this.#parked.delete(parked);
+  removeWaitingFetch(waitingFetch: WaitingFetch): void {
+    this.#waitingFetches.delete(waitingFetch);
   }
 
-  wakeParked(): void {
-    for (const parked of this.#parked) parked.wake(this);
+  wakeWaitingFetches(): void {
+    for (const waitingFetch of this.#waitingFetches) waitingFetch.wake(this);
   }
 
   /** Applies a leader change from the metadata log. Waiting produce requests fail if this broker no longer leads. */
-  lead(leadership: Leadership): void {
-    const before = this.#leadership;
-    if (leadership.partitionEpoch < before.partitionEpoch) return;
-    this.#leadership = leadership;
+  applyLeaderAndIsr(leaderAndIsr: LeaderAndIsr): void {
+    const previousState = this.#leaderAndIsr;
+    if (leaderAndIsr.partitionEpoch < previousState.partitionEpoch) return;
+    this.#leaderAndIsr = leaderAndIsr;
     if (this.#failure !== ErrorCode.NONE) return;
-    if (leadership.leader === this.#nodeId) {
-      const isNewEpoch = leadership.leaderEpoch !== before.leaderEpoch || before.leader !== this.#nodeId;
-      if (isNewEpoch) this.#beginEpoch(leadership.leaderEpoch);
-      this.#leadFollowers(leadership, isNewEpoch);
+    if (leaderAndIsr.leader === this.#nodeId) {
+      const isNewEpoch = leaderAndIsr.leaderEpoch !== previousState.leaderEpoch || previousState.leader !== this.#nodeId;
+      if (isNewEpoch) this.#beginEpoch(leaderAndIsr.leaderEpoch);
+      this.#updateIsrTracker(leaderAndIsr, isNewEpoch);
       this.advanceHighWatermark();
-    } else if (before.leader === this.#nodeId) {
+    } else if (previousState.leader === this.#nodeId) {
       // Callbacks fail only if this broker was the leader. The callbacks of a follower keep waiting when the leader changes.
       this.#epochStartOffset = -1;
-      this.#failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      this.#failWaiters(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
-    if (leadership.leader !== before.leader || leadership.leaderEpoch !== before.leaderEpoch) this.wakeParked();
+    if (leaderAndIsr.leader !== previousState.leader || leaderAndIsr.leaderEpoch !== previousState.leaderEpoch)
+      this.wakeWaitingFetches();
   }
 
   /** Takes the replica offline: its disk failed (KAFKA_STORAGE_ERROR), or it was deleted (UNKNOWN_TOPIC_OR_PARTITION). */
   fail(failure: ErrorCode): void {
     if (this.#failure !== ErrorCode.NONE) return;
     this.#failure = failure;
-    this.#failWaiting(failure);
-    this.wakeParked();
+    this.#failWaiters(failure);
+    this.wakeWaitingFetches();
   }
 
-  #failWaiting(failure: ErrorCode): void {
-    this.#inSync = undefined;
-    for (const waiters of [this.#trimmed, this.#written, this.#committed]) waiters.fail(failure);
+  #failWaiters(failure: ErrorCode): void {
+    this.#isrTracker = undefined;
+    for (const waiters of [this.#lowWatermarkWaiters, this.#writeWaiters, this.#commitWaiters]) waiters.fail(failure);
   }
 
-  #leadFollowers(leadership: Leadership, isNewEpoch: boolean): void {
-    if (leadership.replicas.length < 2 || this.#control === undefined) {
-      this.#inSync = undefined;
+  #updateIsrTracker(leaderAndIsr: LeaderAndIsr, isNewEpoch: boolean): void {
+    if (leaderAndIsr.replicas.length < 2 || this.#replicaControl === undefined) {
+      this.#isrTracker = undefined;
       return;
     }
-    this.#inSync ??= new InSyncSet(this.#nodeId);
-    this.#inSync.lead(leadership, isNewEpoch, this.#control.clock.monotonic());
+    this.#isrTracker ??= new IsrTracker(this.#nodeId);
+    this.#isrTracker.applyLeaderAndIsr(leaderAndIsr, isNewEpoch, this.#replicaControl.clock.monotonic());
   }
 
   /** Acknowledges all records below the fetch offset. Returns false if the broker is not a replica. */
-  followerFetched(fetch: FollowerFetch): boolean {
-    const control = this.#control;
-    if (this.#inSync === undefined || control === undefined) return false;
+  recordFollowerFetch(fetch: FollowerFetch): boolean {
+    const replicaControl = this.#replicaControl;
+    if (this.#isrTracker === undefined || replicaControl === undefined) return false;
     const { log } = this;
     const endOffset = log.writtenOffset;
-    if (!this.#inSync.noteFetch(fetch, endOffset, control.clock.monotonic())) return false;
-    const own = {
+    if (!this.#isrTracker.recordFollowerFetch(fetch, endOffset, replicaControl.clock.monotonic())) return false;
+    const leaderOffsets = {
       startOffset: log.logStartOffset,
       endOffset,
       highWatermark: log.highWatermark,
       epochStartOffset: this.#epochStartOffset,
     };
-    const proposal = this.#inSync.expandBy(fetch.brokerId, own, control.isEligible);
-    if (proposal !== undefined) control.alterIsr(this, proposal);
+    const proposal = this.#isrTracker.proposeExpansion(fetch.brokerId, leaderOffsets, replicaControl.isEligible);
+    if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
     this.advanceHighWatermark();
-    if (this.#trimmed.size > 0) this.#trimmed.reached(this.lowWatermark);
+    if (this.#lowWatermarkWaiters.size > 0) this.#lowWatermarkWaiters.notifyReached(this.lowWatermark);
     return true;
   }
 
   checkFollowers(): void {
-    const control = this.#control;
-    if (this.#inSync === undefined || control === undefined || this.#failure !== ErrorCode.NONE) return;
-    const proposal = this.#inSync.shrink(this.log.writtenOffset, control.maxLagMs, control.clock.monotonic());
-    if (proposal !== undefined) control.alterIsr(this, proposal);
+    const replicaControl = this.#replicaControl;
+    if (this.#isrTracker === undefined || replicaControl === undefined || this.#failure !== ErrorCode.NONE) return;
+    const proposal = this.#isrTracker.proposeShrink(
+      this.log.writtenOffset,
+      replicaControl.maxLagMs,
+      replicaControl.clock.monotonic(),
+    );
+    if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
     // A replica that was about to join the ISR may have stopped. The high watermark then no longer waits for it.
     this.advanceHighWatermark();
   }
 
-  isrRefused(proposal: IsrProposal): void {
-    this.#inSync?.settle(proposal);
+  handleIsrProposalRejected(proposal: IsrProposal): void {
+    this.#isrTracker?.discardProposal(proposal);
     this.advanceHighWatermark();
   }
 
@@ -388,33 +393,34 @@ export class Partition {
    */
   async truncate(offset: number): Promise<void> {
     const { log } = this;
-    const isOutside = offset < log.logStartOffset || offset > log.logEndOffset;
-    await this.#trackTruncation(offset, isOutside ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset));
-    if (this.isLeader) for (const waiters of [this.#written, this.#committed]) waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    const isOutsideLog = offset < log.logStartOffset || offset > log.logEndOffset;
+    await this.#trackTruncation(offset, isOutsideLog ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset));
+    if (this.isLeader)
+      for (const waiters of [this.#writeWaiters, this.#commitWaiters]) waiters.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
-  async #trackTruncation(offset: number, truncating: Promise<void>): Promise<void> {
-    this.#truncating = truncating;
+  async #trackTruncation(offset: number, truncation: Promise<void>): Promise<void> {
+    this.#pendingTruncation = truncation;
     this.onTruncation?.(offset);
     try {
-      await truncating;
+      await truncation;
     } finally {
-      this.#truncating = undefined;
+      this.#pendingTruncation = undefined;
     }
   }
 
   /** Set while the log is being truncated. The broker must not become leader until the promise has settled. */
-  get truncating(): Promise<void> | undefined {
-    return this.#truncating;
+  get pendingTruncation(): Promise<void> | undefined {
+    return this.#pendingTruncation;
   }
 
   /** For a follower: adopts the leader's high watermark, but not beyond the follower's own log end offset. */
-  followHighWatermark(offset: number): void {
+  adoptLeaderHighWatermark(offset: number): void {
     const { log } = this;
-    const reached = Math.min(offset, log.writtenOffset);
-    if (reached <= log.highWatermark) return;
-    log.setHighWatermark(reached);
-    this.wakeParked();
+    const newHighWatermark = Math.min(offset, log.writtenOffset);
+    if (newHighWatermark <= log.highWatermark) return;
+    log.setHighWatermark(newHighWatermark);
+    this.wakeWaitingFetches();
   }
 
   #beginEpoch(leaderEpoch: number): void {
@@ -426,38 +432,41 @@ export class Partition {
 
   #onLogWritten(): void {
     if (this.#failure !== ErrorCode.NONE) return;
-    this.#written.reached(this.log.writtenOffset);
+    this.#writeWaiters.notifyReached(this.log.writtenOffset);
     this.advanceHighWatermark();
     // The high watermark advances only when followers have fetched the new records.
-    if (this.#inSync !== undefined) this.wakeParked();
+    if (this.#isrTracker !== undefined) this.wakeWaitingFetches();
   }
 
   advanceHighWatermark(): void {
     if (!this.isLeader) return;
     const { log } = this;
-    const offset = this.#inSync === undefined ? this.#committedAlone() : this.#committedWith(this.#inSync);
+    const offset =
+      this.#isrTracker === undefined
+        ? this.#computeSoleReplicaHighWatermark()
+        : this.#computeReplicatedHighWatermark(this.#isrTracker);
     if (offset === undefined || offset <= log.highWatermark) return;
-    const allowed = this.lateSteps?.highWatermark(this, offset, this.#committed.size > 0) ?? offset;
-    if (allowed <= log.highWatermark) return;
-    log.setHighWatermark(allowed);
-    this.#committed.reached(log.highWatermark);
-    this.wakeParked();
+    const allowedOffset = this.worstCaseDelays?.highWatermark(this, offset, this.#commitWaiters.size > 0) ?? offset;
+    if (allowedOffset <= log.highWatermark) return;
+    log.setHighWatermark(allowedOffset);
+    this.#commitWaiters.notifyReached(log.highWatermark);
+    this.wakeWaitingFetches();
   }
 
-  #committedAlone(): number | undefined {
+  #computeSoleReplicaHighWatermark(): number | undefined {
     return this.isr.length === 1 && this.isr[0] === this.#nodeId ? this.log.writtenOffset : undefined;
   }
 
-  #committedWith(inSync: InSyncSet): number | undefined {
-    const control = this.#control;
-    if (control === undefined) return undefined;
-    const { clock, maxLagMs, isEligible } = control;
+  #computeReplicatedHighWatermark(isrTracker: IsrTracker): number | undefined {
+    const replicaControl = this.#replicaControl;
+    if (replicaControl === undefined) return undefined;
+    const { clock, maxLagMs, isEligible } = replicaControl;
     const minInsyncReplicas = this.effectiveMinIsr;
     const nowMs = clock.monotonic();
-    return inSync.committedOffset({ endOffset: this.log.writtenOffset, minInsyncReplicas, maxLagMs, nowMs, isEligible });
+    return isrTracker.computeHighWatermark({ endOffset: this.log.writtenOffset, minInsyncReplicas, maxLagMs, nowMs, isEligible });
   }
 }
 
-function refused(error: ErrorCode, message: string | null): AppendResult {
+function buildAppendFailure(error: ErrorCode, message: string | null): AppendResult {
   return { ok: false, error, message, recordErrors: [] };
 }

@@ -22,7 +22,7 @@ import { release } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Partition } from './partition.ts';
-import { appendUnchanged } from './replica-source.ts';
+import { appendAsFollower } from './replica-source.ts';
 import { INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 
 /** Requests to the leader. If the leader does not respond, they resolve with undefined after a delay. */
@@ -31,7 +31,7 @@ export interface LeaderEndPoint {
   /** Makes the current fetch resolve with undefined immediately. */
   interrupt?(): void;
   /** The leader's log start and end offsets. Needed if the replica's log end offset is outside this range. */
-  offsets(partition: Partition): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined>;
+  fetchOffsetRange(partition: Partition): Promise<{ readonly startOffset: number; readonly endOffset: number } | undefined>;
 }
 
 export interface ReplicaFetcherOptions {
@@ -47,148 +47,152 @@ export interface ReplicaFetcherOptions {
   /** replica.fetch.backoff.ms: after an error, the partition is not fetched for up to this time. */
   readonly backoffMs: number;
   /** Whether the replication throttle currently permits fetching the partition. Undefined if there is no throttle. */
-  readonly mayFetch?: (partition: Partition) => boolean;
-  onBytes?(partition: Partition, bytes: number): void;
+  readonly canFetch?: (partition: Partition) => boolean;
+  onBytesFetched?(partition: Partition, bytes: number): void;
   log(message: string, level: 'info' | 'warn'): void;
 }
 
 type Request = ApiTypes['fetch']['requestDraft'];
 type PartitionRequest = NonNullable<Request['topics']>[number]['partitions'][number];
 
-interface Followed {
+interface PartitionFetchState {
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  readonly sinceMs: number;
+  readonly addedAtMs: number;
   backoffUntilMs: number;
   /** The fetch offset in the last request or in its session. Undefined if that did not contain the partition. */
   fetchOffset: number | undefined;
   /** The partition as the leader's fetch session knows it. Undefined if the session does not contain the partition. */
-  sent: PartitionRequest | undefined;
+  lastSentRequest: PartitionRequest | undefined;
 }
 
-const NOW = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 /** A fetch that does not wait for new records takes less time than this. */
-const SOON_MS = 5;
+const SHORT_WAIT_MS = 5;
 
 export class ReplicaFetcher {
-  readonly #o: ReplicaFetcherOptions;
-  readonly #followed = new Map<string, Followed>();
+  readonly #options: ReplicaFetcherOptions;
+  readonly #fetchStatesByKey = new Map<string, PartitionFetchState>();
   /** Partitions to remove from the fetch session. If one stayed there, its error would end each fetch at once. */
-  readonly #forgotten = new Map<string, Partition>();
+  readonly #forgottenPartitions = new Map<string, Partition>();
   #sessionId = NO_SESSION;
   #sessionEpoch = INITIAL_EPOCH;
-  #running: Promise<void> | undefined;
+  #fetchLoop: Promise<void> | undefined;
   #isRunning = false;
-  #wake: (() => void) | undefined;
+  #endBackoff: (() => void) | undefined;
   #isFetching = false;
-  #interrupting: Timer | undefined;
+  #interruptTimer: Timer | undefined;
   #isStopped = false;
 
-  constructor(o: ReplicaFetcherOptions) {
-    this.#o = o;
+  constructor(options: ReplicaFetcherOptions) {
+    this.#options = options;
   }
 
   get size(): number {
-    return this.#followed.size;
+    return this.#fetchStatesByKey.size;
   }
 
-  follow(partition: Partition): void {
-    const key = keyOf(partition.topicId, partition.index);
-    this.#followed.set(key, {
+  addPartition(partition: Partition): void {
+    const key = toPartitionKey(partition.topicId, partition.index);
+    this.#fetchStatesByKey.set(key, {
       partition,
       leaderEpoch: partition.leaderEpoch,
-      sinceMs: this.#o.clock.monotonic(),
+      addedAtMs: this.#options.clock.monotonic(),
       backoffUntilMs: 0,
       fetchOffset: undefined,
-      sent: undefined,
+      lastSentRequest: undefined,
     });
-    this.#wake?.();
+    this.#endBackoff?.();
     if (this.#isRunning) return this.#interruptSoon();
     this.#isRunning = true;
     // The first fetch starts at the end of this turn of the event loop, so that it includes all partitions that are added until
     // then. Partitions added later have to wait for the response.
-    this.#running = NOW.then(() => this.#run());
+    this.#fetchLoop = RESOLVED_PROMISE.then(() => this.#runFetchLoop());
   }
 
-  forget(partition: Partition): void {
-    const key = keyOf(partition.topicId, partition.index);
-    if (this.#followed.delete(key)) this.#forgotten.set(key, partition);
+  removePartition(partition: Partition): void {
+    const key = toPartitionKey(partition.topicId, partition.index);
+    if (this.#fetchStatesByKey.delete(key)) this.#forgottenPartitions.set(key, partition);
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#followed.clear();
-    this.#wake?.();
-    if (this.#isFetching) this.#o.leader.interrupt?.();
-    await this.#running;
+    this.#fetchStatesByKey.clear();
+    this.#endBackoff?.();
+    if (this.#isFetching) this.#options.leader.interrupt?.();
+    await this.#fetchLoop;
   }
 
   /** Otherwise, acks=all requests to a partition with a new leader would wait for up to replica.fetch.wait.max.ms. */
   #interruptSoon(): void {
     if (!this.#isFetching) return;
-    this.#interrupting ??= this.#o.clock.after(SOON_MS, () => this.#o.leader.interrupt?.());
+    this.#interruptTimer ??= this.#options.clock.after(SHORT_WAIT_MS, () => this.#options.leader.interrupt?.());
   }
 
   async #fetch(request: Request): Promise<FetchResponse | undefined> {
     this.#isFetching = true;
-    const answer = await this.#o.leader.fetch(request);
+    const response = await this.#options.leader.fetch(request);
     this.#isFetching = false;
-    this.#interrupting?.cancel();
-    this.#interrupting = undefined;
-    return answer;
+    this.#interruptTimer?.cancel();
+    this.#interruptTimer = undefined;
+    return response;
   }
 
-  async #run(): Promise<void> {
-    while (!this.#isStopped && this.#followed.size > 0) {
-      const { request, asked, soonestMs } = this.#request();
-      if (asked === 0) {
-        await this.#backOff(soonestMs);
+  async #runFetchLoop(): Promise<void> {
+    while (!this.#isStopped && this.#fetchStatesByKey.size > 0) {
+      const { request, readyPartitionCount, nextFetchDelayMs } = this.#buildFetchRequest();
+      if (readyPartitionCount === 0) {
+        await this.#backOff(nextFetchDelayMs);
         continue;
       }
-      this.#forgotten.clear();
-      const answer = await this.#fetch(request);
+      this.#forgottenPartitions.clear();
+      const response = await this.#fetch(request);
       if (this.#isStopped) return;
-      if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
+      if (response === undefined || response.errorCode !== ErrorCode.NONE) {
         this.#endSession();
         continue;
       }
-      this.#continueSession(answer.sessionId);
-      await this.#takeAll(answer);
+      this.#continueSession(response.sessionId);
+      await this.#processResponse(response);
     }
-    // This runs in the same turn of the event loop as the last check of `size`, so that a later `follow` starts a new loop.
+    // This runs in the same turn of the event loop as the last check of `size`, so that a later `addPartition` starts a new loop.
     this.#isRunning = false;
   }
 
-  /** `soonestMs`: the time after which a partition needs another fetch, even without new records. */
-  #request(): { readonly request: Request; readonly asked: number; readonly soonestMs: number } {
-    const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, mayFetch } = this.#o;
+  /** `nextFetchDelayMs`: the time after which a partition needs another fetch, even without new records. */
+  #buildFetchRequest(): { readonly request: Request; readonly readyPartitionCount: number; readonly nextFetchDelayMs: number } {
+    const { clock, nodeId, maxWaitMs, minBytes, maxBytes, partitionMaxBytes, canFetch } = this.#options;
     const nowMs = clock.monotonic();
-    const topics = new Map<string, PartitionRequest[]>();
-    let asked = 0;
-    let soonestMs = Number.POSITIVE_INFINITY;
-    for (const [key, followed] of this.#followed) {
-      const { partition, leaderEpoch } = followed;
-      if (followed.backoffUntilMs > nowMs) soonestMs = Math.min(soonestMs, followed.backoffUntilMs - nowMs);
+    const partitionsByTopicId = new Map<string, PartitionRequest[]>();
+    let readyPartitionCount = 0;
+    let nextFetchDelayMs = Number.POSITIVE_INFINITY;
+    for (const [key, fetchState] of this.#fetchStatesByKey) {
+      const { partition, leaderEpoch } = fetchState;
+      if (fetchState.backoffUntilMs > nowMs) nextFetchDelayMs = Math.min(nextFetchDelayMs, fetchState.backoffUntilMs - nowMs);
       // The leader adds a follower to the ISR only when a fetch arrives.
-      else if (!partition.isr.includes(nodeId)) soonestMs = Math.min(soonestMs, patienceMs(followed, nowMs));
-      const isReady = followed.backoffUntilMs <= nowMs && partition.failure === ErrorCode.NONE && (mayFetch?.(partition) ?? true);
+      else if (!partition.isr.includes(nodeId))
+        nextFetchDelayMs = Math.min(nextFetchDelayMs, computeRetryDelayMs(fetchState, nowMs));
+      const isReady =
+        fetchState.backoffUntilMs <= nowMs && partition.failure === ErrorCode.NONE && (canFetch?.(partition) ?? true);
       if (!isReady) {
-        if (followed.sent !== undefined) this.#forgotten.set(key, partition);
-        followed.fetchOffset = undefined;
-        followed.sent = undefined;
+        if (fetchState.lastSentRequest !== undefined) this.#forgottenPartitions.set(key, partition);
+        fetchState.fetchOffset = undefined;
+        fetchState.lastSentRequest = undefined;
         continue;
       }
-      asked++;
+      readyPartitionCount++;
       const { writtenOffset, gapOffset, logStartOffset, leaderEpochs } = partition.log;
       const fetchOffset = gapOffset ?? writtenOffset;
       const lastFetchedEpoch = gapOffset === undefined ? leaderEpochs.latestEpoch : leaderEpochs.epochOf(gapOffset - 1);
-      followed.fetchOffset = fetchOffset;
-      const { sent } = followed;
-      const isSent =
-        sent?.fetchOffset === fetchOffset && sent.logStartOffset === logStartOffset && sent.lastFetchedEpoch === lastFetchedEpoch;
-      if (isSent) continue;
-      this.#forgotten.delete(key);
-      followed.sent = {
+      fetchState.fetchOffset = fetchOffset;
+      const { lastSentRequest } = fetchState;
+      const isUnchangedInSession =
+        lastSentRequest?.fetchOffset === fetchOffset &&
+        lastSentRequest.logStartOffset === logStartOffset &&
+        lastSentRequest.lastFetchedEpoch === lastFetchedEpoch;
+      if (isUnchangedInSession) continue;
+      this.#forgottenPartitions.delete(key);
+      fetchState.lastSentRequest = {
         partition: partition.index,
         currentLeaderEpoch: leaderEpoch,
         fetchOffset,
@@ -196,31 +200,31 @@ export class ReplicaFetcher {
         logStartOffset,
         partitionMaxBytes,
       };
-      appendTo(topics, partition.topicId, followed.sent);
+      appendTo(partitionsByTopicId, partition.topicId, fetchState.lastSentRequest);
     }
     const request = {
-      maxWaitMs: Math.min(maxWaitMs, Math.ceil(soonestMs)),
+      maxWaitMs: Math.min(maxWaitMs, Math.ceil(nextFetchDelayMs)),
       minBytes,
       maxBytes,
-      replicaState: { replicaId: nodeId, replicaEpoch: this.#o.brokerEpoch() },
+      replicaState: { replicaId: nodeId, replicaEpoch: this.#options.brokerEpoch() },
       sessionId: this.#sessionId,
       sessionEpoch: this.#sessionEpoch,
-      topics: [...topics].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
+      topics: [...partitionsByTopicId].map(([topicId, partitions]) => ({ topic: '', topicId, partitions })),
       forgottenTopicsData: this.#sessionEpoch === INITIAL_EPOCH ? [] : this.#listForgottenTopics(),
     };
-    return { request, asked, soonestMs };
+    return { request, readyPartitionCount, nextFetchDelayMs };
   }
 
   #listForgottenTopics(): NonNullable<Request['forgottenTopicsData']> {
-    const topics = new Map<string, number[]>();
-    for (const { topicId, index } of this.#forgotten.values()) appendTo(topics, topicId, index);
-    return [...topics].map(([topicId, partitions]) => ({ topic: '', topicId, partitions }));
+    const partitionsByTopicId = new Map<string, number[]>();
+    for (const { topicId, index } of this.#forgottenPartitions.values()) appendTo(partitionsByTopicId, topicId, index);
+    return [...partitionsByTopicId].map(([topicId, partitions]) => ({ topic: '', topicId, partitions }));
   }
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
   #endSession(): void {
     this.#sessionEpoch = INITIAL_EPOCH;
-    for (const followed of this.#followed.values()) followed.sent = undefined;
+    for (const fetchState of this.#fetchStatesByKey.values()) fetchState.lastSentRequest = undefined;
   }
 
   #continueSession(sessionId: number): void {
@@ -229,78 +233,80 @@ export class ReplicaFetcher {
     else this.#sessionEpoch = this.#sessionEpoch === 0x7fff_ffff ? 1 : this.#sessionEpoch + 1;
   }
 
-  async #takeAll(answer: FetchResponse): Promise<void> {
-    const written: Promise<void>[] = [];
-    let memory: Buffer | undefined;
-    for (const { topicId, partitions } of answer.responses) {
+  async #processResponse(response: FetchResponse): Promise<void> {
+    const pendingWrites: Promise<void>[] = [];
+    let sharedBuffer: Buffer | undefined;
+    for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
-        if (data.records !== null && data.records.length > 0) memory = data.records;
-        const followed = this.#followed.get(keyOf(topicId, data.partitionIndex));
-        if (followed === undefined || !isAnswered(followed)) continue;
-        const failed = (error: unknown): void => {
-          if (!(error instanceof StorageFailure)) this.#markFailed(followed.partition, error);
+        if (data.records !== null && data.records.length > 0) sharedBuffer = data.records;
+        const fetchState = this.#fetchStatesByKey.get(toPartitionKey(topicId, data.partitionIndex));
+        if (fetchState === undefined || !isResponseApplicable(fetchState)) continue;
+        const handleError = (error: unknown): void => {
+          if (!(error instanceof StorageFailure)) this.#markFailed(fetchState.partition, error);
         };
         try {
-          if (await this.#take(followed, data)) written.push(this.#followLeaderOffsets(followed, data).catch(failed));
+          if (await this.#processPartitionData(fetchState, data))
+            pendingWrites.push(this.#applyLeaderOffsets(fetchState, data).catch(handleError));
         } catch (error) {
-          failed(error);
+          handleError(error);
         }
       }
     }
     // All records of a response share the same memory. The logs have retained the parts that they still need.
-    if (memory !== undefined) release(memory);
-    await Promise.all(written);
+    if (sharedBuffer !== undefined) release(sharedBuffer);
+    await Promise.all(pendingWrites);
   }
 
   /** Stops the replication of this partition until its next leader epoch, as Apache Kafka does. Other partitions continue. */
   #markFailed(partition: Partition, error: unknown): void {
-    this.#o.log(`${partition.name} is not replicated until its leader changes: ${messageOf(error)}`, 'warn');
-    this.forget(partition);
+    this.#options.log(`${partition.name} is not replicated until its leader changes: ${messageOf(error)}`, 'warn');
+    this.removePartition(partition);
   }
 
   /** Truncates the replica or appends the fetched records. Returns false if the response has no valid offsets. */
-  async #take(followed: Followed, data: FetchResponsePartitionData): Promise<boolean> {
-    const { partition } = followed;
+  async #processPartitionData(fetchState: PartitionFetchState, data: FetchResponsePartitionData): Promise<boolean> {
+    const { partition } = fetchState;
     const { log } = partition;
     const { epoch, endOffset } = data.divergingEpoch;
     const isOutOfRange = data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE;
     if (log.gapOffset !== undefined && (isOutOfRange || data.errorCode === ErrorCode.NONE)) {
-      await this.#endAtGap(partition, log.gapOffset);
+      await this.#truncateAtGap(partition, log.gapOffset);
       return false;
     }
-    if (isOutOfRange) await this.#handleOutOfRange(followed);
-    else if (data.errorCode !== ErrorCode.NONE) this.#delay(followed);
+    if (isOutOfRange) await this.#handleOutOfRange(fetchState);
+    else if (data.errorCode !== ErrorCode.NONE) this.#backOffPartition(fetchState);
     else if (epoch >= 0) await this.#truncate(partition, epoch, Number(endOffset));
     if (data.errorCode !== ErrorCode.NONE || epoch >= 0) return false;
     const { records } = data;
     if (records !== null && records.length > 0) {
-      if (isBeginningWithin(log, records, Number(data.logStartOffset))) await partition.truncate(baseOffsetOf(records));
-      if (partition.leaderEpoch !== followed.leaderEpoch) return false;
-      appendUnchanged(log, records, followed.leaderEpoch);
-      this.#o.onBytes?.(partition, records.length);
+      if (isLogStartInsideFirstBatch(log, records, Number(data.logStartOffset)))
+        await partition.truncate(readBaseOffset(records));
+      if (partition.leaderEpoch !== fetchState.leaderEpoch) return false;
+      appendAsFollower(log, records, fetchState.leaderEpoch);
+      this.#options.onBytesFetched?.(partition, records.length);
     }
     return true;
   }
 
   /** Apache Kafka keeps the gap, and loses its records if this replica is elected later. */
-  async #endAtGap(partition: Partition, offset: number): Promise<void> {
-    const what = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
-    this.#o.log(`${what}, where a power failure may have left a gap: the records are fetched again`, 'warn');
+  async #truncateAtGap(partition: Partition, offset: number): Promise<void> {
+    const truncationMessage = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
+    this.#options.log(`${truncationMessage}, where a power failure may have left a gap: the records are fetched again`, 'warn');
     await partition.truncate(offset);
     partition.log.forgetGap();
   }
 
-  #delay(followed: Followed): void {
-    const nowMs = this.#o.clock.monotonic();
-    followed.backoffUntilMs = nowMs + Math.min(this.#o.backoffMs, patienceMs(followed, nowMs));
+  #backOffPartition(fetchState: PartitionFetchState): void {
+    const nowMs = this.#options.clock.monotonic();
+    fetchState.backoffUntilMs = nowMs + Math.min(this.#options.backoffMs, computeRetryDelayMs(fetchState, nowMs));
   }
 
   /** These offsets must not be skipped, because the leader returns each change only once. */
-  async #followLeaderOffsets({ partition, leaderEpoch }: Followed, data: FetchResponsePartitionData): Promise<void> {
-    await writtenBy(partition);
+  async #applyLeaderOffsets({ partition, leaderEpoch }: PartitionFetchState, data: FetchResponsePartitionData): Promise<void> {
+    await waitUntilWritten(partition);
     if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return;
     const { log } = partition;
-    partition.followHighWatermark(Number(data.highWatermark));
+    partition.adoptLeaderHighWatermark(Number(data.highWatermark));
     const startOffset = Number(data.logStartOffset);
     if (startOffset > log.logStartOffset && startOffset <= log.highWatermark) log.advanceLogStartOffset(startOffset);
   }
@@ -308,81 +314,85 @@ export class ReplicaFetcher {
   /** Truncates the replica to the end offset of `epoch`, either on the leader or on this replica, whichever is lower. */
   async #truncate(partition: Partition, epoch: number, endOffset: number): Promise<void> {
     const { log } = partition;
-    const own = log.endOffsetForEpoch(epoch);
-    const ownEndOffset = own.leaderEpoch < 0 ? log.logEndOffset : own.endOffset;
+    const localEpochEnd = log.endOffsetForEpoch(epoch);
+    const localEndOffset = localEpochEnd.leaderEpoch < 0 ? log.logEndOffset : localEpochEnd.endOffset;
     // This is needed even at the log end offset, where it removes the epoch of a leader that has appended nothing.
-    await this.#truncateTo(partition, Math.min(endOffset, ownEndOffset));
+    await this.#truncateTo(partition, Math.min(endOffset, localEndOffset));
   }
 
   /** Warns above the high watermark, too: a follower learns it late, and after a crash it has only that of its checkpoint. */
   #truncateTo(partition: Partition, offset: number): Promise<void> {
     const { logEndOffset, highWatermark } = partition.log;
     if (offset < logEndOffset) {
-      const loss =
+      const lossDescription =
         offset < highWatermark
           ? `the records below offset ${highWatermark} were committed, and are lost`
           : `they are above its high watermark ${highWatermark}, and were not committed, unless the leader's election was unclean`;
-      const why = `its leader, broker ${partition.leaderId}, lacks these records`;
-      this.#o.log(`${partition.name} is truncated from offset ${logEndOffset} to ${offset}, because ${why}: ${loss}`, 'warn');
+      const reason = `its leader, broker ${partition.leaderId}, lacks these records`;
+      this.#options.log(
+        `${partition.name} is truncated from offset ${logEndOffset} to ${offset}, because ${reason}: ${lossDescription}`,
+        'warn',
+      );
     }
     return partition.truncate(offset);
   }
 
   /** The replica ends above the leader's log end offset, or below the leader's log start offset. */
-  async #handleOutOfRange(followed: Followed): Promise<void> {
-    const { partition } = followed;
+  async #handleOutOfRange(fetchState: PartitionFetchState): Promise<void> {
+    const { partition } = fetchState;
     const { log } = partition;
-    const leader = await this.#o.leader.offsets(partition);
-    if (leader === undefined || partition.leaderEpoch !== followed.leaderEpoch) return;
-    if (leader.endOffset < log.logEndOffset) {
-      await this.#truncateTo(partition, leader.endOffset);
-    } else if (log.logEndOffset < leader.startOffset) {
-      this.#o.log(
-        `${partition.name} ends at ${log.logEndOffset}, before the leader's log start offset: restarting it at ${leader.startOffset}`,
+    const leaderOffsets = await this.#options.leader.fetchOffsetRange(partition);
+    if (leaderOffsets === undefined || partition.leaderEpoch !== fetchState.leaderEpoch) return;
+    if (leaderOffsets.endOffset < log.logEndOffset) {
+      await this.#truncateTo(partition, leaderOffsets.endOffset);
+    } else if (log.logEndOffset < leaderOffsets.startOffset) {
+      this.#options.log(
+        `${partition.name} ends at ${log.logEndOffset}, before the leader's log start offset: restarting it at ${leaderOffsets.startOffset}`,
         'info',
       );
-      await partition.truncate(leader.startOffset);
+      await partition.truncate(leaderOffsets.startOffset);
     }
   }
 
   /** Waits before the next attempt, because no partition may be fetched now. */
-  #backOff(soonestMs: number): Promise<void> {
+  #backOff(nextFetchDelayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const done = (): void => {
+      const finish = (): void => {
         timer.cancel();
-        this.#wake = undefined;
+        this.#endBackoff = undefined;
         resolve();
       };
-      const timer = this.#o.clock.after(Math.min(this.#o.backoffMs, soonestMs, 100), done);
-      this.#wake = done;
+      const timer = this.#options.clock.after(Math.min(this.#options.backoffMs, nextFetchDelayMs, 100), finish);
+      this.#endBackoff = finish;
     });
   }
 }
 
-const keyOf = (topicId: string, index: number): string => `${topicId}/${index}`;
+const toPartitionKey = (topicId: string, index: number): string => `${topicId}/${index}`;
 
 /**
  * A new leader often gets the metadata a moment after its follower. It then refuses the first fetch, or takes the follower for
  * fenced. So the waits of a partition begin short, and double with each attempt.
  */
-const patienceMs = ({ sinceMs }: Followed, nowMs: number): number => Math.max(SOON_MS, nowMs - sinceMs);
+const computeRetryDelayMs = ({ addedAtMs }: PartitionFetchState, nowMs: number): number =>
+  Math.max(SHORT_WAIT_MS, nowMs - addedAtMs);
 
 /** Whether the response still applies. It does not if the leader epoch or the log end offset has changed since the request. */
-function isAnswered({ partition, leaderEpoch, fetchOffset }: Followed): boolean {
+function isResponseApplicable({ partition, leaderEpoch, fetchOffset }: PartitionFetchState): boolean {
   if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return false;
   return (partition.log.gapOffset ?? partition.log.logEndOffset) === fetchOffset;
 }
 
 /** DeleteRecords may set a log start offset within a batch. An empty replica then restarts where that batch begins. */
-function isBeginningWithin({ logStartOffset, logEndOffset }: Log, records: Buffer, leaderStartOffset: number): boolean {
-  const hasNothingBeyond = logEndOffset <= Math.max(logStartOffset, leaderStartOffset);
-  return hasNothingBeyond && records.length >= RECORDS_AT && baseOffsetOf(records) < logEndOffset;
+function isLogStartInsideFirstBatch({ logStartOffset, logEndOffset }: Log, records: Buffer, leaderStartOffset: number): boolean {
+  const isEffectivelyEmpty = logEndOffset <= Math.max(logStartOffset, leaderStartOffset);
+  return isEffectivelyEmpty && records.length >= RECORDS_AT && readBaseOffset(records) < logEndOffset;
 }
 
-const baseOffsetOf = (records: Buffer): number => new RecordBatch(records, 0).baseOffset;
+const readBaseOffset = (records: Buffer): number => new RecordBatch(records, 0).baseOffset;
 
 /** Resolves once the appended batches are written or have failed to be written. */
-function writtenBy(partition: Partition): Promise<void> {
+function waitUntilWritten(partition: Partition): Promise<void> {
   if (partition.failure !== ErrorCode.NONE) return Promise.resolve();
   const { log } = partition;
   if (log.writtenOffset >= log.logEndOffset) return Promise.resolve();

@@ -22,10 +22,10 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
-import { despiteDiskFailure } from './found-logs.ts';
+import { runIgnoringDiskFailure } from './found-logs.ts';
 import type { Partition } from './partition.ts';
-import type { ReplicaHomes } from './replica-homes.ts';
-import { appendCopied, isFirstBelow, truncateToSource } from './replica-source.ts';
+import type { ReplicaDirectories } from './replica-homes.ts';
+import { appendCopiedBatches, isFirstBatchBelowOffset, truncateToSource } from './replica-source.ts';
 
 /** The log directory of a replica, as recorded in the metadata log. */
 export interface ReplicaAssignment {
@@ -36,11 +36,11 @@ export interface ReplicaAssignment {
 
 export interface ReplicaMovesOptions {
   readonly clock: Clock;
-  readonly homes: ReplicaHomes;
+  readonly replicaDirectories: ReplicaDirectories;
   /** Resolves with NONE once the assignment is recorded, or with undefined if the metadata log is closed. */
-  assign(assignment: ReplicaAssignment): Promise<ErrorCode | undefined>;
+  assignReplicaToDirectory(assignment: ReplicaAssignment): Promise<ErrorCode | undefined>;
   /** num.replica.alter.log.dirs.threads: the number of concurrent moves. Further moves wait. */
-  readonly movesAtOnce: number;
+  readonly maxConcurrentMoves: number;
   /** The current value of replica.alter.log.dirs.io.max.bytes.per.second, which all moves share. */
   maxBytesPerSecond(): number;
 }
@@ -49,34 +49,34 @@ interface Move {
   readonly partition: Partition;
   readonly source: LogDirectory;
   readonly destination: LogDirectory;
-  readonly copy: Log;
+  readonly futureLog: Log;
   /** The current log when the move started. If it were compacted, a part might be copied uncompacted and stay so. */
-  readonly original: Log;
+  readonly originalLog: Log;
   /** Whether the assignment to the new directory has been requested. */
-  asked: boolean;
-  recorded: boolean;
-  ended: boolean;
+  isAssignmentRequested: boolean;
+  isAssignmentRecorded: boolean;
+  hasEnded: boolean;
   /** The lowest offset of the truncations that the future log has not repeated yet. */
   truncationOffset?: number | undefined;
 }
 
 /** Number of bytes copied per step. A step blocks the event loop. */
-const STEP_BYTES = 256 * 1024;
+const COPY_STEP_BYTES = 256 * 1024;
 /** Delay after a step that found no data to copy. Also the longest delay before the rate limit is read again. */
 const RETRY_MS = 100;
 
 export class ReplicaMoves {
-  readonly #o: ReplicaMovesOptions;
+  readonly #options: ReplicaMovesOptions;
   readonly #moves = new Map<Partition, Move>();
   /** Active moves, and the disk operations that complete them. */
-  readonly #running = new Set<Promise<void>>();
-  readonly #pausing = new Set<() => void>();
-  #underWay = 0;
-  readonly #queue: (() => void)[] = [];
-  #stopped = false;
+  readonly #runningTasks = new Set<Promise<void>>();
+  readonly #resumeCallbacks = new Set<() => void>();
+  #activeMoveCount = 0;
+  readonly #queuedMoveStarters: (() => void)[] = [];
+  #isStopped = false;
 
-  constructor(o: ReplicaMovesOptions) {
-    this.#o = o;
+  constructor(options: ReplicaMovesOptions) {
+    this.#options = options;
   }
 
   destinationOf(partition: Partition): LogDirectory | undefined {
@@ -84,26 +84,35 @@ export class ReplicaMoves {
   }
 
   /**
-   * Starts or resumes a move. `copy` is the future log in `destination`. A resumed move records its destination again, because
+   * Starts or resumes a move. `futureLog` is the future log in `destination`. A resumed move records its destination again, because
    * the startup has recorded the directory of the current log.
    */
-  begin(partition: Partition, destination: LogDirectory, copy: Log): void {
-    const source = this.#o.homes.of(partition);
+  begin(partition: Partition, destination: LogDirectory, futureLog: Log): void {
+    const source = this.#options.replicaDirectories.get(partition);
     if (source === undefined) throw new Error(`${partition.name} is in no log directory, and cannot be moved`);
-    const original = partition.log;
-    const move: Move = { partition, source, destination, copy, original, asked: false, recorded: false, ended: false };
+    const originalLog = partition.log;
+    const move: Move = {
+      partition,
+      source,
+      destination,
+      futureLog,
+      originalLog,
+      isAssignmentRequested: false,
+      isAssignmentRecorded: false,
+      hasEnded: false,
+    };
     this.#moves.set(partition, move);
     partition.onTruncation = (offset) => {
       move.truncationOffset = Math.min(offset, move.truncationOffset ?? offset);
     };
-    const running = this.#run(move, original.compaction.pause())
+    const moveTask = this.#run(move, originalLog.compaction.pause())
       .catch((error: unknown) => {
         // The failed directory is now offline. The partition stays in its current directory.
         if (!(error instanceof StorageFailure)) throw error;
         this.#end(move);
       })
-      .finally(() => this.#running.delete(running));
-    this.#running.add(running);
+      .finally(() => this.#runningTasks.delete(moveTask));
+    this.#runningTasks.add(moveTask);
   }
 
   /** Cancels the partition's move, if there is one, and deletes the future log. */
@@ -112,173 +121,180 @@ export class ReplicaMoves {
     if (move === undefined) return;
     this.#end(move);
     if (partition.failure === ErrorCode.NONE) this.#restoreAssignment(move);
-    await despiteDiskFailure(() => move.destination.retire(move.copy));
+    await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
   }
 
   /** Ends all moves from and to the directory. Their future logs stay on disk, so that the next startup resumes the moves. */
-  directoryFailed(directory: LogDirectory): void {
+  handleDirectoryFailure(directory: LogDirectory): void {
     for (const move of [...this.#moves.values()]) {
       if (move.source !== directory && move.destination !== directory) continue;
       this.#end(move);
-      move.destination.release(move.copy);
+      move.destination.release(move.futureLog);
       this.#restoreAssignment(move);
     }
   }
 
   /** Stops each move after its current step. Resolves when all of these steps have completed. */
   async stop(): Promise<void> {
-    this.#stopped = true;
-    for (const resume of this.#pausing) resume();
-    for (const begin of this.#queue.splice(0)) begin();
-    await this.settled();
+    this.#isStopped = true;
+    for (const resume of this.#resumeCallbacks) resume();
+    for (const startMove of this.#queuedMoveStarters.splice(0)) startMove();
+    await this.waitUntilIdle();
   }
 
   /** Resolves when no move is active and all disk operations of moves have completed. */
-  async settled(): Promise<void> {
-    while (this.#running.size > 0) await Promise.all(this.#running);
+  async waitUntilIdle(): Promise<void> {
+    while (this.#runningTasks.size > 0) await Promise.all(this.#runningTasks);
   }
 
   #end(move: Move): void {
-    if (move.ended) return;
-    move.ended = true;
-    move.original.compaction.resume();
+    if (move.hasEnded) return;
+    move.hasEnded = true;
+    move.originalLog.compaction.resume();
     move.partition.onTruncation = undefined;
     this.#moves.delete(move.partition);
   }
 
-  #isOver(move: Move): boolean {
-    return move.ended || this.#stopped;
+  #isEndedOrStopped(move: Move): boolean {
+    return move.hasEnded || this.#isStopped;
   }
 
-  async #run(move: Move, paused: Promise<void>): Promise<void> {
-    await paused;
-    await move.partition.truncating;
-    if (this.#underWay < this.#o.movesAtOnce) this.#underWay++;
-    else await new Promise<void>((resolve) => this.#queue.push(resolve));
+  async #run(move: Move, compactionPaused: Promise<void>): Promise<void> {
+    await compactionPaused;
+    await move.partition.pendingTruncation;
+    if (this.#activeMoveCount < this.#options.maxConcurrentMoves) this.#activeMoveCount++;
+    else await new Promise<void>((resolve) => this.#queuedMoveStarters.push(resolve));
     try {
-      if (!this.#isOver(move)) await this.#perform(move);
+      if (!this.#isEndedOrStopped(move)) await this.#performMove(move);
     } finally {
-      const next = this.#queue.shift();
-      if (next === undefined) this.#underWay--;
-      else next();
+      const startNextMove = this.#queuedMoveStarters.shift();
+      if (startNextMove === undefined) this.#activeMoveCount--;
+      else startNextMove();
     }
   }
 
-  async #perform(move: Move): Promise<void> {
-    await truncateToSource(move.copy, move.partition.log);
+  async #performMove(move: Move): Promise<void> {
+    await truncateToSource(move.futureLog, move.partition.log);
     for (;;) {
-      await this.#copy(move);
-      if (this.#isOver(move)) return;
-      if (!move.recorded) {
-        move.asked = true;
-        const error = await this.#record(move.partition, move.destination);
-        if (this.#isOver(move)) return;
+      await this.#copyUntilCaughtUp(move);
+      if (this.#isEndedOrStopped(move)) return;
+      if (!move.isAssignmentRecorded) {
+        move.isAssignmentRequested = true;
+        const error = await this.#recordAssignment(move.partition, move.destination);
+        if (this.#isEndedOrStopped(move)) return;
         if (error === undefined) return this.#end(move);
         if (error !== ErrorCode.NONE) return this.cancel(move.partition);
-        move.recorded = true;
+        move.isAssignmentRecorded = true;
         continue;
       }
-      await move.copy.flush();
-      if (this.#isOver(move)) return;
+      await move.futureLog.flush();
+      if (this.#isEndedOrStopped(move)) return;
       if (move.truncationOffset !== undefined) continue;
-      const replaced = this.#swap(move);
-      if (replaced !== undefined) return this.#finish(move, replaced);
+      const replacedLog = this.#trySwapLogs(move);
+      if (replacedLog !== undefined) return this.#finalizeOnDisk(move, replacedLog);
     }
   }
 
-  async #copy(move: Move): Promise<void> {
-    const { copy } = move;
+  async #copyUntilCaughtUp(move: Move): Promise<void> {
+    const { futureLog } = move;
     const { log } = move.partition;
-    while (!this.#isOver(move)) {
+    while (!this.#isEndedOrStopped(move)) {
       if (move.truncationOffset !== undefined) await this.#repeatTruncation(move, move.truncationOffset);
-      else if (copy.logEndOffset < log.logStartOffset) await copy.truncateFullyAndStartAt(log.logStartOffset);
-      else if (copy.logEndOffset < log.writtenOffset) await this.#copyStep(move);
+      else if (futureLog.logEndOffset < log.logStartOffset) await futureLog.truncateFullyAndStartAt(log.logStartOffset);
+      else if (futureLog.logEndOffset < log.writtenOffset) await this.#copyStep(move);
       else return;
     }
   }
 
   async #repeatTruncation(move: Move, offset: number): Promise<void> {
     move.truncationOffset = undefined;
-    await Promise.all([move.copy.truncateTo(offset), move.partition.truncating]);
+    await Promise.all([move.futureLog.truncateTo(offset), move.partition.pendingTruncation]);
   }
 
   async #copyStep(move: Move): Promise<void> {
-    const { copy } = move;
+    const { futureLog } = move;
     const { log } = move.partition;
-    const rate = this.#o.maxBytesPerSecond();
-    const maxBytes = Math.min(STEP_BYTES, Math.max(1, rate));
-    const read = rate === 0 ? undefined : await log.read(copy.logEndOffset, { maxBytes, minOneBatch: true, upTo: 'logEnd' });
-    if (this.#isOver(move) || move.truncationOffset !== undefined) return;
-    if (read !== undefined && read.sizeInBytes > 0) await this.#put(move, [read.records].flat());
-    await this.#pause(move, read?.sizeInBytes ?? 0);
+    const bytesPerSecond = this.#options.maxBytesPerSecond();
+    const maxBytes = Math.min(COPY_STEP_BYTES, Math.max(1, bytesPerSecond));
+    const readResult =
+      bytesPerSecond === 0 ? undefined : await log.read(futureLog.logEndOffset, { maxBytes, minOneBatch: true, upTo: 'logEnd' });
+    if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
+    if (readResult !== undefined && readResult.sizeInBytes > 0) await this.#appendToFutureLog(move, [readResult.records].flat());
+    await this.#throttle(move, readResult?.sizeInBytes ?? 0);
   }
 
-  async #put(move: Move, chunks: readonly Buffer[]): Promise<void> {
-    const { copy } = move;
-    const [first] = chunks;
-    if (first !== undefined && copy.sizeInBytes === 0 && isFirstBelow(chunks, copy.logEndOffset)) {
-      await copy.truncateFullyAndStartAt(new RecordBatch(first, 0).baseOffset);
-      if (this.#isOver(move)) return;
+  async #appendToFutureLog(move: Move, chunks: readonly Buffer[]): Promise<void> {
+    const { futureLog } = move;
+    const [firstChunk] = chunks;
+    if (firstChunk !== undefined && futureLog.sizeInBytes === 0 && isFirstBatchBelowOffset(chunks, futureLog.logEndOffset)) {
+      await futureLog.truncateFullyAndStartAt(new RecordBatch(firstChunk, 0).baseOffset);
+      if (this.#isEndedOrStopped(move)) return;
     }
-    appendCopied(copy, chunks);
+    appendCopiedBatches(futureLog, chunks);
   }
 
   /** Pauses for as long as the current rate limit requires after the copied bytes. Always yields to the event loop. */
-  #pause(move: Move, copiedBytes: number): Promise<void> {
-    const { clock } = this.#o;
-    const sinceMs = clock.monotonic();
+  #throttle(move: Move, copiedBytes: number): Promise<void> {
+    const { clock } = this.#options;
+    const startMs = clock.monotonic();
     return new Promise((resolve) => {
       let timer: Timer | undefined;
       const resume = (): void => {
-        this.#pausing.delete(resume);
+        this.#resumeCallbacks.delete(resume);
         timer?.cancel();
         resolve();
       };
-      const check = (): void => {
-        const pauseMs = copiedBytes === 0 ? RETRY_MS : (copiedBytes * 1000 * this.#underWay) / this.#o.maxBytesPerSecond();
-        const leftMs = this.#isOver(move) ? 0 : sinceMs + pauseMs - clock.monotonic();
-        if (leftMs >= 1) timer = clock.after(Math.min(Math.ceil(leftMs), RETRY_MS), check);
+      const scheduleResume = (): void => {
+        const pauseMs =
+          copiedBytes === 0 ? RETRY_MS : (copiedBytes * 1000 * this.#activeMoveCount) / this.#options.maxBytesPerSecond();
+        const remainingMs = this.#isEndedOrStopped(move) ? 0 : startMs + pauseMs - clock.monotonic();
+        if (remainingMs >= 1) timer = clock.after(Math.min(Math.ceil(remainingMs), RETRY_MS), scheduleResume);
         else if (timer === undefined) clock.endOfTurn(resume);
         else resume();
       };
-      this.#pausing.add(resume);
-      check();
+      this.#resumeCallbacks.add(resume);
+      scheduleResume();
     });
   }
 
   /** Records the partition's current directory in the metadata log again, if the move has requested another one. */
-  #restoreAssignment({ asked, partition, source }: Move): void {
-    if (asked) void this.#record(partition, source);
+  #restoreAssignment({ isAssignmentRequested, partition, source }: Move): void {
+    if (isAssignmentRequested) void this.#recordAssignment(partition, source);
   }
 
-  #record({ topicId, index }: Partition, { directoryId }: LogDirectory): Promise<ErrorCode | undefined> {
-    return this.#o.assign({ topicId, partitionIndex: index, directoryId });
+  #recordAssignment({ topicId, index }: Partition, { directoryId }: LogDirectory): Promise<ErrorCode | undefined> {
+    return this.#options.assignReplicaToDirectory({ topicId, partitionIndex: index, directoryId });
   }
 
   /** Runs in one turn of the event loop. Returns undefined if some of the last batches cannot be read synchronously. */
-  #swap(move: Move): Log | undefined {
-    const { partition, source, destination, copy } = move;
+  #trySwapLogs(move: Move): Log | undefined {
+    const { partition, source, destination, futureLog } = move;
     const { log } = partition;
-    while (copy.logEndOffset < log.logEndOffset) {
-      const rest = log.readQueued(copy.logEndOffset, STEP_BYTES);
-      if (rest === undefined || rest.sizeInBytes === 0 || isFirstBelow(rest.chunks, copy.logEndOffset)) return undefined;
-      appendCopied(copy, rest.chunks);
+    while (futureLog.logEndOffset < log.logEndOffset) {
+      const queuedBatches = log.readQueued(futureLog.logEndOffset, COPY_STEP_BYTES);
+      if (
+        queuedBatches === undefined ||
+        queuedBatches.sizeInBytes === 0 ||
+        isFirstBatchBelowOffset(queuedBatches.chunks, futureLog.logEndOffset)
+      )
+        return undefined;
+      appendCopiedBatches(futureLog, queuedBatches.chunks);
     }
-    copy.setHighWatermark(log.highWatermark);
-    copy.advanceLogStartOffset(log.logStartOffset);
-    destination.adopt(copy);
+    futureLog.setHighWatermark(log.highWatermark);
+    futureLog.advanceLogStartOffset(log.logStartOffset);
+    destination.adopt(futureLog);
     source.release(log);
-    partition.replaceLog(copy);
-    this.#o.homes.set(partition, destination);
+    partition.replaceLog(futureLog);
+    this.#options.replicaDirectories.set(partition, destination);
     this.#end(move);
     return log;
   }
 
-  async #finish({ source, destination, copy }: Move, replaced: Log): Promise<void> {
-    const cleanedOffset = source.cleanedOffset(replaced);
-    await despiteDiskFailure(() => source.retire(replaced));
-    await destination.settle(copy);
-    if (cleanedOffset !== undefined) await destination.setCleanedOffset(copy, cleanedOffset);
+  async #finalizeOnDisk({ source, destination, futureLog }: Move, replacedLog: Log): Promise<void> {
+    const cleanedOffset = source.cleanedOffset(replacedLog);
+    await runIgnoringDiskFailure(() => source.retire(replacedLog));
+    await destination.settle(futureLog);
+    if (cleanedOffset !== undefined) await destination.setCleanedOffset(futureLog, cleanedOffset);
     await destination.checkpoint();
     if (source.failure === undefined) await source.checkpoint();
   }

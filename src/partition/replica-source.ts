@@ -14,27 +14,29 @@ export async function truncateToSource(replica: Log, source: Log): Promise<void>
   for (;;) {
     const { logEndOffset } = replica;
     const epoch = replica.leaderEpochs.latestEpoch;
-    const end = source.endOffsetForEpoch(epoch);
-    const agreed =
-      end.leaderEpoch < 0 ? source.writtenOffset : Math.min(end.endOffset, replica.endOffsetForEpoch(end.leaderEpoch).endOffset);
-    if (agreed < logEndOffset) await replica.truncateTo(Math.max(agreed, replica.logStartOffset));
-    if (end.leaderEpoch < 0 || end.leaderEpoch === epoch || replica.logEndOffset === logEndOffset) break;
+    const sourceEpochEnd = source.endOffsetForEpoch(epoch);
+    const commonEndOffset =
+      sourceEpochEnd.leaderEpoch < 0
+        ? source.writtenOffset
+        : Math.min(sourceEpochEnd.endOffset, replica.endOffsetForEpoch(sourceEpochEnd.leaderEpoch).endOffset);
+    if (commonEndOffset < logEndOffset) await replica.truncateTo(Math.max(commonEndOffset, replica.logStartOffset));
+    if (sourceEpochEnd.leaderEpoch < 0 || sourceEpochEnd.leaderEpoch === epoch || replica.logEndOffset === logEndOffset) break;
   }
   if (replica.logEndOffset < source.logStartOffset) await replica.truncateFullyAndStartAt(source.logStartOffset);
 }
 
 /** This happens when DeleteRecords sets the log start offset to the middle of a batch. */
-export function isFirstBelow(chunks: readonly Buffer[], offset: number): boolean {
-  const [first] = chunks;
-  return first !== undefined && new RecordBatch(first, 0).baseOffset < offset;
+export function isFirstBatchBelowOffset(chunks: readonly Buffer[], offset: number): boolean {
+  const [firstChunk] = chunks;
+  return firstChunk !== undefined && new RecordBatch(firstChunk, 0).baseOffset < offset;
 }
 
 /** Appends copied batches unchanged. Copies their bytes, because the log keeps the buffer that it appends. */
-export const appendCopied = (replica: Log, chunks: readonly Buffer[]): void =>
-  appendUnchanged(replica, Buffer.concat(chunks), ANY_EPOCH);
+export const appendCopiedBatches = (replica: Log, chunks: readonly Buffer[]): void =>
+  appendAsFollower(replica, Buffer.concat(chunks), ANY_EPOCH);
 
 /** Appends the batches unchanged, up to the first batch whose leader epoch is later than `leaderEpoch`. */
-export function appendUnchanged(replica: Log, records: Buffer, leaderEpoch: number): void {
+export function appendAsFollower(replica: Log, records: Buffer, leaderEpoch: number): void {
   const result = replica.append(records, { leaderEpoch, origin: 'replication' });
   if (result.ok) return;
   if (replica.failure !== undefined) throw replica.failure;

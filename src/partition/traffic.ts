@@ -2,9 +2,9 @@
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 
-export interface TrafficWatch {
+export interface TrafficHooks {
   /** Called when a leader appends records from a client or from a coordinator on this broker. */
-  appended?: ((topic: string, sizeInBytes: number, result: AppendResult) => void) | undefined;
+  onAppend?: ((topic: string, sizeInBytes: number, result: AppendResult) => void) | undefined;
   /** Called when a fetch arrives. `results` may resolve later, or never if the client disconnects. */
-  fetching?: ((replicaId: number, results: readonly FetchedData[] | Promise<readonly FetchedData[]>) => void) | undefined;
+  onFetch?: ((replicaId: number, results: readonly FetchedData[] | Promise<readonly FetchedData[]>) => void) | undefined;
 }

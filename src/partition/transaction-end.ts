@@ -5,7 +5,7 @@ import { buildBatch } from '../wire/record-batch-builder.ts';
 import type { Partition } from './partition.ts';
 import { ALL_REPLICAS } from '../wire/special-values.ts';
 
-export interface TransactionEnd {
+export interface EndTransactionMarker {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
@@ -15,8 +15,8 @@ export interface TransactionEnd {
 }
 
 /** Appends the marker as partition leader. Use `onCommitted` to wait until it is committed. */
-export function appendEndMarker(partition: Partition, end: TransactionEnd, timestamp: number): AppendResult {
-  const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = end;
+export function appendEndMarker(partition: Partition, marker: EndTransactionMarker, timestamp: number): AppendResult {
+  const { producerId, producerEpoch, coordinatorEpoch, committed, transactionVersion } = marker;
   const { key, value } = writeControlRecord({ kind: committed ? 'Commit' : 'Abort', value: { coordinatorEpoch } });
   const batch = buildBatch({
     baseOffset: 0,

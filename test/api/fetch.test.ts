@@ -95,7 +95,7 @@ describe('Fetch', () => {
       await fill('a');
       const asked = ask(all({ maxBytes: 7 * batchOf(['a']).length }));
       let pauses = 0;
-      for (; !asked.settled; await step()) pauses += broker.partitions.unfinished.size;
+      for (; !asked.settled; await step()) pauses += broker.partitions.pendingWork.size;
       expect(pauses).to.equal(5);
       expect(partsOf(asked.answer).map((part) => valuesOf(part).join())).to.deep.equal([...Array<string>(7).fill('a'), '', '']);
     });
@@ -123,7 +123,7 @@ describe('Fetch', () => {
           for (let done = 0; done < steps; done++) await step();
           await broker.append('wide', [`${steps}`], index);
           expect(partsOf(asked.answer).flatMap(valuesOf)).to.deep.equal([`${steps}`]);
-          expect(broker.partition('wide', 4).waiting).to.equal(0);
+          expect(broker.partition('wide', 4).waiterCount).to.equal(0);
         }
       });
     }
@@ -492,7 +492,7 @@ describe('Fetch', () => {
       expect(asked.settled).to.equal(false);
       await broker.append('orders', ['a'], 1);
       expect(partsOf(asked.answer).map(valuesOf)).to.deep.equal([[], ['a']]);
-      expect(broker.partition('orders').waiting).to.equal(0);
+      expect(broker.partition('orders').waiterCount).to.equal(0);
       expect(broker.partitions.deadlines.size).to.equal(0);
     });
 
@@ -502,7 +502,7 @@ describe('Fetch', () => {
       expect(asked.settled).to.equal(false);
       await broker.advance(1);
       expect(only(asked.answer).errorCode).to.equal(ErrorCode.NONE);
-      expect(broker.partition('orders').waiting).to.equal(0);
+      expect(broker.partition('orders').waiterCount).to.equal(0);
     });
 
     it('ends once all partitions together have minBytes', async () => {
@@ -546,9 +546,9 @@ describe('Fetch', () => {
       const connection = new FakeConnection();
       const asked = broker.ask('fetch', fetch, LATEST, requestFor('orders', [{}]), { connection });
       await broker.turn();
-      expect(broker.partition('orders').waiting).to.equal(1);
+      expect(broker.partition('orders').waiterCount).to.equal(1);
       connection.close();
-      expect(broker.partition('orders').waiting).to.equal(0);
+      expect(broker.partition('orders').waiterCount).to.equal(0);
       expect(broker.partitions.deadlines.size).to.equal(0);
       await broker.append('orders', ['a']);
       expect(asked.settled).to.equal(false);

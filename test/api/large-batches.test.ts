@@ -216,7 +216,7 @@ describe('large batches', () => {
   it('are refused if the leader changes meanwhile', async () => {
     const partition = broker.services.partitions.find(topic, 0);
     const result = await resultAfter(() =>
-      partition?.lead({ leader: 9, leaderEpoch: 9, partitionEpoch: 9, replicas: [9], isr: [9] }),
+      partition?.applyLeaderAndIsr({ leader: 9, leaderEpoch: 9, partitionEpoch: 9, replicas: [9], isr: [9] }),
     );
     expect(result).to.deep.equal({ error: ErrorCode.NOT_LEADER_OR_FOLLOWER });
     expect(partition?.log.logEndOffset).to.equal(0);

@@ -78,7 +78,7 @@ describe('Produce', () => {
       expect(answer.logAppendTimeMs).to.equal(-1n);
       expect(broker.files.writtenBytes).to.be.greaterThan(before);
       expect(broker.partition('orders').highWatermark).to.equal(3);
-      expect(broker.partition('orders').waiting).to.equal(0);
+      expect(broker.partition('orders').waiterCount).to.equal(0);
     });
   }
 
@@ -319,7 +319,7 @@ describe('Produce', () => {
       warnings = [];
       verifications = [];
       verificationError = NONE;
-      for (const { log } of broker.partitions.all()) log.producerState.verifiesTransactions = false;
+      for (const { log } of broker.partitions.listAll()) log.producerState.verifiesTransactions = false;
     });
 
     /** Sends a batch to each partition from 0 on, and returns the errors. `services` replaces parts of the context. */

@@ -40,7 +40,7 @@ describe('A cluster whose nodes have to authenticate', () => {
     const produced = await cluster.ask(leader, 'produce', { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData }, 9);
     expect(produced.responses[0]?.partitionResponses[0]?.errorCode).to.equal(ErrorCode.NONE);
     const ends = [...cluster.brokers.values()].map(({ services }) =>
-      [...services.partitions.all()].map(({ log }) => log.logEndOffset),
+      [...services.partitions.listAll()].map(({ log }) => log.logEndOffset),
     );
     expect(ends).to.deep.equal([[1], [1]]);
   });

@@ -186,7 +186,7 @@ describe('Host', () => {
   it('returns REQUEST_TIMED_OUT if records are not committed in time', async () => {
     const { broker, heard, open } = await hosted();
     const partition = broker.partition('sums');
-    partition.lead({ leader: 1, leaderEpoch: 0, partitionEpoch: 1, replicas: [1, 2], isr: [1, 2] });
+    partition.applyLeaderAndIsr({ leader: 1, leaderEpoch: 0, partitionEpoch: 1, replicas: [1, 2], isr: [1, 2] });
     const host = open();
     let answer: Hosted<number> | undefined;
     void host.submit(1).then((one) => {

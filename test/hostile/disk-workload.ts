@@ -176,7 +176,7 @@ export async function workload(world: SmallWorld, owed: Owed, moveTo?: string): 
 /** Reads the complete logs, and compares them with the acknowledged records. */
 async function lookAtRecords(world: SmallWorld, owed: Owed): Promise<void> {
   const shown = new Set<string>();
-  for (const { topic, index, log } of world.broker.services.partitions.all()) {
+  for (const { topic, index, log } of world.broker.services.partitions.listAll()) {
     if (topic !== TOPIC && topic !== AGED_TOPIC && topic !== KEYED_TOPIC) continue;
     const place = `${topic}-${index}`;
     checkInvariants(log);

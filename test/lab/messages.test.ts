@@ -115,7 +115,7 @@ describe('messages', () => {
     await send(['three'], { partition: 1 });
     await broker.waitFor(() => told.length === 4);
     expect(told).to.deep.equal(['before', 'one', 'two', 'three']);
-    expect(broker.services.partitions.find(topic, 0)?.waiting).to.equal(0);
+    expect(broker.services.partitions.find(topic, 0)?.waiterCount).to.equal(0);
   });
 
   it('cause an error if the position is no offset or time', async () => {

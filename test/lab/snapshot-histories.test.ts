@@ -126,7 +126,7 @@ class History {
   }
 
   get epochs(): readonly number[] {
-    return Array.from(this.world.broker.services.partitions.all(), ({ leaderEpoch }) => leaderEpoch);
+    return Array.from(this.world.broker.services.partitions.listAll(), ({ leaderEpoch }) => leaderEpoch);
   }
 }
 

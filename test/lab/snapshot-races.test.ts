@@ -220,7 +220,7 @@ describe('a cluster', () => {
     });
     Object.defineProperty(controller, 'outage', { value: 'the controller does not answer', configurable: true });
     await impatient.call('createTopics', creation('late', 1), 7, 'test').catch(() => undefined);
-    await Promise.allSettled(partitions.unfinished);
+    await Promise.allSettled(partitions.pendingWork);
     Reflect.deleteProperty(controller, 'outage');
     await Promise.all([cluster.reset(), patiently().then(proceed), created]);
     expect([...cluster.controller.services.image.topicsByName.keys()]).to.deep.equal([]);

@@ -41,7 +41,7 @@ describe('tail after a reset', function () {
       stop.abort();
       await reading;
       expect(values).to.eql(['seed', ...Object.keys(steps)]);
-      expect(broker.services.partitions.find(topic, 0)?.waiting).to.equal(0);
+      expect(broker.services.partitions.find(topic, 0)?.waiterCount).to.equal(0);
     });
 
   it('continues over HTTP', async () => {

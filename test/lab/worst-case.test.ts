@@ -179,7 +179,7 @@ describe('In the worst case', () => {
   it('the waiting fetch of a consumer starts the countdown of a write, and that of a follower does not', async () => {
     const partitions = [false, true].map((isOfFollower, index) => {
       const partition = broker.services.partitions.find('orders', index);
-      partition?.park({ isOfFollower, wake: () => undefined });
+      partition?.addWaitingFetch({ isFromFollower: isOfFollower, wake: () => undefined });
       return partition;
     });
     for (const index of partitions.keys()) await produce('orders', { index, acks: 1 });

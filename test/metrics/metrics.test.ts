@@ -138,7 +138,7 @@ describe('the metrics of a cluster', () => {
       await Promise.all(brokers.map(scrape));
       const topics = [{ name: 'both', numPartitions: 2, replicationFactor: 2, assignments: [], configs: [] }];
       await cluster.ask(1, 'createTopics', { topics, timeoutMs: 5000 }, 7);
-      await cluster.until(() => brokers.every(({ services }) => [...services.partitions.all()].length === 2));
+      await cluster.until(() => brokers.every(({ services }) => [...services.partitions.listAll()].length === 2));
       const [one = [], two = []] = await Promise.all(brokers.map(scrape));
       const leaders = [one, two].map((samples) => valueOf(samples, 'kafka_server_replicamanager_leadercount'));
       expect(leaders).to.deep.equal([1, 1]);

@@ -56,7 +56,7 @@ export class DirectoriesFixture {
       directories: this.directories,
       logConfigOf: () => this.config,
       maxMoveBytesPerSecond: () => this.bytesPerSecond,
-      assign: ({ directoryId }) => {
+      assignReplicaToDirectory: ({ directoryId }) => {
         this.assigned.push(directoryId === DIRECTORY_LOST ? 'lost' : directoryId.charAt(0));
         return this.respondToAssignment();
       },
@@ -110,7 +110,7 @@ export class DirectoriesFixture {
 
   fail(name: string): void {
     this.directory(name).failure = DISK_FAILURE;
-    this.partitions.directoryFailed(this.directory(name));
+    this.partitions.handleDirectoryFailure(this.directory(name));
   }
 
   /** The folders of the topic `orders`, such as `a/0 b/0-future`. */

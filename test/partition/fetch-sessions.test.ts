@@ -6,7 +6,7 @@ import {
   type FetchedPartition,
   FetchSessions,
   type SessionRequest,
-  sessionSlots,
+  computeSessionSlots,
 } from '../../src/partition/fetch-sessions.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
@@ -31,14 +31,14 @@ const requestOf = (sessionId: number, sessionEpoch: number, over: Partial<Sessio
   sessionId,
   sessionEpoch,
   usesTopicIds: false,
-  fromFollower: false,
+  isFromFollower: false,
   partitions: [],
-  forgotten: [],
-  nameOf: () => undefined,
+  forgottenPartitions: [],
+  resolveTopicName: () => undefined,
   ...over,
 });
 
-const forget = (index: number): SessionRequest['forgotten'][number] => ({ topic: 'orders', topicId: ZERO_UUID, index });
+const forget = (index: number): SessionRequest['forgottenPartitions'][number] => ({ topic: 'orders', topicId: ZERO_UUID, index });
 
 const dataFor = (
   partition: FetchedPartition,
@@ -53,7 +53,7 @@ const dataFor = (
 
 const indexesOf = (context: FetchContext): number[] => context.partitions.map(({ index }) => index);
 const answerAll = (sessions: FetchSessions, context: FetchContext, highWatermark = 0) =>
-  sessions.answer(
+  sessions.buildResponse(
     context,
     context.partitions.map((partition) => dataFor(partition, highWatermark)),
   );
@@ -101,10 +101,10 @@ describe('Fetch sessions', () => {
 
   it('move a partition without records to the end only if they do as older releases', () => {
     const orders = [false, true].map((movesEmpty) => {
-      sessions = new FetchSessions({ clock, random, image, slots: 2, movesEmpty });
+      sessions = new FetchSessions({ clock, random, image, slots: 2, rotatesEmptyPartitions: movesEmpty });
       const id = open([0, 1, 2]);
       const context = sessions.open(requestOf(id, 1));
-      sessions.answer(
+      sessions.buildResponse(
         context,
         context.partitions.map((partition) => dataFor(partition, partition.index === 0 ? 5 : 0)),
       );
@@ -119,7 +119,7 @@ describe('Fetch sessions', () => {
   it('add, change and forget partitions', () => {
     const id = open([0, 1, 2]);
     const context = sessions.open(
-      requestOf(id, 1, { partitions: [wanted(1, { fetchOffset: 7, maxBytes: 9 }), wanted(5)], forgotten: [forget(0)] }),
+      requestOf(id, 1, { partitions: [wanted(1, { fetchOffset: 7, maxBytes: 9 }), wanted(5)], forgottenPartitions: [forget(0)] }),
     );
     expect(indexesOf(context)).to.deep.equal([1, 2, 5]);
     expect(context.partitions[0]).to.include({ fetchOffset: 7, maxBytes: 9 });
@@ -137,9 +137,9 @@ describe('Fetch sessions', () => {
 
   it('close when their last partition is removed', () => {
     const id = open([0]);
-    const context = sessions.open(requestOf(id, 1, { forgotten: [forget(0)] }));
+    const context = sessions.open(requestOf(id, 1, { forgottenPartitions: [forget(0)] }));
     expect(context.kind).to.equal('sessionless');
-    expect(sessions.answer(context, []).sessionId).to.equal(0);
+    expect(sessions.buildResponse(context, []).sessionId).to.equal(0);
     expect(sessions.size).to.equal(0);
   });
 
@@ -156,15 +156,15 @@ describe('Fetch sessions', () => {
     const id = open([0, 1]);
     const changes = (context: FetchContext) => context.partitions.map((partition) => dataFor(partition, partition.index * 5));
     const waiting = sessions.open(requestOf(id, 1));
-    expect(sessions.preview(waiting, changes(waiting)).map(({ partition }) => partition.index)).to.deep.equal([1]);
-    expect(sessions.answerNothing(waiting)).to.deep.equal({ error: ErrorCode.NONE, sessionId: id, results: [] });
+    expect(sessions.previewResults(waiting, changes(waiting)).map(({ partition }) => partition.index)).to.deep.equal([1]);
+    expect(sessions.buildEmptyResponse(waiting)).to.deep.equal({ error: ErrorCode.NONE, sessionId: id, results: [] });
     const next = sessions.open(requestOf(id, 2));
-    expect(sessions.preview(waiting, changes(waiting)), 'overtaken').to.deep.equal([]);
-    expect(sessions.answerNothing(waiting).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-    expect(sessions.answer(next, changes(next)).results.map(({ partition }) => partition.index)).to.deep.equal([1]);
+    expect(sessions.previewResults(waiting, changes(waiting)), 'overtaken').to.deep.equal([]);
+    expect(sessions.buildEmptyResponse(waiting).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+    expect(sessions.buildResponse(next, changes(next)).results.map(({ partition }) => partition.index)).to.deep.equal([1]);
     const full = sessions.open(requestOf(0, 0, { partitions: [wanted(0)] }));
-    expect(sessions.preview(full, changes(full))).to.have.length(1);
-    expect(sessions.answerNothing(full)).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
+    expect(sessions.previewResults(full, changes(full))).to.have.length(1);
+    expect(sessions.buildEmptyResponse(full)).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
     expect(sessions.size, 'a session is opened by an answer alone').to.equal(1);
   });
 
@@ -172,7 +172,7 @@ describe('Fetch sessions', () => {
     const id = open([0, 1, 2, 3]);
     const respond = (epoch: number, data: (partition: FetchedPartition) => FetchedData): number[] => {
       const context = sessions.open(requestOf(id, epoch));
-      return sessions.answer(context, context.partitions.map(data)).results.map(({ partition }) => partition.index);
+      return sessions.buildResponse(context, context.partitions.map(data)).results.map(({ partition }) => partition.index);
     };
     expect(respond(1, (p) => dataFor(p))).to.deep.equal([]);
     expect(respond(2, (p) => (p.index === 1 ? dataFor(p, 0, 5) : dataFor(p)))).to.deep.equal([1]);
@@ -208,7 +208,7 @@ describe('Fetch sessions', () => {
     [17, 16],
   ] as const) {
     it(`are limited to ${sessionsAtMost} if ${configured} slots are configured`, () => {
-      expect(sessionSlots(configured)).to.equal(sessionsAtMost);
+      expect(computeSessionSlots(configured)).to.equal(sessionsAtMost);
     });
   }
 
@@ -242,8 +242,8 @@ describe('Fetch sessions', () => {
 
     it("evict a consumer's session for a follower immediately, but not vice versa", () => {
       const consumer = open([0, 1, 2]);
-      open([0], { fromFollower: true });
-      expect(open([0], { fromFollower: true })).to.be.greaterThan(0);
+      open([0], { isFromFollower: true });
+      expect(open([0], { isFromFollower: true })).to.be.greaterThan(0);
       expect(sessions.open(requestOf(consumer, 1)).kind).to.equal('refused');
       expect(open([0, 1, 2])).to.equal(0);
     });
@@ -259,8 +259,8 @@ describe('Fetch sessions', () => {
     sessions.open(requestOf(id, 1));
     for (const epoch of [1, -2]) {
       const context = sessions.open(requestOf(id, epoch));
-      expect(sessions.answer(context, []).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-      expect(sessions.preview(context, [dataFor(wanted(0))])).to.deep.equal([]);
+      expect(sessions.buildResponse(context, []).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+      expect(sessions.previewResults(context, [dataFor(wanted(0))])).to.deep.equal([]);
     }
   });
 
@@ -275,14 +275,14 @@ describe('Fetch sessions', () => {
 
   it('learn the name of a topic that was unknown when they began', () => {
     const id = open([], { usesTopicIds: true, partitions: [wanted(0, { topicId: 'id', topic: undefined })] });
-    const context = sessions.open(requestOf(id, 1, { usesTopicIds: true, nameOf: () => 'late' }));
+    const context = sessions.open(requestOf(id, 1, { usesTopicIds: true, resolveTopicName: () => 'late' }));
     expect(context.partitions[0]?.topic).to.equal('late');
   });
 
   it('move a partition with records to the end', () => {
     const id = open([0, 1]);
     const context = sessions.open(requestOf(id, 1));
-    sessions.answer(
+    sessions.buildResponse(
       context,
       context.partitions.map((partition) => dataFor(partition, 0, 1 - partition.index)),
     );
@@ -317,7 +317,7 @@ describe('Fetch sessions', () => {
           ...dataFor(partition),
           data: { ...dataFor(partition).data, ...fields },
         }));
-        return sessions.answer(context, results).results.length;
+        return sessions.buildResponse(context, results).results.length;
       });
       expect(returned).to.deep.equal(counts);
     });
@@ -335,7 +335,8 @@ describe('Fetch sessions', () => {
     [['f2', 'f1'], 120_001, 'f2', 1],
   ] as const) {
     it(`${existing.join(' and ')}, used at the age of ${ageMs} ms, give up ${existing.find((_, index) => index === evicted) ?? 'none'} for ${added}`, () => {
-      const openAs = (name: string): number => open([0, 1, 2].slice(0, Number(name[1])), { fromFollower: name.startsWith('f') });
+      const openAs = (name: string): number =>
+        open([0, 1, 2].slice(0, Number(name[1])), { isFromFollower: name.startsWith('f') });
       const ids = existing.map(openAs);
       clock.advanceNow(ageMs);
       for (const id of ids.toReversed()) sessions.open(requestOf(id, 1));
@@ -352,7 +353,7 @@ describe('Fetch sessions', () => {
   });
 
   it('have no timer before the first session and after they are stopped', () => {
-    sessions.searchLater();
+    sessions.scheduleAbandonedSessionCheck();
     expect(clock.nextAt()).to.equal(undefined);
 
     open([0]);
@@ -402,12 +403,12 @@ describe('Fetch sessions', () => {
       }
       const sent = id === 0 ? [...fetched.keys()] : changed;
       const partitions = sent.map((index) => wanted(index, { fetchOffset: fetched.get(index) ?? 0 }));
-      const context = sessions.open(requestOf(id, epoch, { partitions, forgotten: dropped.map(forget) }));
+      const context = sessions.open(requestOf(id, epoch, { partitions, forgottenPartitions: dropped.map(forget) }));
       expect(new Map(context.partitions.map((one) => [one.index, one.fetchOffset])), what).to.deep.equal(new Map(fetched));
       for (const [index, highWatermark] of highWatermarks.entries())
         highWatermarks[index] = highWatermark + (below(4) === 0 ? 1 : 0);
       const results = context.partitions.map((one) => dataFor(one, highWatermarks[one.index] ?? 0, below(5) === 0 ? 1 : 0));
-      const answer = sessions.answer(context, results);
+      const answer = sessions.buildResponse(context, results);
       expect(answer.error, what).to.equal(ErrorCode.NONE);
       for (const { partition, data } of answer.results) known.set(partition.index, Number(data.highWatermark));
       for (const index of fetched.keys())

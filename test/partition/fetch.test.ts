@@ -32,10 +32,10 @@ describe('A fetch of partitions', () => {
   function fetch(wanted: Partial<FetchedPartition>, options: Partial<FetchOptions> = {}) {
     const defaults = {
       partitions: [fetchedPartition(wanted)],
-      find: () => partition,
+      findPartition: () => partition,
       replicaId: -1,
       replicaEpoch: -1,
-      fromAnyReplica: false,
+      canReadFromAnyReplica: false,
       readCommitted: false,
       minBytes: 1,
       maxBytes: 10_000,
@@ -67,7 +67,7 @@ describe('A fetch of partitions', () => {
     ] as const) {
       assert.equal((await read({ fetchOffset: endOffset - 1 }, reader)).batchCount, 1);
       const waiting = observe(fetch({ fetchOffset: endOffset }, reader));
-      partition.wakeParked();
+      partition.wakeWaitingFetches();
       await fixture.broker.turn();
       assert.equal(waiting.isDone, false);
     }
@@ -109,10 +109,10 @@ describe('A fetch of partitions', () => {
 
   it('reads from a follower only for a consumer that may use any replica', async () => {
     changeLeadership(partition, { leader: 0 });
-    assert.equal((await read({}, { fromAnyReplica: true })).batchCount, 3);
+    assert.equal((await read({}, { canReadFromAnyReplica: true })).batchCount, 3);
     assert.equal((await read({})).errorCode, NOT_LEADER_OR_FOLLOWER);
     assert.equal(
-      (await read({ currentLeaderEpoch: 5 }, { ...FOLLOWER, fromAnyReplica: true })).errorCode,
+      (await read({ currentLeaderEpoch: 5 }, { ...FOLLOWER, canReadFromAnyReplica: true })).errorCode,
       NOT_LEADER_OR_FOLLOWER,
     );
   });
@@ -122,7 +122,7 @@ describe('A fetch of partitions', () => {
     assert.equal((await read({ topicId: 'other' })).errorCode, ErrorCode.INCONSISTENT_TOPIC_ID);
 
     partition.fail(ErrorCode.KAFKA_STORAGE_ERROR);
-    assert.equal(observe(fetch({}, { fromAnyReplica: true })).value?.[0]?.data.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    assert.equal(observe(fetch({}, { canReadFromAnyReplica: true })).value?.[0]?.data.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
   });
 
   it('of a follower with a stale broker epoch confirms no records', async () => {
@@ -144,7 +144,7 @@ describe('A fetch of partitions', () => {
   it('lets its caller replace the read', async () => {
     const options = {
       partitions: [fetchedPartition()],
-      find: () => partition,
+      findPartition: () => partition,
       replicaId: -1,
       maxBytes: 1,
       maxWaitMs: 0,
@@ -220,14 +220,17 @@ describe('A fetch of partitions', () => {
     Object.assign(fixture.broker.clock, { sliceItems: 2 });
     void fetch(
       {},
-      { partitions: replicas.map(({ index }) => fetchedPartition({ index })), find: ({ index }) => replicas[index] as Partition },
+      {
+        partitions: replicas.map(({ index }) => fetchedPartition({ index })),
+        findPartition: ({ index }) => replicas[index] as Partition,
+      },
     );
-    assert.equal(fixture.broker.partitions.unfinished.size, 1);
+    assert.equal(fixture.broker.partitions.pendingWork.size, 1);
     await fixture.broker.turn();
 
-    for (const replica of replicas) replica.wakeParked();
+    for (const replica of replicas) replica.wakeWaitingFetches();
     await Promise.resolve();
-    assert.equal(fixture.broker.partitions.unfinished.size, 1);
+    assert.equal(fixture.broker.partitions.pendingWork.size, 1);
   });
 
   for (const [reader, isr, applies, isExceeded, batchCount, recorded] of [
@@ -286,7 +289,7 @@ describe('A fetch of partitions', () => {
       const other = await fixture.createReplica();
       Object.assign(fixture.broker.clock, { sliceItems: 2 });
       const partitions = [fetchedPartition({ fetchOffset: 3 }), fetchedPartition({ index: 1 }), fetchedPartition({ index: 2 })];
-      const waiting = observe(fetch({}, { partitions, find: ({ index }) => (index === 0 ? partition : other) }));
+      const waiting = observe(fetch({}, { partitions, findPartition: ({ index }) => (index === 0 ? partition : other) }));
       noteFetch(partition, 0, 4);
       await fixture.broker.turn();
       assert.equal(waiting.value?.[0]?.sizeInBytes, BATCH_BYTES);
@@ -313,7 +316,7 @@ describe('A fetch of partitions', () => {
     it('as a follower without counting as caught up again at the end', async () => {
       const waiting = observe(fetch({ fetchOffset: 4 }, FOLLOWER));
       await fixture.broker.advance(500);
-      assert.deepEqual([waiting.isDone, partition.followers?.get(0)?.caughtUpMs], [true, 0]);
+      assert.deepEqual([waiting.isDone, partition.followers?.get(0)?.lastCaughtUpMs], [true, 0]);
     });
 
     it('as a throttled follower despite new records', async () => {
@@ -327,14 +330,14 @@ describe('A fetch of partitions', () => {
     it('no longer if its records have to come from the disk', async () => {
       const waiting = observe(fetch({}, { ...FOLLOWER, minBytes: 9000 }));
       readFromDisk(partition.log);
-      partition.wakeParked();
+      partition.wakeWaitingFetches();
       await fixture.broker.turn();
       assert.equal(waiting.value?.[0]?.sizeInBytes, 4 * BATCH_BYTES);
     });
 
     it('not for a partition that was removed during the first read', async () => {
       const found = [partition];
-      const waiting = observe(fetch({ fetchOffset: 3 }, { find: () => found.pop() ?? NOT_LEADER_OR_FOLLOWER }));
+      const waiting = observe(fetch({ fetchOffset: 3 }, { findPartition: () => found.pop() ?? NOT_LEADER_OR_FOLLOWER }));
       await fixture.broker.turn();
       assert.equal(waiting.value?.[0]?.data.errorCode, NOT_LEADER_OR_FOLLOWER);
     });
@@ -345,7 +348,7 @@ describe('A fetch of partitions', () => {
       fixture.broker.connection.close();
       fetches.push(observe(fetch({ fetchOffset: 4 })));
       await fixture.broker.turn();
-      assert.deepEqual([partition.waiting, fetches.some(({ isDone }) => isDone)], [0, false]);
+      assert.deepEqual([partition.waiterCount, fetches.some(({ isDone }) => isDone)], [0, false]);
     });
 
     for (const [what, hasRacks, replicaId, returnedHighWatermark, returnedLogStartOffset, isDone] of [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Log } from '../../src/log/log.ts';
-import { despiteDiskFailure } from '../../src/partition/found-logs.ts';
+import { runIgnoringDiskFailure } from '../../src/partition/found-logs.ts';
 import { type MetadataRecordDraft, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { idOf } from '../support/small-broker.ts';
@@ -105,7 +105,7 @@ describe('A startup', () => {
 
   it('ignores no failures but those of disks', () =>
     assert.rejects(
-      despiteDiskFailure(() => Promise.reject(new Error('a defect'))),
+      runIgnoringDiskFailure(() => Promise.reject(new Error('a defect'))),
       /a defect/,
     ));
 });

@@ -1,12 +1,12 @@
 /** The in-sync replicas (ISR) of a leader: when the high watermark advances, and which replicas are added and removed. */
 import { expect } from 'chai';
-import { InSyncSet } from '../../src/partition/in-sync-set.ts';
+import { IsrTracker } from '../../src/partition/in-sync-set.ts';
 
 const LAG_MS = 1000;
 const all = (): boolean => true;
 
 class Leader {
-  readonly set = new InSyncSet(1);
+  readonly set = new IsrTracker(1);
   nowMs = 0;
   endOffset = 0;
   highWatermark = 0;
@@ -19,7 +19,7 @@ class Leader {
   }
 
   lead(isr: readonly number[], isNewEpoch = false): void {
-    this.set.lead({ leader: 1, ...this.epochs, replicas: [1, 2, 3], isr }, isNewEpoch, this.nowMs);
+    this.set.applyLeaderAndIsr({ leader: 1, ...this.epochs, replicas: [1, 2, 3], isr }, isNewEpoch, this.nowMs);
   }
 
   /** Applies an ISR that the controller has recorded. */
@@ -29,16 +29,20 @@ class Leader {
   }
 
   fetch(brokerId: number, fetchOffset: number, isEligible = all) {
-    this.set.noteFetch({ brokerId, brokerEpoch: 7, fetchOffset, startOffset: 0 }, this.endOffset, this.nowMs);
+    this.set.recordFollowerFetch({ brokerId, brokerEpoch: 7, fetchOffset, startOffset: 0 }, this.endOffset, this.nowMs);
     const { endOffset, highWatermark, epochStartOffset } = this;
-    const proposal = this.set.expandBy(brokerId, { startOffset: 0, endOffset, highWatermark, epochStartOffset }, isEligible);
+    const proposal = this.set.proposeExpansion(
+      brokerId,
+      { startOffset: 0, endOffset, highWatermark, epochStartOffset },
+      isEligible,
+    );
     this.commit(isEligible);
     return proposal;
   }
 
   commit(isEligible = all): number {
     const { endOffset, minInsyncReplicas, nowMs } = this;
-    const offset = this.set.committedOffset({ endOffset, minInsyncReplicas, maxLagMs: LAG_MS, nowMs, isEligible });
+    const offset = this.set.computeHighWatermark({ endOffset, minInsyncReplicas, maxLagMs: LAG_MS, nowMs, isEligible });
     this.highWatermark = Math.max(this.highWatermark, offset ?? 0);
     return this.highWatermark;
   }
@@ -62,13 +66,13 @@ describe('The ISR', () => {
     leader.fetch(2, 10);
     leader.nowMs = LAG_MS;
     leader.fetch(2, 10);
-    expect(leader.set.shrink(10, LAG_MS, leader.nowMs), 'at the limit').to.equal(undefined);
+    expect(leader.set.proposeShrink(10, LAG_MS, leader.nowMs), 'at the limit').to.equal(undefined);
     leader.nowMs = LAG_MS + 1;
     leader.fetch(2, 10);
-    const proposal = leader.set.shrink(10, LAG_MS, leader.nowMs);
+    const proposal = leader.set.proposeShrink(10, LAG_MS, leader.nowMs);
     expect(proposal).to.deep.equal({ isr: [1, 2], leaderEpoch: 1, partitionEpoch: 1 });
     expect(leader.commit()).to.equal(0);
-    expect(leader.set.shrink(10, LAG_MS, leader.nowMs), 'one change at a time').to.equal(undefined);
+    expect(leader.set.proposeShrink(10, LAG_MS, leader.nowMs), 'one change at a time').to.equal(undefined);
     leader.record([1, 2]);
     expect(leader.commit()).to.equal(10);
   });
@@ -77,7 +81,7 @@ describe('The ISR', () => {
     const leader = new Leader();
     leader.fetch(2, 0);
     leader.nowMs = 100 * LAG_MS;
-    expect(leader.set.shrink(0, LAG_MS, leader.nowMs)?.isr, '3 has never fetched').to.deep.equal([1, 2]);
+    expect(leader.set.proposeShrink(0, LAG_MS, leader.nowMs)?.isr, '3 has never fetched').to.deep.equal([1, 2]);
   });
 
   it('adds a replica that has reached the high watermark and the epoch start offset, and immediately waits for it', () => {
@@ -118,7 +122,7 @@ describe('The ISR', () => {
     expect(leader.set.followers.get(2)?.endOffset).to.equal(-1);
     expect(leader.commit(), 'never back').to.equal(10);
     expect(
-      leader.set.committedOffset({ endOffset: 12, minInsyncReplicas: 1, maxLagMs: LAG_MS, nowMs: 0, isEligible: all }),
+      leader.set.computeHighWatermark({ endOffset: 12, minInsyncReplicas: 1, maxLagMs: LAG_MS, nowMs: 0, isEligible: all }),
     ).to.equal(undefined);
   });
 
@@ -126,8 +130,8 @@ describe('The ISR', () => {
     const leader = new Leader([1, 2]);
     const proposal = leader.fetch(3, 0);
     if (proposal === undefined) throw new Error('replica 3 was not added');
-    leader.set.settle(proposal);
-    expect([leader.set.isInFlight, leader.set.isr]).to.deep.equal([false, [1, 2]]);
+    leader.set.discardProposal(proposal);
+    expect([leader.set.hasPendingProposal, leader.set.isr]).to.deep.equal([false, [1, 2]]);
     expect(leader.fetch(3, 0)?.isr).to.deep.equal([1, 2, 3]);
   });
 
@@ -142,7 +146,7 @@ describe('The ISR', () => {
       const leader = new Leader();
       Object.assign(leader, { nowMs: 100, endOffset: 10 }).fetch(2, 0);
       Object.assign(leader, { nowMs: 200, endOffset: 20 }).fetch(2, fetchOffset);
-      expect(leader.set.followers.get(2)?.caughtUpMs).to.equal(caughtUpMs);
+      expect(leader.set.followers.get(2)?.lastCaughtUpMs).to.equal(caughtUpMs);
     });
   }
 
@@ -173,8 +177,8 @@ describe('The ISR', () => {
     const leader = new Leader([1]);
     leader.fetch(2, 0);
     Object.assign(leader, { nowMs: 2 * LAG_MS, endOffset: 10 }).lead([1]);
-    leader.set.settle({ isr: [1, 3], leaderEpoch: 1, partitionEpoch: 0 });
-    expect([leader.set.isInFlight, leader.commit()]).to.deep.equal([true, 0]);
+    leader.set.discardProposal({ isr: [1, 3], leaderEpoch: 1, partitionEpoch: 0 });
+    expect([leader.set.hasPendingProposal, leader.commit()]).to.deep.equal([true, 0]);
 
     leader.record([1]);
     expect(leader.commit()).to.equal(10);
@@ -184,7 +188,7 @@ describe('The ISR', () => {
     const leader = new Leader();
     leader.fetch(2, 9);
     leader.fetch(3, 11);
-    expect(leader.set.shrink(10, LAG_MS, LAG_MS + 1)?.isr).to.deep.equal([1]);
+    expect(leader.set.proposeShrink(10, LAG_MS, LAG_MS + 1)?.isr).to.deep.equal([1]);
   });
 
   it('commits up to its slowest replica, whichever that is', () => {

@@ -1,6 +1,6 @@
 /** How `Partitions` follows the metadata log. */
 import assert from 'node:assert/strict';
-import type { LateStep, LateSteps } from '../../src/partition/late-steps.ts';
+import type { StepDelay, WorstCaseDelays } from '../../src/partition/late-steps.ts';
 import type { ReceivedLogs } from '../../src/partition/new-replicas.ts';
 import type { PartitionsOptions } from '../../src/partition/partitions.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
@@ -46,7 +46,9 @@ describe('A metadata change', () => {
   it('reaches the coordinator late in the worst case, and only if this broker still leads', async () => {
     let endDelay = (): void => {};
     const over = new Promise<void>((resolve) => (endDelay = resolve));
-    await open({ lateSteps: { election: (_topic: string) => ({ over }) as LateStep } as LateSteps });
+    await open({
+      worstCaseDelays: { delayCoordinatorElection: (_topic: string) => ({ whenElapsed: over }) as StepDelay } as WorstCaseDelays,
+    });
     listen();
     await fixture.apply(...topicRecords('orders', ['a', 'a']));
     await fixture.apply(changeOf({ leader: -1 }));
@@ -58,7 +60,7 @@ describe('A metadata change', () => {
   it('that is prepared stays invisible, and then reaches coordinators at once and the controller once', async () => {
     listen();
     const changes = await prepare([...topicRecords('orders', ['']), ...topicRecords('other', [''])]);
-    assert.deepEqual([fixture.folders, [...fixture.partitions.in(fixture.directory('a'))]], ['a/0', []]);
+    assert.deepEqual([fixture.folders, [...fixture.partitions.listInDirectory(fixture.directory('a'))]], ['a/0', []]);
 
     const applying = fixture.partitions.apply(changes);
     assert.deepEqual([events, fixture.assigned], [['leads orders-0 in 0'], ['a']]);
@@ -72,7 +74,7 @@ describe('A metadata change', () => {
     const pending = [await prepare(records.slice(2, 3)), await prepare(records.slice(3))];
     for (const changes of pending) void fixture.partitions.apply(changes);
     assert.deepEqual(
-      [...fixture.partitions.all()].map(({ isLeader }) => isLeader),
+      [...fixture.partitions.listAll()].map(({ isLeader }) => isLeader),
       [true, true, true],
     );
   });
@@ -90,7 +92,10 @@ describe('A metadata change', () => {
     const home = fixture.directory('c');
     const create = home.create.bind(home);
     home.create = (topic, index, topicId, config) => create(topic, index, topicId, config);
-    fixture.partitions.received.set(idOf('orders'), new Map([0, 1].map((index) => [index, { home }])) as ReceivedLogs);
+    fixture.partitions.restoredLogsByTopicId.set(
+      idOf('orders'),
+      new Map([0, 1].map((index) => [index, { logDirectory: home }])) as ReceivedLogs,
+    );
 
     const records = topicRecords('orders', ['a', 'a']);
     await fixture.apply(...records.slice(0, 2));
@@ -119,7 +124,7 @@ describe('A metadata change', () => {
     await fixture.apply(changeOf(REASSIGNMENT));
     await fixture.apply(changeOf({ leader: -1 }));
     assert.deepEqual(
-      [partition.failure, fixture.folders, [...fixture.partitions.all()].length],
+      [partition.failure, fixture.folders, [...fixture.partitions.listAll()].length],
       [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'a/0-delete a/1', 1],
     );
 

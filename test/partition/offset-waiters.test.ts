@@ -7,9 +7,9 @@ describe('Offset waiters', () => {
     const waiters = new OffsetWaiters();
     const seen: number[] = [];
     for (const offset of [3, 5, 4, 1, 5]) waiters.add(offset, () => seen.push(offset));
-    waiters.reached(4);
+    waiters.notifyReached(4);
     expect(seen).to.deep.equal([1, 3, 4]);
-    waiters.reached(9);
+    waiters.notifyReached(9);
     expect(seen).to.deep.equal([1, 3, 4, 5, 5]);
     expect(waiters.size).to.equal(0);
   });
@@ -19,9 +19,9 @@ describe('Offset waiters', () => {
     const seen: ErrorCode[] = [];
     waiters.add(1, (failure) => seen.push(failure));
     waiters.add(2, (failure) => seen.push(failure));
-    waiters.reached(1);
+    waiters.notifyReached(1);
     waiters.fail(ErrorCode.KAFKA_STORAGE_ERROR);
-    waiters.reached(2);
+    waiters.notifyReached(2);
     expect(seen).to.deep.equal([ErrorCode.NONE, ErrorCode.KAFKA_STORAGE_ERROR]);
   });
 
@@ -32,9 +32,9 @@ describe('Offset waiters', () => {
       seen.push('first');
       waiters.add(1, () => seen.push('second'));
     });
-    waiters.reached(1);
+    waiters.notifyReached(1);
     expect(seen).to.deep.equal(['first']);
-    waiters.reached(1);
+    waiters.notifyReached(1);
     expect(seen).to.deep.equal(['first', 'second']);
   });
 
@@ -42,7 +42,7 @@ describe('Offset waiters', () => {
     const waiters = new OffsetWaiters();
     const seen: number[] = [];
     for (const [arrival, offset] of [1, 2, 2, 1].entries()) waiters.add(offset, () => seen.push(arrival));
-    waiters.reached(2);
+    waiters.notifyReached(2);
     expect(seen).to.deep.equal([0, 3, 1, 2]);
   });
 });

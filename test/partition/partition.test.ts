@@ -1,6 +1,6 @@
 /** Expected values follow Apache Kafka's Partition. */
 import assert from 'node:assert/strict';
-import type { LateSteps } from '../../src/partition/late-steps.ts';
+import type { WorstCaseDelays } from '../../src/partition/late-steps.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { appendEndMarker } from '../../src/partition/transaction-end.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -24,7 +24,7 @@ function waitFor(partition: Partition, event: 'onWritten' | 'onCommitted' | 'onT
 
 function countWakes(partition: Partition): { count: number } {
   const wakes = { count: 0 };
-  partition.park({ wake: () => void wakes.count++ });
+  partition.addWaitingFetch({ wake: () => void wakes.count++ });
   return wakes;
 }
 
@@ -174,9 +174,9 @@ describe('A partition', () => {
 
   it('tells waiting consumers from waiting followers', async () => {
     const partition = await fixture.createReplica();
-    partition.park({ isOfFollower: true, wake: () => {} });
+    partition.addWaitingFetch({ isFromFollower: true, wake: () => {} });
     assert.equal(partition.hasWaitingConsumer, false);
-    partition.park({ wake: () => {} });
+    partition.addWaitingFetch({ wake: () => {} });
     assert.equal(partition.hasWaitingConsumer, true);
   });
 
@@ -208,7 +208,7 @@ describe('A partition', () => {
           const partition = await fixture.createReplica({ leader, epochs: FOUR_RECORDS, highWatermark: 2 });
           const wakes = countWakes(partition);
           if (leader === 1) noteFetch(partition, 0, offset);
-          else partition.followHighWatermark(offset);
+          else partition.adoptLeaderHighWatermark(offset);
           assert.deepEqual([partition.highWatermark, wakes.count], [highWatermark, wakeCount]);
         }
       });
@@ -231,11 +231,11 @@ describe('A partition', () => {
 
     it('the worst case can hold back until a write waits for it', async () => {
       const offered: number[] = [];
-      const highWatermark: LateSteps['highWatermark'] = (late, offset, isAwaited) => {
+      const highWatermark: WorstCaseDelays['highWatermark'] = (late, offset, isAwaited) => {
         offered.push(offset);
         return isAwaited ? offset : late.highWatermark;
       };
-      const partition = await fixture.createReplica({ replicas: [1], lateSteps: { highWatermark } as LateSteps });
+      const partition = await fixture.createReplica({ replicas: [1], worstCaseDelays: { highWatermark } as WorstCaseDelays });
       const wakes = countWakes(partition);
       await fixture.produce(partition);
       assert.deepEqual([partition.highWatermark, wakes.count, offered], [0, 0, [1]]);

@@ -29,8 +29,8 @@ describe('Partitions', () => {
     expect(broker.partitions.findById(idOf('orders'), 1)).to.equal(broker.partition('orders', 1));
     await broker.applyRecords([partitionRecord('orders', 2, [1])]);
     expect(broker.partition('orders', 2).log.logEndOffset).to.equal(0);
-    expect([...broker.partitions.all()]).to.have.length(3);
-    expect([...broker.partitions.in(broker.directory)]).to.have.length(3);
+    expect([...broker.partitions.listAll()]).to.have.length(3);
+    expect([...broker.partitions.listInDirectory(broker.directory)]).to.have.length(3);
   });
 
   it('have their leader in the same turn as the change if they were prepared', async () => {
@@ -85,7 +85,7 @@ describe('Partitions', () => {
         partitionRecord('second', 0, [1]),
       ]);
       expect(await broker.append('orders', ['of the second'])).to.equal(0);
-      expect([...broker.partitions.all()].map(({ topicId }) => topicId)).to.deep.equal([idOf('second')]);
+      expect([...broker.partitions.listAll()].map(({ topicId }) => topicId)).to.deep.equal([idOf('second')]);
     });
 
   it('apply later changes after a move between directories has thrown', async () => {
@@ -134,7 +134,7 @@ describe('Partitions', () => {
     const partition = broker.partition('pair');
     const failures: ErrorCode[] = [];
     partition.onCommitted(5, (failure) => failures.push(failure));
-    broker.partitions.directoryFailed(broker.directory);
+    broker.partitions.handleDirectoryFailure(broker.directory);
     partition.onWritten(1, (failure) => failures.push(failure));
     expect(failures).to.deep.equal([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.KAFKA_STORAGE_ERROR]);
     expect(partition.isLeader).to.equal(false);
@@ -213,7 +213,7 @@ describe('Hundreds of partitions', () => {
   it('all accept records in the first turn in which the metadata has them', async () => {
     const world = await started();
     const { image, partitions } = world.broker.services;
-    const leaders = (): number => [...partitions.all()].filter(({ isLeader }) => isLeader).length;
+    const leaders = (): number => [...partitions.listAll()].filter(({ isLeader }) => isLeader).length;
     const created = create(world);
     while (!image.topicsByName.has('many')) {
       expect(leaders()).to.equal(0);
@@ -223,7 +223,7 @@ describe('Hundreds of partitions', () => {
     await created;
     const deleted = remove(world);
     while (image.topicsByName.has('many')) await turn();
-    expect([...partitions.all()]).to.deep.equal([]);
+    expect([...partitions.listAll()]).to.deep.equal([]);
     await deleted;
     await world.stop();
   });

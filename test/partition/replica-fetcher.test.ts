@@ -58,7 +58,13 @@ describe('ReplicaFetcher', () => {
       partitionRecord('orders', 0, [LEADER, SELF], LEADER),
     ]);
     partition = broker.partition('orders');
-    partition.lead({ leader: LEADER, leaderEpoch: LEADER_EPOCH, partitionEpoch: 9, replicas: [LEADER, SELF], isr: [LEADER] });
+    partition.applyLeaderAndIsr({
+      leader: LEADER,
+      leaderEpoch: LEADER_EPOCH,
+      partitionEpoch: 9,
+      replicas: [LEADER, SELF],
+      isr: [LEADER],
+    });
   });
 
   afterEach(async () => {
@@ -93,7 +99,7 @@ describe('ReplicaFetcher', () => {
       fetcher = new ReplicaFetcher({
         clock: new NodeClock(),
         nodeId: SELF,
-        leader: { fetch, offsets: () => Promise.resolve(undefined) },
+        leader: { fetch, fetchOffsetRange: () => Promise.resolve(undefined) },
         brokerEpoch: () => 1,
         maxWaitMs: 1,
         minBytes: 1,
@@ -102,7 +108,7 @@ describe('ReplicaFetcher', () => {
         backoffMs: 1,
         log: (message) => void logged.push(message),
       });
-      fetcher.follow(partition);
+      fetcher.addPartition(partition);
     });
   }
 
@@ -177,7 +183,7 @@ describe('ReplicaFetcher', () => {
 
   it('waits until a batch is written, even if the ISR changes in the meantime', async () => {
     meanwhile = () => {
-      partition.lead({
+      partition.applyLeaderAndIsr({
         leader: LEADER,
         leaderEpoch: LEADER_EPOCH,
         partitionEpoch: 10,

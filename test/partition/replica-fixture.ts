@@ -2,7 +2,7 @@
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { FetchedPartition } from '../../src/partition/fetch-sessions.ts';
-import type { Leadership } from '../../src/partition/in-sync-set.ts';
+import type { LeaderAndIsr } from '../../src/partition/in-sync-set.ts';
 import { Partition, type PartitionOptions } from '../../src/partition/partition.ts';
 import type { LeaderEndPoint } from '../../src/partition/replica-fetcher.ts';
 import { Replication, type ReplicationOptions, type Throttle } from '../../src/partition/replication.ts';
@@ -20,7 +20,7 @@ export const MAX_LAG_MS = 1000;
 export const BATCH_BYTES = batchOf(['a']).length;
 export const DISK_FAILURE = new StorageFailure('write', '/data', 'EIO');
 
-export interface ReplicaOptions extends Partial<Leadership>, Pick<PartitionOptions, 'lateSteps'> {
+export interface ReplicaOptions extends Partial<LeaderAndIsr>, Pick<PartitionOptions, 'worstCaseDelays'> {
   readonly topic?: string;
   readonly index?: number;
   /** The log has a batch of one record for each of these leader epochs. */
@@ -52,7 +52,7 @@ export class ReplicaFixture {
   readonly alterations: Call<'alterPartition'>[] = [];
   readonly logged: string[] = [];
   readonly replication: Replication;
-  leaderOffsets: LeaderEndPoint['offsets'] = () => Promise.resolve(undefined);
+  leaderOffsets: LeaderEndPoint['fetchOffsetRange'] = () => Promise.resolve(undefined);
   interruptions = 0;
   #logCount = 0;
 
@@ -70,7 +70,7 @@ export class ReplicaFixture {
       throttles: this.throttles,
       log: (message) => void this.logged.push(message),
       isEligible: (brokerId) => !this.fenced.has(brokerId),
-      leaderAt: (leaderId) => (this.fenced.has(leaderId) ? undefined : this.#connect(leaderId)),
+      createLeaderEndPoint: (leaderId) => (this.fenced.has(leaderId) ? undefined : this.#connect(leaderId)),
       alterPartition: (request) => new Promise((respond) => void this.alterations.push({ request, respond })),
       ...options,
     });
@@ -79,7 +79,7 @@ export class ReplicaFixture {
   #connect(leaderId: number): LeaderEndPoint {
     return {
       fetch: (request) => new Promise((respond) => void this.fetches.push({ leaderId, request, respond })),
-      offsets: (partition) => this.leaderOffsets(partition),
+      fetchOffsetRange: (partition) => this.leaderOffsets(partition),
       interrupt: () => {
         this.interruptions++;
         const index = this.fetches.findIndex((fetch) => fetch.leaderId === leaderId);
@@ -101,7 +101,7 @@ export class ReplicaFixture {
 
   /** By default, broker 1 leads orders-0, and broker 0 is its in-sync follower. */
   async createReplica(options: ReplicaOptions = {}): Promise<Partition> {
-    const { topic = 'orders', index = 0, replicas = [NODE_ID, 0], lateSteps } = options;
+    const { topic = 'orders', index = 0, replicas = [NODE_ID, 0], worstCaseDelays } = options;
     const log = await this.createLog(options);
     const partition = new Partition({
       nodeId: NODE_ID,
@@ -109,10 +109,17 @@ export class ReplicaFixture {
       topicId: idOf(topic),
       index,
       log,
-      control: this.replication,
-      lateSteps,
+      replicaControl: this.replication,
+      worstCaseDelays,
     });
-    partition.lead({ leader: NODE_ID, leaderEpoch: LEADER_EPOCH, partitionEpoch: 10, replicas, isr: replicas, ...options });
+    partition.applyLeaderAndIsr({
+      leader: NODE_ID,
+      leaderEpoch: LEADER_EPOCH,
+      partitionEpoch: 10,
+      replicas,
+      isr: replicas,
+      ...options,
+    });
     return partition;
   }
 
@@ -166,13 +173,13 @@ export function batchAt(baseOffset: number, partitionLeaderEpoch = LEADER_EPOCH,
 }
 
 /** Applies a change with the next partition epoch. */
-export function changeLeadership(partition: Partition, change: Partial<Leadership>): void {
+export function changeLeadership(partition: Partition, change: Partial<LeaderAndIsr>): void {
   const { leaderId, leaderEpoch, partitionEpoch, replicas, isr } = partition;
-  partition.lead({ leader: leaderId, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr, ...change });
+  partition.applyLeaderAndIsr({ leader: leaderId, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr, ...change });
 }
 
 export function noteFetch(partition: Partition, brokerId: number, fetchOffset: number, startOffset = 0): boolean {
-  return partition.followerFetched({ brokerId, brokerEpoch: 7, fetchOffset, startOffset });
+  return partition.recordFollowerFetch({ brokerId, brokerEpoch: 7, fetchOffset, startOffset });
 }
 
 /** Makes the log read asynchronously, as it does for records that are no longer in memory. */

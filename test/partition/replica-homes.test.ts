@@ -42,7 +42,7 @@ describe('A new replica', () => {
     await fixture.apply(removalOf('orders'), ...topicRecords('orders', ['', '', '', '']));
     assert.equal(fixture.folders, 'a/0 a/3 b/1 c/0-delete c/2');
     assert.deepEqual(
-      [...fixture.partitions.in(fixture.directory('a'))].map(({ index }) => index),
+      [...fixture.partitions.listInDirectory(fixture.directory('a'))].map(({ index }) => index),
       [0, 3],
     );
   });
@@ -154,7 +154,7 @@ describe('A move to another directory', () => {
   ] as const) {
     it(`leaves ${folders} if ${what} comes just before the replacement`, async () => {
       await moveWithLateChange(interrupt);
-      await fixture.complete(fixture.partitions.movesSettled());
+      await fixture.complete(fixture.partitions.waitForMoves());
       assert.deepEqual([fixture.folders, fixture.assigned], [folders, assigned]);
     });
   }
@@ -182,7 +182,7 @@ describe('A move to another directory', () => {
   it('hides no defect', async () => {
     const respond = await moveUntilAssignment();
     fixture.directory('b').adopt = () => assert.fail('a defect');
-    await Promise.all([assert.rejects(fixture.partitions.movesSettled(), /a defect/), respond(NONE)]);
+    await Promise.all([assert.rejects(fixture.partitions.waitForMoves(), /a defect/), respond(NONE)]);
   });
 
   it('appends nothing after it has ended during a read', async () => {
@@ -226,7 +226,7 @@ describe('A move to another directory', () => {
     assert.equal(futureEndOffset(), 2);
 
     await fixture.move('a');
-    const settled = observe(fixture.partitions.movesSettled());
+    const settled = observe(fixture.partitions.waitForMoves());
     await fixture.broker.advance(100);
     assert.deepEqual([settled.isDone, fixture.assigned], [true, []]);
   });
@@ -310,7 +310,7 @@ describe('A move to another directory', () => {
     });
 
     it('by a reset to an offset below its start', async () => {
-      fixture.partition().followHighWatermark(3);
+      fixture.partition().adoptLeaderHighWatermark(3);
       fixture.partition().log.advanceLogStartOffset(2);
       await moveWithLateChange(() => fixture.partition().clear());
       assert.deepEqual([fixture.folders, fixture.partition().log.logEndOffset], ['a/0-delete b/0', 0]);

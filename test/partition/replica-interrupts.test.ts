@@ -35,7 +35,7 @@ describe("A follower's fetch that waits for records", () => {
       backoffMs: 1000,
       isEligible: () => true,
       throttles: { leader: NO_THROTTLE, follower: NO_THROTTLE },
-      leaderAt: () => ({
+      createLeaderEndPoint: () => ({
         fetch: ({ topics, maxWaitMs }) => {
           waitsMs.push(maxWaitMs);
           fetches.push(topics.flatMap(({ partitions }) => partitions.map(({ partition }) => partition)));
@@ -44,7 +44,7 @@ describe("A follower's fetch that waits for records", () => {
           });
         },
         interrupt: () => end(undefined),
-        offsets: () => Promise.resolve(undefined),
+        fetchOffsetRange: () => Promise.resolve(undefined),
       }),
       alterPartition: () => Promise.resolve(undefined),
       log: (message) => expect.fail(message),
@@ -72,7 +72,7 @@ describe("A follower's fetch that waits for records", () => {
   it('continues if only the ISR has changed', async () => {
     const partition = broker.partition('orders', 0);
     const { leaderId: leader, leaderEpoch, partitionEpoch, replicas } = partition;
-    partition.lead({ leader, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr: [LEADER] });
+    partition.applyLeaderAndIsr({ leader, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr: [LEADER] });
     replication.update(partition);
     await broker.advance(10);
     expect(fetches).to.deep.equal([[0, 1]]);
@@ -101,7 +101,7 @@ describe("A follower's fetch that waits for records", () => {
   it('is short while a new follower is outside the ISR, since only a fetch lets it join', async () => {
     const partition = broker.partition('orders', 0);
     const { leaderId: leader, leaderEpoch, partitionEpoch, replicas } = partition;
-    partition.lead({ leader, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr: [LEADER] });
+    partition.applyLeaderAndIsr({ leader, leaderEpoch, partitionEpoch: partitionEpoch + 1, replicas, isr: [LEADER] });
     for (const ms of [0, 40, 1000]) {
       await broker.advance(ms);
       await answer();

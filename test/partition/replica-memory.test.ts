@@ -52,7 +52,7 @@ describe('The memory of replicated batches', () => {
             else setImmediate(() => void broker.turn());
             return Promise.resolve(next);
           },
-          offsets: () => Promise.resolve(undefined),
+          fetchOffsetRange: () => Promise.resolve(undefined),
         },
         brokerEpoch: () => 1,
         maxWaitMs: 1,
@@ -62,7 +62,7 @@ describe('The memory of replicated batches', () => {
         backoffMs: 1,
         log: (message) => expect.fail(message),
       });
-      for (const index of SIZES.keys()) fetcher.follow(broker.partition('orders', index));
+      for (const index of SIZES.keys()) fetcher.addPartition(broker.partition('orders', index));
     });
     await asksAgain;
     expect(() => release(frame)).to.throw('released more often');

@@ -1,6 +1,6 @@
 /** Expected offsets follow KIP-101 and KIP-279. Each log is a list of the leader epochs of its records. */
 import assert from 'node:assert/strict';
-import { isFirstBelow, truncateToSource } from '../../src/partition/replica-source.ts';
+import { isFirstBatchBelowOffset, truncateToSource } from '../../src/partition/replica-source.ts';
 import { batchAt, ReplicaFixture } from './replica-fixture.ts';
 
 describe('A copy of a log', () => {
@@ -24,7 +24,7 @@ describe('A copy of a log', () => {
 
   it('notices a first batch that begins below its end', () => {
     assert.deepEqual(
-      [[], [batchAt(1)], [batchAt(2)], [batchAt(3)]].map((chunks) => isFirstBelow(chunks, 2)),
+      [[], [batchAt(1)], [batchAt(2)], [batchAt(3)]].map((chunks) => isFirstBatchBelowOffset(chunks, 2)),
       [false, true, false, false],
     );
   });

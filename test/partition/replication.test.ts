@@ -67,7 +67,7 @@ describe('Replication', () => {
 
     it('anew from a broker that has changed, and on from the others', async () => {
       await fixture.replicate({}, { index: 1, leader: 2 }, { index: 2, leader: 3 });
-      await fixture.replication.brokerChanged(2);
+      await fixture.replication.handleBrokerChange(2);
       await fixture.broker.advance(10);
       assert.deepEqual([leaders(), fixture.interruptions], [[0, 3, 2], 1]);
     });
@@ -132,7 +132,7 @@ describe('Replication', () => {
       { errorCode: UNKNOWN_SERVER_ERROR },
     ]) {
       it(`begins again after ${JSON.stringify(response)}`, async () => {
-        fixture.replication.drop(await fixture.replicate({}, { index: 1 }));
+        fixture.replication.removePartition(await fixture.replicate({}, { index: 1 }));
         await fixture.respond([], response);
         assert.deepEqual(nextFetch(), { epoch: 0, sent: [1], forgotten: [] });
       });
@@ -145,13 +145,13 @@ describe('Replication', () => {
     });
 
     it('forgets a removed partition', async () => {
-      fixture.replication.drop(await fixture.replicate({}, { index: 1 }));
+      fixture.replication.removePartition(await fixture.replicate({}, { index: 1 }));
       await fixture.respond([{}]);
       assert.deepEqual(nextFetch(), { epoch: 1, sent: [], forgotten: [0] });
     });
 
     it('does not keep a partition that is removed while all others back off', async () => {
-      fixture.replication.drop(await fixture.replicate({}, { index: 1 }));
+      fixture.replication.removePartition(await fixture.replicate({}, { index: 1 }));
       await fixture.respond([{ partitionIndex: 1, errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH }]);
       await fixture.broker.advance(50);
       assert.deepEqual(nextFetch(), { epoch: 1, sent: [1], forgotten: [0] });
@@ -474,7 +474,7 @@ describe('Replication', () => {
 
     it('reports once per outage that it has been unable to remove a follower for two seconds', async () => {
       const reports: unknown[] = [];
-      fixture = new ReplicaFixture({ onStuck: (missing) => void reports.push([...missing]) });
+      fixture = new ReplicaFixture({ onIsrShrinkBlocked: (missing) => void reports.push([...missing]) });
       const failAfter = async (delayMs: number): Promise<number> => {
         await fixture.broker.advance(delayMs);
         await respond(undefined);

@@ -46,7 +46,7 @@ const topicsIn = (image: MetadataImage | undefined): string =>
     .join(', ');
 
 const ledBy = (brokers: readonly BrokerServices[]): Partition[] =>
-  brokers.flatMap(({ partitions }) => [...partitions.all()].filter((one) => one.isLeader && !one.isInternal && !one.failure));
+  brokers.flatMap(({ partitions }) => [...partitions.listAll()].filter((one) => one.isLeader && !one.isInternal && !one.failure));
 
 function contentOf({ log }: Partition): SavedLog {
   const batches = [...batchesBetween(log, log.logStartOffset, Infinity)].filter((one) => one.count > 0 && !one.isControl);

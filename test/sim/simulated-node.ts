@@ -193,7 +193,7 @@ export class SimulatedNode {
     Object.assign(this, { broker, state: 'up' });
     this.sicken(0);
     this.note('is ready');
-    if (broker.services.partitions.lateSteps !== undefined) this.world.count(`worst case: ${this.world.plan.layout}`);
+    if (broker.services.partitions.worstCaseDelays !== undefined) this.world.count(`worst case: ${this.world.plan.layout}`);
     this.hooks.onReady(this);
     this.lastEnd = 'clean stop';
   }

@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
-import type { AppendResult, RequestContext, Partition, PartitionAppend, Prevalidated, Request } from '../context.ts';
+import type { AppendResult, RequestContext, Partition, PartitionAppendOptions, Prevalidated, Request } from '../context.ts';
 import { type ProducePartitionResponse, buildProduceError } from './produce-answers.ts';
 
 type AppendWait =
@@ -15,7 +15,7 @@ type AppendWait =
       readonly kind: 'thread';
       readonly partition: Partition;
       readonly records: Buffer;
-      readonly recordCheck: PartitionAppend['recordCheck'];
+      readonly recordCheck: PartitionAppendOptions['recordCheck'];
     };
 
 /** An attempt that has to wait has changed nothing, and is repeated afterwards. */
@@ -45,13 +45,13 @@ const MANY_PARTITIONS_TIME_SLICE = { sliceMs: 10 };
 
 export const toCompletedAttempt = <T>(result: T): AppendAttempt<T> => ({ kind: 'done', result });
 
-export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppend): AppendAttempt<AppendResult> {
+export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppendOptions): AppendAttempt<AppendResult> {
   const pendingRead = partition.isLeader ? partition.log.readEarlierBatches(records) : undefined;
   if (pendingRead !== undefined) return { kind: 'read', pendingRead };
   try {
     return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
-    if (options.loopWork?.gaveUpWith(error) !== true) throw error;
+    if (options.eventLoopWork?.gaveUpWith(error) !== true) throw error;
     return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
   }
 }

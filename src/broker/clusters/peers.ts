@@ -61,17 +61,17 @@ export async function peersOf(
     },
     rackOf: settings.optional('replica.selector.class') === RACK_AWARE ? (brokerId) => rackIn(image, brokerId) : undefined,
     throttles: replicationThrottles(settings, image, clock),
-    leaderAt: (brokerId) => {
+    createLeaderEndPoint: (brokerId) => {
       const peer = image.brokers.get(brokerId)?.fenced === false ? fetching.peer(brokerId) : undefined;
       const versions = () => recordVersions(image);
       return peer && new RemoteLeader({ peer, clock, nodeId, versions, backoffMs: settings.int('replica.fetch.backoff.ms') });
     },
     alterPartition,
     log: (message, level) => loggers.getLogger('org.apache.kafka.storage.internals.log.LogManager')[level](message),
-    onStuck: (missing) => log.warn(waitingForController(missing)),
+    onIsrShrinkBlocked: (missing) => log.warn(waitingForController(missing)),
   });
   controller.onChange((changes) => {
-    for (const change of changes) if (change.kind === 'brokerChanged') void replication.brokerChanged(change.brokerId);
+    for (const change of changes) if (change.kind === 'brokerChanged') void replication.handleBrokerChange(change.brokerId);
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
   const endWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });

@@ -45,7 +45,7 @@ function movable(clock: Clock, brokers: () => readonly Timed[], passing: Readonl
 export const timeOfCluster = (clock: Clock, brokers: () => readonly Timed[]): VirtualClock => timeOf(clock, brokers, OF_BROKERS);
 
 function isDiskBusy(partitions: Partitions): boolean {
-  for (const partition of partitions.all()) {
+  for (const partition of partitions.listAll()) {
     if (partition.failure !== ErrorCode.NONE) continue;
     const { log } = partition;
     if (log.writtenOffset < log.logEndOffset || log.compaction.isCompacting) return true;

@@ -99,7 +99,7 @@ function ifReadable<T>(read: () => T): T | undefined {
 /** The assignments that report lost logs as back. The last leader had nobody to copy records from, so they are its own. */
 export function returnedLogs(partitions: Partitions, { image, nodeId }: Node): ReplicaAssignment[] {
   const returned: ReplicaAssignment[] = [];
-  for (const replica of partitions.all()) {
+  for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
     if (partition === undefined || !isReportedLost(partition, nodeId) || lastLeaderOf(partition) !== nodeId) continue;
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;

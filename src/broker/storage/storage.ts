@@ -169,10 +169,10 @@ function partitionsOf(
     clock: world.clock,
     directories: all,
     replication,
-    lateSteps: worstCase?.steps,
+    worstCaseDelays: worstCase?.steps,
     logConfigOf: (topic, ahead = image) => logConfigOf(ahead, nodeId, settings, topic),
-    assign: (assignment) => assignments.assign(assignment),
-    movesAtOnce: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? all.length),
+    assignReplicaToDirectory: (assignment) => assignments.assign(assignment),
+    maxConcurrentMoves: Number(settings.optional('num.replica.alter.log.dirs.threads') ?? all.length),
     maxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
   });
 }
@@ -300,7 +300,7 @@ function directoryFailed(
   const log = directoriesLog(options);
   log.error(`data directory ${path} is offline: ${failure.message}`);
   const directory: LogDirectory | undefined = directories.all.find((one) => one.path === path);
-  if (directory !== undefined) partitions.directoryFailed(directory);
+  if (directory !== undefined) partitions.handleDirectoryFailure(directory);
   const allFailed = directories.all.every((one) => one === directory || one.failure !== undefined);
   if (allFailed || path === directories.metadata.path) return options.onFatal(failure);
   const directoryIds = directory === undefined ? [] : [directory.directoryId];

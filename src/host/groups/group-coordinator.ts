@@ -23,7 +23,7 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Topics } from '../../machine/topics.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
-import type { TransactionEnd } from '../../partition/transaction-end.ts';
+import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
 import type { GroupRecord } from '../../wire/coordinator-record.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -380,7 +380,7 @@ export class GroupCoordinator {
   }
 
   /** Writes a transaction marker to a partition of `__consumer_offsets`, which commits or discards the transaction's offsets. */
-  async completeTransaction(index: number, end: TransactionEnd): Promise<ErrorCode> {
+  async completeTransaction(index: number, end: EndTransactionMarker): Promise<ErrorCode> {
     if (this.topic.isStopped) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = (await this.topic.hostOf(index)?.completeTransaction(end)) ?? ErrorCode.NOT_COORDINATOR;
     const isElsewhere = error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || error === ErrorCode.NOT_COORDINATOR;

@@ -25,7 +25,7 @@ import type { ConfigResource } from '../../machine/metadata/metadata-change.ts';
 import { hasDirectories } from '../../machine/metadata/record-versions.ts';
 import type { AroundTopics, DiskNames } from '../../machine/metadata/topic-operations.ts';
 import { currentLeader, leaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
-import type { LateSteps } from '../../partition/late-steps.ts';
+import type { WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -61,7 +61,7 @@ export interface MetadataLogOptions extends LoadingOptions {
   readonly previousBrokerEpoch: number;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
-  readonly lateSteps?: LateSteps | undefined;
+  readonly lateSteps?: WorstCaseDelays | undefined;
   /** The only voter calls it with the metadata that the log already contains, before anything is written to it. */
   onLoaded?(image: MetadataImage): void;
   /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */

@@ -10,7 +10,7 @@
  */
 import { atOnce, type Stepwise } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
-import type { LateStep, LateSteps } from '../../partition/late-steps.ts';
+import type { StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { batchesOf, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 import { inSlices, Slices } from '../../world/slices.ts';
@@ -37,7 +37,7 @@ export interface MetadataPublisherOptions {
   readonly quorum: QuorumDriver;
   readonly state: MetadataState;
   readonly rules: SnapshotRules;
-  readonly lateSteps: LateSteps | undefined;
+  readonly lateSteps: WorstCaseDelays | undefined;
   /** Bytes in the log between the newest snapshot and the end of `state`. */
   readonly bytesSinceSnapshot: number;
   /** Called when `ahead` has received committed records. */
@@ -58,7 +58,7 @@ export class MetadataPublisher {
   #holds = 0;
   #isPublishing = false;
   /** With `--worst-case`: the records whose replies have preceded the image. */
-  #delayed: { readonly late: LateStep; readonly endOffset: number } | undefined;
+  #delayed: { readonly late: StepDelay; readonly endOffset: number } | undefined;
   #takesSnapshots = false;
   #wantsSnapshot = false;
 
@@ -111,7 +111,7 @@ export class MetadataPublisher {
 
   /** Calls `settle` after all operations so far. */
   afterEarlier(settle: Settle): void {
-    const areAllSettled = this.#delayed?.endOffset === this.#nextOffset && !this.#delayed.late.isOver();
+    const areAllSettled = this.#delayed?.endOffset === this.#nextOffset && !this.#delayed.late.hasElapsed();
     if (this.#isIdle || areAllSettled) return settle();
     this.#pending.push({ part: undefined, endOffset: this.#nextOffset, upcoming: [], settle });
     this.settleEarly();
@@ -243,7 +243,7 @@ export class MetadataPublisher {
     this.#isPublishing = true;
     const upcoming = group.flatMap((pending) => pending.upcoming ?? []);
     if (upcoming.length > 0 && this.preparations.length > 0) await this.#prepare(group, upcoming);
-    const late = this.#o.lateSteps?.publication(upcoming);
+    const late = this.#o.lateSteps?.delayMetadataPublication(upcoming);
     if (late !== undefined) await this.#replyBefore(late, group);
     while (this.#holds > 0 && !quorum.isStopped) await this.#until(() => this.#holds === 0);
     if (quorum.isStopped) return;
@@ -262,13 +262,13 @@ export class MetadataPublisher {
   }
 
   /** The next committed record ends the delay, so that delays do not add up. */
-  async #replyBefore(late: LateStep, group: readonly Pending[]): Promise<void> {
+  async #replyBefore(late: StepDelay, group: readonly Pending[]): Promise<void> {
     const { quorum } = this.#o;
     const endOffset = group.at(-1)?.endOffset ?? 0;
     this.#delayed = { late, endOffset };
-    void this.#until(() => late.isOver() || quorum.state.highWatermark > endOffset).then(() => late.end());
+    void this.#until(() => late.hasElapsed() || quorum.state.highWatermark > endOffset).then(() => late.end());
     for (const { settle } of group) settle?.();
-    await late.over;
+    await late.whenElapsed;
     this.#delayed = undefined;
   }
 

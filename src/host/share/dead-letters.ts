@@ -12,7 +12,7 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
-import type { Change } from '../../partition/share/record-state.ts';
+import type { RecordStateChange } from '../../partition/share/record-state.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
@@ -42,7 +42,7 @@ interface Letter {
   readonly groupId: string;
   /** The partition of the original records. */
   readonly partition: Partition;
-  readonly change: Change;
+  readonly change: RecordStateChange;
 }
 
 const ENABLED = 'errors.deadletterqueue.group.enable';
@@ -70,7 +70,7 @@ export class DeadLetters {
   }
 
   /** Resolves when the records are written to the queue or have been dropped. */
-  readonly sendToDeadLetterQueue = async (groupId: string, partition: Partition, change: Change): Promise<void> => {
+  readonly sendToDeadLetterQueue = async (groupId: string, partition: Partition, change: RecordStateChange): Promise<void> => {
     try {
       const topic = await this.#queueOf(groupId);
       await this.#write({ groupId, partition, change }, topic);

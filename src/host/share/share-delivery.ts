@@ -33,7 +33,7 @@ function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
   return {
     limitsOf: (groupId) => new GroupLimits(ownOf(groupId), options),
     // The start offset of a group is determined only once, and the config may have just been set through another broker.
-    offsetResetOf: async (groupId) => {
+    loadOffsetReset: async (groupId) => {
       try {
         await controller.upToDate?.();
       } catch (error) {
@@ -42,7 +42,7 @@ function shareConfigsOf(options: ShareDeliveryOptions): ShareConfigs {
       }
       return offsetResetOf(ownOf(groupId).get('share.auto.offset.reset'), clock.now());
     },
-    latestOffsetOf: (groupId, partition) => options.partitions.endAtReset?.(groupId, partition),
+    latestOffsetOf: (groupId, partition) => options.partitions.getEndOffsetAtReset?.(groupId, partition),
     isReadCommitted: (groupId) => ownOf(groupId).get('share.isolation.level')?.trim().toLowerCase() === 'read_committed',
   };
 }
@@ -72,11 +72,11 @@ class GroupLimits implements ShareLimits {
     return this.#valueOf('record.lock.duration.ms');
   }
 
-  get mayRenew(): boolean {
+  get canRenewLocks(): boolean {
     return this.#own.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false';
   }
 
-  get hasDeadLetters(): boolean {
+  get hasDeadLetterQueue(): boolean {
     const isNamed = (this.#own.get('errors.deadletterqueue.topic.name') ?? '') !== '';
     return isNamed && this.#o.image.featureLevel('share.version') >= DEAD_LETTERS_FROM_VERSION;
   }

@@ -1,5 +1,5 @@
 /** Writes markers to partitions of other brokers. All markers of one turn for a broker share a WriteTxnMarkers request. */
-import type { TransactionEnd } from '../../partition/transaction-end.ts';
+import type { EndTransactionMarker } from '../../partition/transaction-end.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { groupedBy } from '../../basics/grouped-by.ts';
@@ -7,7 +7,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { OtherBrokers } from '../other-brokers.ts';
 
 interface Marker {
-  readonly end: TransactionEnd;
+  readonly end: EndTransactionMarker;
   readonly topic: string;
   readonly index: number;
   readonly written: (error: ErrorCode) => void;
@@ -39,7 +39,7 @@ export class RemoteMarkers {
   }
 
   /** Resolves with NONE once the marker is committed. */
-  write(brokerId: number, topic: string, index: number, end: TransactionEnd): Promise<ErrorCode> {
+  write(brokerId: number, topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode> {
     return new Promise((written) => {
       const marker = { end, topic, index, written };
       const waiting = this.#waiting.get(brokerId);

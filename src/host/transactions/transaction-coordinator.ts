@@ -142,7 +142,7 @@ export class TransactionCoordinator {
     const cancel = this.#options.markers.writeAll({
       end,
       partitions,
-      after: partition.lateSteps?.markers(transactionalId, partitions)?.over,
+      after: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)?.whenElapsed,
       onMarked: (marked) => {
         this.#options.onStep?.('marked');
         void host.submit({ kind: 'marked', transactionalId, producerId, producerEpoch, partitions: marked });

@@ -11,7 +11,7 @@ import { backoffMs } from '../../basics/backoff.ts';
 import { type TopicPartitions, topicPartitionsOf } from '../../machine/transaction/transaction.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Partitions } from '../../partition/partitions.ts';
-import { appendEndMarker, type TransactionEnd } from '../../partition/transaction-end.ts';
+import { appendEndMarker, type EndTransactionMarker } from '../../partition/transaction-end.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock, Timer } from '../../world/clock.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
@@ -22,13 +22,13 @@ export interface TransactionMarkersOptions {
   readonly partitions: Partitions;
   /** Writes a marker to a partition that another broker leads. Undefined on a single broker. */
   readonly writeRemotely?:
-    | ((brokerId: number, topic: string, index: number, end: TransactionEnd) => Promise<ErrorCode>)
+    | ((brokerId: number, topic: string, index: number, end: EndTransactionMarker) => Promise<ErrorCode>)
     | undefined;
-  completeOffsets(index: number, end: TransactionEnd): Promise<ErrorCode>;
+  completeOffsets(index: number, end: EndTransactionMarker): Promise<ErrorCode>;
 }
 
 export interface MarkersToWrite {
-  readonly end: TransactionEnd;
+  readonly end: EndTransactionMarker;
   readonly partitions: TopicPartitions;
   /** If set, the first write waits for it. */
   readonly after?: Promise<void> | undefined;
@@ -54,7 +54,7 @@ export class TransactionMarkers {
   }
 
   /** Resolves when the marker is committed, or with UNKNOWN_TOPIC_OR_PARTITION if the partition is not online here. */
-  async write(topic: string, index: number, end: TransactionEnd): Promise<ErrorCode> {
+  async write(topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode> {
     const { partitions, clock } = this.#options;
     const partition = partitions.find(topic, index);
     if (partition === undefined || partition.failure !== ErrorCode.NONE) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -64,7 +64,7 @@ export class TransactionMarkers {
     return new Promise((resolve) => partition.onCommitted(result.lastOffset + 1, resolve));
   }
 
-  #writeAnywhere(topic: string, index: number, end: TransactionEnd): Promise<ErrorCode> {
+  #writeAnywhere(topic: string, index: number, end: EndTransactionMarker): Promise<ErrorCode> {
     const { image, partitions, writeRemotely } = this.#options;
     const leader = image.partition(topic, index)?.leader ?? -1;
     if (writeRemotely === undefined || leader === partitions.nodeId) return this.write(topic, index, end);

@@ -37,7 +37,7 @@ export async function endsOf(broker: BrokerAccess, brokerIds: readonly number[])
         );
   // Requests that a fault has held append their records in this turn.
   await endOfTurn(clock);
-  const led = Array.from(partitions.all()).filter((one) => one.isLeader);
+  const led = Array.from(partitions.listAll()).filter((one) => one.isLeader);
   for (const { name, failure } of led) refuse(`partition ${name}`, 'cannot be cleared', failure);
   const ends = led.map(async (partition) => {
     if (isKept(partition)) return [];
@@ -71,8 +71,8 @@ async function deleteRecords(broker: BrokerAccess, { topic, topicId, partition: 
   // A leader that was elected after `endsOf` may have a lower high watermark.
   if (!(await replicated(broker, partition, (done) => partition.onCommitted(offset, done)))) return;
   partition.log.advanceLogStartOffset(offset);
-  if (partition.followers !== undefined) partition.wakeParked();
-  await replicated(broker, partition, (done) => partition.onTrimmed(offset, done));
+  if (partition.followers !== undefined) partition.wakeWaitingFetches();
+  await replicated(broker, partition, (done) => partition.onLowWatermarkReached(offset, done));
 }
 
 /** Returns false if the topic was deleted meanwhile, which leaves nothing to clear. */

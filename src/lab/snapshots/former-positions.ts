@@ -91,7 +91,7 @@ class FormerPositions {
 
   constructor(survivors: Survivors) {
     this.#survivors = survivors;
-    for (const { topic, index, failure, log } of survivors.running.services.partitions.all())
+    for (const { topic, index, failure, log } of survivors.running.services.partitions.listAll())
       if (failure === ErrorCode.NONE && log.logEndOffset > 0)
         this.#ends.set(nameOf({ topic, partition: index }), log.logEndOffset);
   }

@@ -47,7 +47,7 @@ export async function formerProducers({ transactions }: BrokerServices, until: U
 
 /** The writes in the partitions that this broker leads. */
 export function openWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
-  return Array.from(partitions.all()).flatMap((partition) => {
+  return Array.from(partitions.listAll()).flatMap((partition) => {
     if (!partition.isLeader) return [];
     const open = Array.from(partition.log.producerState.entries()).filter((one) => one.currentTxnFirstOffset >= 0);
     return open.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
@@ -81,7 +81,7 @@ export async function resumeProducers(services: BrokerServices, former: readonly
   // With transaction version 2, sequence numbers start at 0 in each transaction.
   const continuing = former.filter(({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION);
   const epochs = new Map(continuing.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]));
-  for (const partition of partitions.all())
+  for (const partition of partitions.listAll())
     if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowGap(epochs);
   await Promise.all(
     former.map(({ transactionalId, isInterrupted, ...state }) =>

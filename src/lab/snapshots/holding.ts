@@ -54,15 +54,15 @@ const isConnectingBroker = ({ served, clientId }: RequestHead, { services }: Run
   ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(served.name) && isOtherBroker(clientId ?? '', services);
 
 async function allWritten({ services: { partitions, clock, controller } }: RunningBroker): Promise<void> {
-  while (partitions.unfinished.size > 0) {
-    await Promise.allSettled(partitions.unfinished);
+  while (partitions.pendingWork.size > 0) {
+    await Promise.allSettled(partitions.pendingWork);
     // The work may have started further work.
     await giveWay(clock);
   }
   // The reply to a decision waits for all earlier ones.
   if (controller instanceof MetadataLog) await controller.decide(() => ({ records: [], reply: null }));
   else await controller.afterAbandoned?.().catch(refuse);
-  await Promise.all(Array.from(partitions.all(), written));
+  await Promise.all(Array.from(partitions.listAll(), written));
 }
 
 function refuse(error: unknown): never {

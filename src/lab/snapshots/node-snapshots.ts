@@ -181,7 +181,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#letGo();
     this.#isReplaced = isReplaced;
     // Most records are then on disk before clients have to wait.
-    if (!isReplaced) await inLanes([...this.#services.partitions.all()], this.#services.clock, flushed);
+    if (!isReplaced) await inLanes([...this.#services.partitions.listAll()], this.#services.clock, flushed);
     const recover = isReplaced ? prepareRecovery(this.#broker.running(), this.#broker.machineClock) : undefined;
     const { ready, release } = holdRequests(this.#broker.running(), isReplaced);
     const endReplacing = isReplaced ? startReplacing(this.#broker.running()) : undefined;
@@ -230,7 +230,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#earlyCopies = new Map();
     this.#isReplaced = false;
     this.#letGo();
-    const { received } = this.#services.partitions;
+    const { restoredLogsByTopicId: received } = this.#services.partitions;
     const unused = [...received.values()].flatMap((logs) => [...logs.values()]);
     received.clear();
     for (const { folder } of unused) await removeUnlessInUse(this.#broker.files, folder);
@@ -252,14 +252,14 @@ export class NodeSnapshots implements SnapshotNode {
     const ofTransactions = transactions.topic.asCreated.name;
     const logsNow = (): readonly PlacedLog[] =>
       logDirectories.flatMap((directory, index) =>
-        Array.from(partitions.in(directory)).flatMap((partition) => {
+        Array.from(partitions.listInDirectory(directory)).flatMap((partition) => {
           const { topic, isLeader } = partition;
           if ((topic === ofTransactions) !== (part === 'transactions')) return [];
           checkOnline(partition);
           return isLeader ? [{ topic, index: partition.index, log: partition.log, place: folders.length > 1 ? index : 0 }] : [];
         }),
       );
-    for (const partition of partitions.all()) checkOnline(partition);
+    for (const partition of partitions.listAll()) checkOnline(partition);
     return { logsNow, files: this.#broker.files, clock, folders: folders.map(unfinishedOf) };
   }
 

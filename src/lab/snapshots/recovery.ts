@@ -68,7 +68,7 @@ function startShareGroupsAtReset({ running: { services }, byClient }: Survivors,
   const awaited = Array.from(byClient.values()).flatMap(({ memberships }) => memberships);
   const outliving = [...groups.filter(({ members }) => members.length > 0), ...awaited];
   const groupIds = new Set(outliving.filter(({ type }) => type === 'share').map(({ groupId }) => groupId));
-  services.partitions.endAtReset = (groupId, partition) =>
+  services.partitions.getEndOffsetAtReset = (groupId, partition) =>
     groupIds.has(groupId) ? Math.max(partition.log.logStartOffset, endsAtReset(services)?.get(partition) ?? 0) : undefined;
 }
 

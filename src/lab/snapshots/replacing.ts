@@ -19,7 +19,7 @@ export function startReplacing({ services }: OwnBroker): () => void {
     const ends = new WeakMap<Partition, number>();
     latestEnds.set(services, ends);
     resetNumbers.set(services, ++resetCount);
-    for (const partition of services.partitions.all()) {
+    for (const partition of services.partitions.listAll()) {
       if (partition.failure === ErrorCode.NONE) ends.set(partition, partition.log.logEndOffset);
       latestEpochs.set(partition, partition.leaderEpoch);
     }

@@ -45,7 +45,7 @@ export async function receiveLog(
   const home = logDirectories[Math.min(place, logDirectories.length - 1)] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
   const folder = `${home.path}/${retiredName(topic, index, 'delete', random)}`;
-  getOrAdd(partitions.received, topicId, () => new Map()).set(index, { ...offsets, folder, home });
+  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, { ...offsets, folder, logDirectory: home });
   await copyAgain(files, source, folder);
   return home.directoryId;
 }

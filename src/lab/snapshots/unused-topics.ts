@@ -5,7 +5,7 @@ import { partitionName } from '../../wire/topic-name.ts';
 
 /** The names of the partitions that this broker leads, and that have neither had a record nor have a waiting consumer. */
 export function unusedPartitions({ partitions }: BrokerServices): readonly string[] {
-  return Array.from(partitions.all())
+  return Array.from(partitions.listAll())
     .filter((one) => one.failure === ErrorCode.NONE && one.isLeader && one.log.logEndOffset === 0 && !one.hasWaitingConsumer)
     .map(({ name }) => name);
 }

@@ -34,10 +34,10 @@ export const sourceOfBrokers = (brokers: Source['brokers'], kafka: Kafka, clock:
       const { topic } = services.groups;
       return topic.exists ? (topic.partition(topic.partitionOf(subject.group)) ?? []) : [];
     });
-    for (const partition of partitions) partition.park(changes);
+    for (const partition of partitions) partition.addWaitingFetch(changes);
     return () => {
       for (const all of signals) all.delete(changes);
-      for (const partition of partitions) partition.unpark(changes);
+      for (const partition of partitions) partition.removeWaitingFetch(changes);
     };
   },
 });

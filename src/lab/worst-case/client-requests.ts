@@ -66,7 +66,7 @@ export class ClientRequests {
       let held: Promise<void> | undefined;
       for (const step of this.#pending.metBy(parts).keys()) {
         step.meet(connection);
-        if (step.delay === 'offsets') held = step.over;
+        if (step.delay === 'offsets') held = step.whenElapsed;
         // A process that has waited for a CPU reads its sockets before it runs its timers.
         else if (first.api === 'metadata' && step.isOverdue()) held = this.#takeNow(step);
       }
@@ -122,11 +122,11 @@ export class ClientRequests {
       results = await read(options);
       if (!results.some(hasRecords)) return results;
       // A consumer that keeps up would still get the records in the order of their writes.
-      await this.#pending.begin('partitions', event, [])?.over;
+      await this.#pending.begin('partitions', event, [])?.whenElapsed;
       results = await read(now);
     }
     const split = separated(results, fetcher.postponed, ({ partition }) => {
-      const found = options.find(partition);
+      const found = options.findPartition(partition);
       return typeof found === 'number' ? 0 : this.#steps.latestWriteOf(found);
     });
     fetcher.postponed = split.postponed;

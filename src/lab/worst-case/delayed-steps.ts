@@ -1,7 +1,7 @@
 /** Decides which steps of the broker are delayed. */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
-import type { LatePartition, LateStep, LateSteps } from '../../partition/late-steps.ts';
+import type { DelayablePartition, StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { INTERNAL_TOPICS, OFFSETS_TOPIC, partitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { ALL, ofTransaction } from './delays.ts';
@@ -20,13 +20,13 @@ const REQUESTED: ReadonlySet<MetadataChange['kind']> = new Set([
   'featureChanged',
 ]);
 
-export class DelayedSteps implements LateSteps {
+export class DelayedSteps implements WorstCaseDelays {
   readonly #pending: PendingSteps;
   readonly #hasZooKeeper: boolean;
-  readonly #replicating = new Map<LatePartition, PendingStep>();
+  readonly #replicating = new Map<DelayablePartition, PendingStep>();
   /** The offset up to which the high watermark may advance, while a delay ends. */
-  readonly #replicated = new Map<LatePartition, number>();
-  readonly #writes = new WeakMap<LatePartition, number>();
+  readonly #replicated = new Map<DelayablePartition, number>();
+  readonly #writes = new WeakMap<DelayablePartition, number>();
   #writeCount = 0;
 
   /** Brokers with ZooKeeper read configs, ACLs and quotas there, so these show at once. */
@@ -35,7 +35,7 @@ export class DelayedSteps implements LateSteps {
     this.#hasZooKeeper = hasZooKeeper;
   }
 
-  publication(changes: readonly MetadataChange[]): LateStep | undefined {
+  delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined {
     if (changes.length === 0 || changes.some(({ kind }) => !REQUESTED.has(kind))) return undefined;
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) return this.#pending.begin('topics', changes, [ALL, ...topics], () => this.#delayLeaders(changes));
@@ -57,15 +57,15 @@ export class DelayedSteps implements LateSteps {
     }
   }
 
-  election(topic: string): LateStep | undefined {
+  delayCoordinatorElection(topic: string): StepDelay | undefined {
     return this.#pending.find('election', topic);
   }
 
-  loading(topic: string): LateStep | undefined {
+  delayCoordinatorLoad(topic: string): StepDelay | undefined {
     return this.#pending.find('loading', topic);
   }
 
-  markers(transactionalId: string, partitions: TopicPartitions): LateStep | undefined {
+  delayTransactionMarkers(transactionalId: string, partitions: TopicPartitions): StepDelay | undefined {
     const names = [...partitions].flatMap(([topic, indexes]) =>
       topic === OFFSETS_TOPIC ? [topic] : Array.from(indexes, (index) => partitionName(topic, index)),
     );
@@ -73,7 +73,7 @@ export class DelayedSteps implements LateSteps {
     return this.#pending.begin('markers', event, [ofTransaction(transactionalId), ...names]);
   }
 
-  highWatermark(partition: LatePartition, offset: number, isAwaited: boolean): number {
+  highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
     const replicated = this.#replicated.get(partition);
     if (replicated === undefined) this.#writes.set(partition, ++this.#writeCount);
     // An earlier leader may have acknowledged its records with acks=all.
@@ -91,7 +91,7 @@ export class DelayedSteps implements LateSteps {
     return allowed;
   }
 
-  #delayReplication(partition: LatePartition, offset: number): PendingStep | undefined {
+  #delayReplication(partition: DelayablePartition, offset: number): PendingStep | undefined {
     const step = this.#pending.begin('high-watermark', 'a write without acks=all', [partition.name], () => {
       if (!this.#replicating.delete(partition)) return;
       this.#replicated.set(partition, offset);
@@ -103,7 +103,7 @@ export class DelayedSteps implements LateSteps {
   }
 
   /** The partition that was written last has the highest number. */
-  latestWriteOf(partition: LatePartition): number {
+  latestWriteOf(partition: DelayablePartition): number {
     return this.#writes.get(partition) ?? 0;
   }
 }

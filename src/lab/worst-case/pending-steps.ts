@@ -1,10 +1,10 @@
 /** The steps that are being delayed, and their timers. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { LateStep } from '../../partition/late-steps.ts';
+import type { StepDelay } from '../../partition/late-steps.ts';
 import type { Clock } from '../../world/clock.ts';
 import { type Asked, DELAYS, type DelayEvent, type DelayName, timingOf } from './delays.ts';
 
-export interface PendingStep extends LateStep {
+export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
   /** What has begun the delay. A text continues a sentence that ends with "after". */
   readonly event: DelayEvent;
@@ -52,8 +52,8 @@ export class PendingSteps {
       delay,
       event,
       beganAtMs: clock.monotonic(),
-      over: new Promise((resolve) => (resolveOver = resolve)),
-      isOver: () => !this.#all.has(step),
+      whenElapsed: new Promise((resolve) => (resolveOver = resolve)),
+      hasElapsed: () => !this.#all.has(step),
       meet: (connection) => {
         if (lengthMs === undefined || connections.has(connection) || clock.monotonic() - step.beganAtMs >= boundMs) return;
         connections.add(connection);

@@ -99,7 +99,7 @@ export class WorstCase {
   async #waitFor(steps: readonly PendingStep[]): Promise<void> {
     if (steps.length === 0) return;
     for (const step of steps) step.meet(this);
-    await Promise.all(steps.map(({ over }) => over));
+    await Promise.all(steps.map(({ whenElapsed: over }) => over));
     // The broker takes the steps in this turn.
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));
   }

@@ -1,9 +1,15 @@
 /** Applies acknowledgements, with the checks and messages of Apache Kafka's SharePartition.acknowledge. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
-import { change, type ShareLimits } from './changes.ts';
-import { type Change, RecordState } from './record-state.ts';
-import { type Batch, type InFlight, joinRuns, type Run, runsWithin } from './in-flight.ts';
+import { beginStateChange, type ShareLimits } from './changes.ts';
+import { type RecordStateChange, RecordState } from './record-state.ts';
+import {
+  type InFlightBatch,
+  type InFlightRecords,
+  mergeAdjacentRanges,
+  type RecordRange,
+  splitAndSelectRanges,
+} from './in-flight.ts';
 
 export const AcknowledgeType = {
   /** The log contains no record at this offset. */
@@ -22,128 +28,151 @@ export interface Acknowledgement {
   readonly types: readonly number[];
 }
 
-export interface Refusal {
+export interface SharePartitionFailure {
   readonly error: ErrorCode;
   readonly message: string | null;
 }
 
-export interface Acknowledged {
+export interface AcknowledgeOutcome {
   /** Changes to persist, or to roll back if there is a refusal. */
-  readonly changes: readonly Change[];
-  readonly refusal?: Refusal | undefined;
+  readonly changes: readonly RecordStateChange[];
+  readonly failure?: SharePartitionFailure | undefined;
 }
 
-export interface Acknowledger {
+export interface AcknowledgeContext {
   readonly memberId: string;
   readonly limits: ShareLimits;
   readonly nowMs: number;
 }
 
-const UNDER_WAY = RESPONSE_TEXTS.INVALID_RECORD_STATE;
-const NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
-const NO_RENEWAL = 'Renewing acquisition locks is not enabled for the group.';
+const TRANSITION_IN_PROGRESS_MESSAGE = RESPONSE_TEXTS.INVALID_RECORD_STATE;
+const NOT_ACQUIRED_MESSAGE = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
+const RENEWAL_DISABLED_MESSAGE = 'Renewing acquisition locks is not enabled for the group.';
 
 /** Applies the acknowledgements in order. Stops at the first one that fails a check. */
-export function acknowledge(inFlight: InFlight, all: readonly Acknowledgement[], by: Acknowledger): Acknowledged {
-  const changes: Change[] = [];
-  for (const one of all) {
-    const refusal = acknowledgeOne(inFlight, one, by, changes);
-    if (refusal !== undefined) return { changes, refusal };
+export function applyAcknowledgements(
+  inFlight: InFlightRecords,
+  acknowledgements: readonly Acknowledgement[],
+  context: AcknowledgeContext,
+): AcknowledgeOutcome {
+  const changes: RecordStateChange[] = [];
+  for (const acknowledgement of acknowledgements) {
+    const failure = applyAcknowledgement(inFlight, acknowledgement, context, changes);
+    if (failure !== undefined) return { changes, failure };
   }
   return { changes };
 }
 
-function acknowledgeOne(inFlight: InFlight, one: Acknowledgement, by: Acknowledger, changes: Change[]): Refusal | undefined {
+function applyAcknowledgement(
+  inFlight: InFlightRecords,
+  acknowledgement: Acknowledgement,
+  context: AcknowledgeContext,
+  changes: RecordStateChange[],
+): SharePartitionFailure | undefined {
   // The log no longer contains these records.
-  if (one.lastOffset < inFlight.startOffset) return undefined;
-  const refusal = refusalOfRange(inFlight, one);
-  if (refusal !== undefined) return refusal;
-  for (const batch of inFlight.within(one.firstOffset, one.lastOffset)) {
+  if (acknowledgement.lastOffset < inFlight.startOffset) return undefined;
+  const failure = validateOffsetRange(inFlight, acknowledgement);
+  if (failure !== undefined) return failure;
+  for (const batch of inFlight.findOverlappingBatches(acknowledgement.firstOffset, acknowledgement.lastOffset)) {
     if (batch.lastOffset < inFlight.startOffset) continue;
-    const error = acknowledgeIn(batch, inFlight.startOffset, one, by, changes);
+    const error = acknowledgeBatch(batch, inFlight.startOffset, acknowledgement, context, changes);
     if (error !== undefined) return { error: ErrorCode.INVALID_RECORD_STATE, message: error };
   }
   return undefined;
 }
 
-function refusalOfRange(inFlight: InFlight, { firstOffset, lastOffset }: Acknowledgement): Refusal | undefined {
-  if (inFlight.floor(Math.max(firstOffset, inFlight.startOffset)) === undefined) {
+function validateOffsetRange(
+  inFlight: InFlightRecords,
+  { firstOffset, lastOffset }: Acknowledgement,
+): SharePartitionFailure | undefined {
+  if (inFlight.findFloorBatch(Math.max(firstOffset, inFlight.startOffset)) === undefined) {
     const message = 'Batch record not found. The request batch offsets are not found in the cache.';
     return { error: ErrorCode.INVALID_RECORD_STATE, message };
   }
-  const known = inFlight.floor(lastOffset)?.lastOffset ?? -1;
-  if (lastOffset <= known) return undefined;
-  const which = known < firstOffset ? 'first' : 'last';
-  const message = `Batch record not found. The ${which} offset in request is past acquired records.`;
+  const lastInFlightOffset = inFlight.findFloorBatch(lastOffset)?.lastOffset ?? -1;
+  if (lastOffset <= lastInFlightOffset) return undefined;
+  const offsetLabel = lastInFlightOffset < firstOffset ? 'first' : 'last';
+  const message = `Batch record not found. The ${offsetLabel} offset in request is past acquired records.`;
   return { error: ErrorCode.INVALID_REQUEST, message };
 }
 
 /** Returns the message of the first check that fails. */
-function acknowledgeIn(
-  batch: Batch,
+function acknowledgeBatch(
+  batch: InFlightBatch,
   startOffset: number,
   { firstOffset, lastOffset, types }: Acknowledgement,
-  by: Acknowledger,
-  changes: Change[],
+  context: AcknowledgeContext,
+  changes: RecordStateChange[],
 ): string | undefined {
-  const [whole] = batch.runs;
-  const isWhole = firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset && startOffset <= batch.firstOffset;
-  if (!batch.isSplit && whole !== undefined) {
-    if (whole.memberId === '') return NOT_ACQUIRED;
-    if (whole.memberId !== by.memberId) return 'Member is not the owner of batch record';
-    if (isWhole && types.length === 1) return acknowledgeRun(whole, types[0] ?? AcknowledgeType.GAP, by, changes);
+  const [firstRange] = batch.ranges;
+  const coversWholeBatch = firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset && startOffset <= batch.firstOffset;
+  if (!batch.isSplit && firstRange !== undefined) {
+    if (firstRange.memberId === '') return NOT_ACQUIRED_MESSAGE;
+    if (firstRange.memberId !== context.memberId) return 'Member is not the owner of batch record';
+    if (coversWholeBatch && types.length === 1)
+      return acknowledgeRange(firstRange, types[0] ?? AcknowledgeType.GAP, context, changes);
   }
   batch.isSplit = true;
-  for (const run of runsWithin(batch, Math.max(firstOffset, startOffset), lastOffset)) {
-    const wrong = wrongWith(run, by.memberId);
-    if (wrong !== undefined) return wrong;
-    for (const part of partsOf(run, firstOffset, types)) {
-      const [found] = runsWithin(batch, part.firstOffset, part.lastOffset);
-      const refused = found === undefined ? undefined : acknowledgeRun(found, part.type, by, changes);
-      if (refused !== undefined) return refused;
+  for (const range of splitAndSelectRanges(batch, Math.max(firstOffset, startOffset), lastOffset)) {
+    const stateProblem = findRangeStateProblem(range, context.memberId);
+    if (stateProblem !== undefined) return stateProblem;
+    for (const segment of splitByAcknowledgeType(range, firstOffset, types)) {
+      const [matchingRange] = splitAndSelectRanges(batch, segment.firstOffset, segment.lastOffset);
+      const errorMessage =
+        matchingRange === undefined ? undefined : acknowledgeRange(matchingRange, segment.type, context, changes);
+      if (errorMessage !== undefined) return errorMessage;
     }
   }
-  joinRuns(batch);
+  mergeAdjacentRanges(batch);
   return undefined;
 }
 
-function wrongWith(run: Run, memberId: string): string | undefined {
-  if (run.state !== RecordState.ACQUIRED) return 'The offset cannot be acknowledged. The offset is not acquired.';
-  if (run.change !== undefined) return UNDER_WAY;
-  return run.memberId === memberId ? undefined : 'Member is not the owner of offset';
+function findRangeStateProblem(range: RecordRange, memberId: string): string | undefined {
+  if (range.state !== RecordState.ACQUIRED) return 'The offset cannot be acknowledged. The offset is not acquired.';
+  if (range.pendingChange !== undefined) return TRANSITION_IN_PROGRESS_MESSAGE;
+  return range.memberId === memberId ? undefined : 'Member is not the owner of offset';
 }
 
-interface Part {
+interface SameTypeSegment {
   readonly firstOffset: number;
   lastOffset: number;
   readonly type: number;
 }
 
 /** Splits the run into parts whose records have the same acknowledgement type. */
-function partsOf({ firstOffset, lastOffset }: Run, typesFrom: number, types: readonly number[]): readonly Part[] {
+function splitByAcknowledgeType(
+  { firstOffset, lastOffset }: RecordRange,
+  typesBaseOffset: number,
+  types: readonly number[],
+): readonly SameTypeSegment[] {
   if (types.length === 1) return [{ firstOffset, lastOffset, type: types[0] ?? AcknowledgeType.GAP }];
-  const parts: Part[] = [];
+  const segments: SameTypeSegment[] = [];
   for (let offset = firstOffset; offset <= lastOffset; offset++) {
-    const type = types[offset - typesFrom] ?? AcknowledgeType.GAP;
-    const last = parts.at(-1);
-    if (last?.type === type) last.lastOffset = offset;
-    else parts.push({ firstOffset: offset, lastOffset: offset, type });
+    const type = types[offset - typesBaseOffset] ?? AcknowledgeType.GAP;
+    const lastSegment = segments.at(-1);
+    if (lastSegment?.type === type) lastSegment.lastOffset = offset;
+    else segments.push({ firstOffset: offset, lastOffset: offset, type });
   }
-  return parts;
+  return segments;
 }
 
-function acknowledgeRun(run: Run, type: number, { limits, nowMs }: Acknowledger, changes: Change[]): string | undefined {
+function acknowledgeRange(
+  range: RecordRange,
+  type: number,
+  { limits, nowMs }: AcknowledgeContext,
+  changes: RecordStateChange[],
+): string | undefined {
   if (type === AcknowledgeType.RENEW) {
-    if (!limits.mayRenew) return NO_RENEWAL;
-    run.lockedUntilMs = nowMs + limits.lockDurationMs;
+    if (!limits.canRenewLocks) return RENEWAL_DISABLED_MESSAGE;
+    range.lockedUntilMs = nowMs + limits.lockDurationMs;
     return undefined;
   }
-  changes.push(change(run, stateAfter(type, limits), limits));
+  changes.push(beginStateChange(range, toRecordState(type, limits), limits));
   return undefined;
 }
 
-function stateAfter(type: number, { hasDeadLetters }: ShareLimits): RecordState {
+function toRecordState(type: number, { hasDeadLetterQueue }: ShareLimits): RecordState {
   if (type === AcknowledgeType.ACCEPT) return RecordState.ACKNOWLEDGED;
   if (type === AcknowledgeType.RELEASE) return RecordState.AVAILABLE;
-  return type === AcknowledgeType.REJECT && hasDeadLetters ? RecordState.ARCHIVING : RecordState.ARCHIVED;
+  return type === AcknowledgeType.REJECT && hasDeadLetterQueue ? RecordState.ARCHIVING : RecordState.ARCHIVED;
 }

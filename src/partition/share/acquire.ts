@@ -6,7 +6,16 @@
  * SharePartition.acquire.
  */
 import type { ShareLimits } from './changes.ts';
-import { type Batch, batchOf, type InFlight, isAvailable, joinRuns, type Run, runOf, runsWithin } from './in-flight.ts';
+import {
+  type InFlightBatch,
+  createInFlightBatch,
+  type InFlightRecords,
+  isAvailable,
+  mergeAdjacentRanges,
+  type RecordRange,
+  createRecordRange,
+  splitAndSelectRanges,
+} from './in-flight.ts';
 import { RecordState } from './record-state.ts';
 
 export interface LogBatch {
@@ -17,7 +26,7 @@ export interface LogBatch {
 export interface AcquireOptions {
   readonly memberId: string;
   /** Whether `maxRecords` is a strict limit, even if that splits a batch (KIP-1206). */
-  readonly isStrict: boolean;
+  readonly isRecordLimitStrict: boolean;
   /** New records are acquired in batches of about this many records. Each ends at the end of a batch in the log. */
   readonly batchSize: number;
   readonly maxRecords: number;
@@ -25,7 +34,7 @@ export interface AcquireOptions {
   readonly fetchOffset: number;
   readonly logBatches: readonly LogBatch[];
   /** The batches among `logBatches` that belong to aborted transactions. They are not delivered. */
-  readonly aborted: readonly LogBatch[];
+  readonly abortedBatches: readonly LogBatch[];
   readonly limits: ShareLimits;
   readonly nowMs: number;
 }
@@ -37,212 +46,236 @@ export interface AcquiredRecords {
 }
 
 /** Records with this many deliveries are acquired in smaller batches. Groups with a lower limit never reach it. */
-const CAREFUL_FROM = 2;
+const MIN_THROTTLED_DELIVERY_COUNT = 2;
 
-export function acquire(inFlight: InFlight, o: AcquireOptions): readonly AcquiredRecords[] {
-  const first = o.logBatches[0];
-  const last = o.logBatches.at(-1);
-  if (first === undefined || last === undefined || last.lastOffset < inFlight.startOffset) return [];
+export function acquireRecords(inFlight: InFlightRecords, options: AcquireOptions): readonly AcquiredRecords[] {
+  const firstBatch = options.logBatches[0];
+  const lastBatch = options.logBatches.at(-1);
+  if (firstBatch === undefined || lastBatch === undefined || lastBatch.lastOffset < inFlight.startOffset) return [];
   // Compaction has removed the records before the first batch.
-  if (o.fetchOffset < first.baseOffset) inFlight.archive(o.fetchOffset, first.baseOffset - 1, RecordState.AVAILABLE);
-  const acquired = new Acquisition(inFlight, o, first.baseOffset, last.lastOffset).run();
-  const delivered = without(acquired, o.aborted);
-  for (const { baseOffset, lastOffset } of o.aborted) inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
+  if (options.fetchOffset < firstBatch.baseOffset)
+    inFlight.archive(options.fetchOffset, firstBatch.baseOffset - 1, RecordState.AVAILABLE);
+  const acquiredRecords = new Acquisition(inFlight, options, firstBatch.baseOffset, lastBatch.lastOffset).run();
+  const deliverableRecords = excludeBatches(acquiredRecords, options.abortedBatches);
+  for (const { baseOffset, lastOffset } of options.abortedBatches) inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
   // Records of aborted transactions need no acknowledgement, so the start offset may now advance past them.
-  inFlight.advance();
-  return delivered;
+  inFlight.advanceStartOffset();
+  return deliverableRecords;
 }
 
 class Acquisition {
-  readonly #inFlight: InFlight;
-  readonly #o: AcquireOptions;
+  readonly #inFlight: InFlightRecords;
+  readonly #options: AcquireOptions;
   readonly #firstOffset: number;
   readonly #lastOffset: number;
-  readonly #acquired: AcquiredRecords[] = [];
-  #left: number;
+  readonly #acquiredRecords: AcquiredRecords[] = [];
+  #remainingRecords: number;
 
-  constructor(inFlight: InFlight, o: AcquireOptions, firstOffset: number, lastOffset: number) {
+  constructor(inFlight: InFlightRecords, options: AcquireOptions, firstOffset: number, lastOffset: number) {
     this.#inFlight = inFlight;
-    this.#o = o;
+    this.#options = options;
     this.#firstOffset = firstOffset;
-    const room = o.limits.maxRecordLocks - inFlight.size;
-    this.#left = Math.min(o.maxRecords, room);
+    const freeLockCount = options.limits.maxRecordLocks - inFlight.size;
+    this.#remainingRecords = Math.min(options.maxRecords, freeLockCount);
     // If there is no room for new records, released records can still be acquired.
-    const isFull = room <= 0;
+    const isFull = freeLockCount <= 0;
     this.#lastOffset = isFull ? Math.min(lastOffset, inFlight.endOffset - 1) : lastOffset;
-    if (isFull) this.#left = Math.min(o.maxRecords, inFlight.endOffset - o.fetchOffset);
+    if (isFull) this.#remainingRecords = Math.min(options.maxRecords, inFlight.endOffset - options.fetchOffset);
   }
 
   run(): readonly AcquiredRecords[] {
-    for (const batch of this.#inFlight.within(this.#firstOffset, this.#lastOffset)) {
-      if (this.#left <= 0) return this.#acquired;
-      if (isGap(batch)) this.#fillGap(batch);
-      else this.#takeAgain(batch);
+    for (const batch of this.#inFlight.findOverlappingBatches(this.#firstOffset, this.#lastOffset)) {
+      if (this.#remainingRecords <= 0) return this.#acquiredRecords;
+      if (isGap(batch)) this.#acquireGap(batch);
+      else this.#reacquireBatch(batch);
     }
-    const newFrom = Math.max(this.#firstOffset, this.#inFlight.endOffset);
-    if (this.#left > 0 && newFrom <= this.#lastOffset) this.#takeNew(newFrom, this.#lastOffset);
-    return this.#acquired;
+    const firstNewOffset = Math.max(this.#firstOffset, this.#inFlight.endOffset);
+    if (this.#remainingRecords > 0 && firstNewOffset <= this.#lastOffset)
+      this.#acquireNewRecords(firstNewOffset, this.#lastOffset);
+    return this.#acquiredRecords;
   }
 
   /** Acquires the available records of a batch that has been acquired before. */
-  #takeAgain(batch: Batch): void {
-    const isCareful = this.#mostDeliveries(batch) >= carefulFrom(this.#o.limits);
-    if (isCareful && this.#acquired.length > 0) {
-      this.#left = 0;
+  #reacquireBatch(batch: InFlightBatch): void {
+    const isThrottled = this.#getMaxDeliveryCount(batch) >= getThrottleThreshold(this.#options.limits);
+    if (isThrottled && this.#acquiredRecords.length > 0) {
+      this.#remainingRecords = 0;
       return;
     }
-    const isWhole = batch.firstOffset >= this.#firstOffset && batch.lastOffset <= this.#lastOffset;
-    const isTooLarge = this.#o.isStrict && sizeOf(batch) > this.#left;
-    const [run] = batch.runs;
-    if (batch.isSplit || !isWhole || isTooLarge || isCareful) {
-      const count = this.#takePart(batch);
-      if (isCareful && count > 0) this.#left = 0;
-    } else if (run !== undefined && isAvailable(run)) {
-      this.#hold(run);
-      this.#give(run, run.deliveryCount);
+    const coversWholeBatch = batch.firstOffset >= this.#firstOffset && batch.lastOffset <= this.#lastOffset;
+    const isTooLarge = this.#options.isRecordLimitStrict && countRecords(batch) > this.#remainingRecords;
+    const [range] = batch.ranges;
+    if (batch.isSplit || !coversWholeBatch || isTooLarge || isThrottled) {
+      const count = this.#acquireBatchSubset(batch);
+      if (isThrottled && count > 0) this.#remainingRecords = 0;
+    } else if (range !== undefined && isAvailable(range)) {
+      this.#lockRange(range);
+      this.#addToResult(range, range.deliveryCount);
     }
   }
 
-  #mostDeliveries(batch: Batch): number {
-    let most = 0;
-    for (const run of batch.runs) {
-      const isAsked = run.lastOffset >= this.#firstOffset && run.firstOffset <= this.#lastOffset;
-      if (isAsked && isAvailable(run)) most = Math.max(most, run.deliveryCount);
+  #getMaxDeliveryCount(batch: InFlightBatch): number {
+    let highestDeliveryCount = 0;
+    for (const range of batch.ranges) {
+      const overlapsFetch = range.lastOffset >= this.#firstOffset && range.firstOffset <= this.#lastOffset;
+      if (overlapsFetch && isAvailable(range)) highestDeliveryCount = Math.max(highestDeliveryCount, range.deliveryCount);
     }
-    return most;
+    return highestDeliveryCount;
   }
 
   /** Acquires only a few records if they have many deliveries. Returns the number of acquired records. */
-  #takePart(batch: Batch): number {
-    const { limits, isStrict } = this.#o;
+  #acquireBatchSubset(batch: InFlightBatch): number {
+    const { limits, isRecordLimitStrict } = this.#options;
     const { maxDeliveryCount } = limits;
-    const isLast = (deliveryCount: number): boolean => maxDeliveryCount > CAREFUL_FROM && deliveryCount === maxDeliveryCount - 1;
+    const isLastAttempt = (deliveryCount: number): boolean =>
+      maxDeliveryCount > MIN_THROTTLED_DELIVERY_COUNT && deliveryCount === maxDeliveryCount - 1;
     let count = 0;
-    let most = isStrict ? this.#left : Number.POSITIVE_INFINITY;
-    let isCareful = false;
-    const taken: Run[] = [];
-    if (!batch.runs.some(isAvailable)) return 0;
+    let maxRecordsToAcquire = isRecordLimitStrict ? this.#remainingRecords : Number.POSITIVE_INFINITY;
+    let isThrottled = false;
+    const lockedRanges: RecordRange[] = [];
+    if (!batch.ranges.some(isAvailable)) return 0;
     batch.isSplit = true;
-    for (const { firstOffset, lastOffset, deliveryCount } of runsWithin(batch, this.#firstOffset, this.#lastOffset).filter(
-      isAvailable,
-    )) {
-      if (count >= most || (isLast(deliveryCount) && count > 0)) break;
-      const excess = deliveryCount - carefulFrom(limits) + 1;
-      if (excess > 0 && !isCareful) {
-        isCareful = true;
-        const few = Math.max(1, Math.floor(sizeOf(batch) / 2 ** excess));
-        if (few > count) most = Math.min(most, few);
+    for (const { firstOffset, lastOffset, deliveryCount } of splitAndSelectRanges(
+      batch,
+      this.#firstOffset,
+      this.#lastOffset,
+    ).filter(isAvailable)) {
+      if (count >= maxRecordsToAcquire || (isLastAttempt(deliveryCount) && count > 0)) break;
+      const excessDeliveries = deliveryCount - getThrottleThreshold(limits) + 1;
+      if (excessDeliveries > 0 && !isThrottled) {
+        isThrottled = true;
+        const throttledLimit = Math.max(1, Math.floor(countRecords(batch) / 2 ** excessDeliveries));
+        if (throttledLimit > count) maxRecordsToAcquire = Math.min(maxRecordsToAcquire, throttledLimit);
       }
-      const size = isLast(deliveryCount) ? 1 : Math.min(lastOffset - firstOffset + 1, most - count);
-      const [run] = runsWithin(batch, firstOffset, firstOffset + size - 1);
-      if (run === undefined) break;
-      this.#hold(run);
-      taken.push(run);
+      const size = isLastAttempt(deliveryCount) ? 1 : Math.min(lastOffset - firstOffset + 1, maxRecordsToAcquire - count);
+      const [range] = splitAndSelectRanges(batch, firstOffset, firstOffset + size - 1);
+      if (range === undefined) break;
+      this.#lockRange(range);
+      lockedRanges.push(range);
       count += size;
-      if (isLast(deliveryCount)) break;
+      if (isLastAttempt(deliveryCount)) break;
     }
-    this.#giveJoined(taken);
-    joinRuns(batch);
+    this.#addMergedToResult(lockedRanges);
+    mergeAdjacentRanges(batch);
     return count;
   }
 
   /** Acquires records between stored state batches, for which the coordinator had no state when the partition was loaded. */
-  #fillGap(gap: Batch): void {
-    const from = Math.max(gap.firstOffset, this.#firstOffset);
-    const to = Math.min(gap.lastOffset, this.#lastOffset);
+  #acquireGap(gap: InFlightBatch): void {
+    const fromOffset = Math.max(gap.firstOffset, this.#firstOffset);
+    const toOffset = Math.min(gap.lastOffset, this.#lastOffset);
     this.#inFlight.remove(gap);
-    if (from > gap.firstOffset) this.#inFlight.add(gapOf(gap.firstOffset, from - 1));
-    const end = this.#takeNew(from, to);
-    if (end <= gap.lastOffset) this.#inFlight.add(gapOf(end, gap.lastOffset));
+    if (fromOffset > gap.firstOffset) this.#inFlight.add(createGapBatch(gap.firstOffset, fromOffset - 1));
+    const endOffset = this.#acquireNewRecords(fromOffset, toOffset);
+    if (endOffset <= gap.lastOffset) this.#inFlight.add(createGapBatch(endOffset, gap.lastOffset));
   }
 
   /** Acquires records for the first time. Returns the offset after the last acquired record. */
-  #takeNew(from: number, to: number): number {
-    const { batchSize, isStrict, limits, logBatches, memberId, nowMs } = this.#o;
-    const count = this.#left;
-    const end = count > to - from ? to + 1 : Math.min(to, endOfBatchWith(from + count - 1, logBatches)) + 1;
+  #acquireNewRecords(fromOffset: number, toOffset: number): number {
+    const { batchSize, isRecordLimitStrict, limits, logBatches, memberId, nowMs } = this.#options;
+    const count = this.#remainingRecords;
+    const endOffset =
+      count > toOffset - fromOffset
+        ? toOffset + 1
+        : Math.min(toOffset, findBatchLastOffset(fromOffset + count - 1, logBatches)) + 1;
     const lockedUntilMs = nowMs + limits.lockDurationMs;
-    const held = (firstOffset: number, lastOffset: number): Run => {
-      const run = { ...runOf(firstOffset, lastOffset, RecordState.ACQUIRED, 1), memberId, lockedUntilMs };
-      this.#give(run, 1);
-      return run;
+    const acquireNewRange = (firstOffset: number, lastOffset: number): RecordRange => {
+      const range = { ...createRecordRange(firstOffset, lastOffset, RecordState.ACQUIRED, 1), memberId, lockedUntilMs };
+      this.#addToResult(range, 1);
+      return range;
     };
-    if (isStrict && end - from > count) {
-      const rest = runOf(from + count, end - 1, RecordState.AVAILABLE, 0);
-      this.#inFlight.add({ firstOffset: from, lastOffset: end - 1, runs: [held(from, from + count - 1), rest], isSplit: true });
-      this.#inFlight.noteAvailable();
-      return end;
+    if (isRecordLimitStrict && endOffset - fromOffset > count) {
+      const remainingRange = createRecordRange(fromOffset + count, endOffset - 1, RecordState.AVAILABLE, 0);
+      this.#inFlight.add({
+        firstOffset: fromOffset,
+        lastOffset: endOffset - 1,
+        ranges: [acquireNewRange(fromOffset, fromOffset + count - 1), remainingRange],
+        isSplit: true,
+      });
+      this.#inFlight.markRecordsAvailable();
+      return endOffset;
     }
-    let start = from;
-    if (!isStrict && end - from > batchSize) {
+    let batchStartOffset = fromOffset;
+    if (!isRecordLimitStrict && endOffset - fromOffset > batchSize) {
       for (const { baseOffset } of logBatches) {
-        if (baseOffset >= end) break;
-        if (baseOffset - start < batchSize) continue;
-        this.#inFlight.add(batchOf(held(start, baseOffset - 1)));
-        start = baseOffset;
+        if (baseOffset >= endOffset) break;
+        if (baseOffset - batchStartOffset < batchSize) continue;
+        this.#inFlight.add(createInFlightBatch(acquireNewRange(batchStartOffset, baseOffset - 1)));
+        batchStartOffset = baseOffset;
       }
     }
-    this.#inFlight.add(batchOf(held(start, end - 1)));
-    return end;
+    this.#inFlight.add(createInFlightBatch(acquireNewRange(batchStartOffset, endOffset - 1)));
+    return endOffset;
   }
 
-  #hold(run: Run): void {
-    run.state = RecordState.ACQUIRED;
-    run.deliveryCount++;
-    run.memberId = this.#o.memberId;
-    run.lockedUntilMs = this.#o.nowMs + this.#o.limits.lockDurationMs;
+  #lockRange(range: RecordRange): void {
+    range.state = RecordState.ACQUIRED;
+    range.deliveryCount++;
+    range.memberId = this.#options.memberId;
+    range.lockedUntilMs = this.#options.nowMs + this.#options.limits.lockDurationMs;
   }
 
-  #giveJoined(runs: readonly Run[]): void {
-    let from = runs[0];
-    for (const [index, run] of runs.entries()) {
-      const next = runs[index + 1];
-      if (next !== undefined && next.firstOffset === run.lastOffset + 1 && next.deliveryCount === run.deliveryCount) continue;
-      this.#give({ firstOffset: from?.firstOffset ?? run.firstOffset, lastOffset: run.lastOffset }, run.deliveryCount);
-      from = next;
+  #addMergedToResult(ranges: readonly RecordRange[]): void {
+    let firstMergedRange = ranges[0];
+    for (const [index, range] of ranges.entries()) {
+      const nextRange = ranges[index + 1];
+      if (
+        nextRange !== undefined &&
+        nextRange.firstOffset === range.lastOffset + 1 &&
+        nextRange.deliveryCount === range.deliveryCount
+      )
+        continue;
+      this.#addToResult(
+        { firstOffset: firstMergedRange?.firstOffset ?? range.firstOffset, lastOffset: range.lastOffset },
+        range.deliveryCount,
+      );
+      firstMergedRange = nextRange;
     }
   }
 
-  #give({ firstOffset, lastOffset }: Pick<Run, 'firstOffset' | 'lastOffset'>, deliveryCount: number): void {
-    this.#acquired.push({ firstOffset, lastOffset, deliveryCount });
-    this.#left -= lastOffset - firstOffset + 1;
+  #addToResult({ firstOffset, lastOffset }: Pick<RecordRange, 'firstOffset' | 'lastOffset'>, deliveryCount: number): void {
+    this.#acquiredRecords.push({ firstOffset, lastOffset, deliveryCount });
+    this.#remainingRecords -= lastOffset - firstOffset + 1;
   }
 }
 
 /** A batch of records that have not been delivered. */
-export function gapOf(firstOffset: number, lastOffset: number): Batch {
-  return batchOf(runOf(firstOffset, lastOffset, RecordState.AVAILABLE, 0));
+export function createGapBatch(firstOffset: number, lastOffset: number): InFlightBatch {
+  return createInFlightBatch(createRecordRange(firstOffset, lastOffset, RecordState.AVAILABLE, 0));
 }
 
-function isGap({ isSplit, runs }: Batch): boolean {
-  return !isSplit && runs[0]?.state === RecordState.AVAILABLE && runs[0].deliveryCount === 0;
+function isGap({ isSplit, ranges }: InFlightBatch): boolean {
+  return !isSplit && ranges[0]?.state === RecordState.AVAILABLE && ranges[0].deliveryCount === 0;
 }
 
-function sizeOf({ firstOffset, lastOffset }: Batch): number {
+function countRecords({ firstOffset, lastOffset }: InFlightBatch): number {
   return lastOffset - firstOffset + 1;
 }
 
 /** The delivery count at which a group's records are acquired in smaller batches. */
-function carefulFrom({ maxDeliveryCount }: ShareLimits): number {
-  return Math.max(CAREFUL_FROM, Math.ceil(maxDeliveryCount / 2));
+function getThrottleThreshold({ maxDeliveryCount }: ShareLimits): number {
+  return Math.max(MIN_THROTTLED_DELIVERY_COUNT, Math.ceil(maxDeliveryCount / 2));
 }
 
 /** The last offset of the log's batch that contains `offset`. Returns `offset` itself if there is no such batch. */
-function endOfBatchWith(offset: number, logBatches: readonly LogBatch[]): number {
+function findBatchLastOffset(offset: number, logBatches: readonly LogBatch[]): number {
   const batch = logBatches.findLast(({ baseOffset }) => baseOffset <= offset);
   return Math.max(offset, batch?.lastOffset ?? offset);
 }
 
-function without(acquired: readonly AcquiredRecords[], removed: readonly LogBatch[]): readonly AcquiredRecords[] {
-  if (removed.length === 0) return acquired;
-  return acquired.flatMap((records) => {
-    const kept: AcquiredRecords[] = [];
+function excludeBatches(
+  acquiredRecords: readonly AcquiredRecords[],
+  excludedBatches: readonly LogBatch[],
+): readonly AcquiredRecords[] {
+  if (excludedBatches.length === 0) return acquiredRecords;
+  return acquiredRecords.flatMap((records) => {
+    const remainingRanges: AcquiredRecords[] = [];
     let { firstOffset } = records;
-    for (const { baseOffset, lastOffset } of removed) {
+    for (const { baseOffset, lastOffset } of excludedBatches) {
       if (lastOffset < firstOffset || baseOffset > records.lastOffset) continue;
-      if (baseOffset > firstOffset) kept.push({ ...records, firstOffset, lastOffset: baseOffset - 1 });
+      if (baseOffset > firstOffset) remainingRanges.push({ ...records, firstOffset, lastOffset: baseOffset - 1 });
       firstOffset = lastOffset + 1;
     }
-    return firstOffset > records.lastOffset ? kept : [...kept, { ...records, firstOffset }];
+    return firstOffset > records.lastOffset ? remainingRanges : [...remainingRanges, { ...records, firstOffset }];
   });
 }

@@ -1,9 +1,9 @@
 /** The in-flight records of one share partition, in the batches in which they were acquired. SPEC.md has the rules. */
 import { lastAtMost } from '../../basics/binary-search.ts';
-import { type Change, isFinal, RecordState } from './record-state.ts';
+import { type RecordStateChange, isFinalRecordState, RecordState } from './record-state.ts';
 
 /** Consecutive records with the same state. */
-export interface Run {
+export interface RecordRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   state: RecordState;
@@ -13,23 +13,23 @@ export interface Run {
   /** When the acquisition lock expires; infinity if there is no lock. */
   lockedUntilMs: number;
   /** Set while the new state is not persisted yet. */
-  change: Change | undefined;
+  pendingChange: RecordStateChange | undefined;
 }
 
-export interface Batch {
+export interface InFlightBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
   /** Together, the runs cover the whole batch. */
-  runs: readonly Run[];
+  ranges: readonly RecordRange[];
   /** True if the state is tracked per record. This stays true even if all records have the same state again. */
   isSplit: boolean;
 }
 
 const NO_MEMBER = '';
 
-export class InFlight {
+export class InFlightRecords {
   /** In ascending order of offsets. Offsets that compaction has removed may be missing. */
-  readonly #batches: Batch[] = [];
+  readonly #batches: InFlightBatch[] = [];
   #startOffset: number;
   #endOffset: number;
   /** False if no record below the end offset can be acquired. */
@@ -54,16 +54,16 @@ export class InFlight {
     return this.#endOffset - this.#startOffset;
   }
 
-  get batches(): readonly Batch[] {
+  get batches(): readonly InFlightBatch[] {
     return this.#batches;
   }
 
   /** Number of acknowledged and archived records at or above the start offset. */
   get deliveryCompleteCount(): number {
     let count = 0;
-    for (const { runs } of this.#batches) {
-      for (const { firstOffset, lastOffset, state } of runs) {
-        if (isFinal(state)) count += Math.max(0, lastOffset - Math.max(firstOffset, this.#startOffset) + 1);
+    for (const { ranges } of this.#batches) {
+      for (const { firstOffset, lastOffset, state } of ranges) {
+        if (isFinalRecordState(state)) count += Math.max(0, lastOffset - Math.max(firstOffset, this.#startOffset) + 1);
       }
     }
     return count;
@@ -72,53 +72,56 @@ export class InFlight {
   /** The offset of the first record that can be acquired. */
   get nextFetchOffset(): number {
     if (this.#mayHaveAvailable) {
-      for (const { runs } of this.#batches) for (const run of runs) if (isAvailable(run)) return run.firstOffset;
+      for (const { ranges } of this.#batches) for (const range of ranges) if (isAvailable(range)) return range.firstOffset;
       this.#mayHaveAvailable = false;
     }
     return this.#endOffset;
   }
 
   /** Number of records from `firstOffset` to `lastOffset` that can be acquired. */
-  availableWithin(firstOffset: number, lastOffset: number): number {
+  countAvailable(firstOffset: number, lastOffset: number): number {
     let count = Math.max(0, lastOffset - Math.max(firstOffset, this.#endOffset) + 1);
-    for (const { runs } of this.within(firstOffset, lastOffset)) {
-      for (const run of runs) {
-        const size = Math.min(run.lastOffset, lastOffset) - Math.max(run.firstOffset, firstOffset) + 1;
-        if (isAvailable(run)) count += Math.max(0, size);
+    for (const { ranges } of this.findOverlappingBatches(firstOffset, lastOffset)) {
+      for (const range of ranges) {
+        const size = Math.min(range.lastOffset, lastOffset) - Math.max(range.firstOffset, firstOffset) + 1;
+        if (isAvailable(range)) count += Math.max(0, size);
       }
     }
     return count;
   }
 
   /** The time at which the next acquisition lock after `nowMs` expires; infinity if there is none. */
-  nextLockEndMs(nowMs: number): number {
+  findNextLockExpiryMs(nowMs: number): number {
     let earliestMs = Number.POSITIVE_INFINITY;
-    for (const { runs } of this.#batches) {
-      for (const { lockedUntilMs } of runs) if (lockedUntilMs > nowMs) earliestMs = Math.min(earliestMs, lockedUntilMs);
+    for (const { ranges } of this.#batches) {
+      for (const { lockedUntilMs } of ranges) if (lockedUntilMs > nowMs) earliestMs = Math.min(earliestMs, lockedUntilMs);
     }
     return earliestMs;
   }
 
   /** Must be called after a record has become available. */
-  noteAvailable(): void {
+  markRecordsAvailable(): void {
     this.#mayHaveAvailable = true;
   }
 
-  within(firstOffset: number, lastOffset: number): Batch[] {
-    const from = this.#indexAfter(firstOffset) - 1;
-    const to = this.#indexAfter(lastOffset);
-    const before = this.#batches[from];
-    return this.#batches.slice(before !== undefined && before.lastOffset >= firstOffset ? from : from + 1, to);
+  findOverlappingBatches(firstOffset: number, lastOffset: number): InFlightBatch[] {
+    const floorIndex = this.#findIndexAfter(firstOffset) - 1;
+    const endIndex = this.#findIndexAfter(lastOffset);
+    const floorBatch = this.#batches[floorIndex];
+    return this.#batches.slice(
+      floorBatch !== undefined && floorBatch.lastOffset >= firstOffset ? floorIndex : floorIndex + 1,
+      endIndex,
+    );
   }
 
   /** The last batch that starts at or below `offset`. */
-  floor(offset: number): Batch | undefined {
-    return this.#batches[this.#indexAfter(offset) - 1];
+  findFloorBatch(offset: number): InFlightBatch | undefined {
+    return this.#batches[this.#findIndexAfter(offset) - 1];
   }
 
   /** Adds a batch, which must not overlap any other. */
-  add(batch: Batch): void {
-    const index = this.#indexAfter(batch.firstOffset);
+  add(batch: InFlightBatch): void {
+    const index = this.#findIndexAfter(batch.firstOffset);
     if (index === this.#batches.length) this.#batches.push(batch);
     else this.#batches.splice(index, 0, batch);
     // If compaction has removed the first records, the start offset moves to this batch.
@@ -126,40 +129,41 @@ export class InFlight {
     this.#endOffset = Math.max(this.#endOffset, batch.lastOffset + 1);
   }
 
-  remove(batch: Batch): void {
+  remove(batch: InFlightBatch): void {
     this.#batches.splice(this.#batches.indexOf(batch), 1);
   }
 
   /** Archives those records of the range that are in `state`. */
   archive(firstOffset: number, lastOffset: number, state: RecordState): void {
-    for (const batch of this.within(firstOffset, lastOffset)) {
-      if (!batch.runs.some((run) => run.state === state)) continue;
-      for (const run of runsWithin(batch, firstOffset, lastOffset)) {
-        if (run.state === state) settle(run, RecordState.ARCHIVED);
+    for (const batch of this.findOverlappingBatches(firstOffset, lastOffset)) {
+      if (!batch.ranges.some((range) => range.state === state)) continue;
+      for (const range of splitAndSelectRanges(batch, firstOffset, lastOffset)) {
+        if (range.state === state) unlockWithState(range, RecordState.ARCHIVED);
       }
     }
   }
 
   /** Called when the log starts at `logStartOffset`. Members may still acknowledge earlier records that they have acquired. */
-  startAt(logStartOffset: number): void {
+  applyLogStartOffset(logStartOffset: number): void {
     if (logStartOffset <= this.#startOffset) return;
     this.archive(0, logStartOffset - 1, RecordState.AVAILABLE);
     this.#startOffset = logStartOffset;
     this.#endOffset = Math.max(this.#endOffset, logStartOffset);
-    this.advance();
+    this.advanceStartOffset();
   }
 
   /** Moves the start offset past acknowledged and archived records. */
-  advance(): void {
-    let done = 0;
-    while (this.#batches[done]?.runs.every(isDone) === true) done++;
-    if (done > 0) this.#batches.splice(0, done);
-    const [first] = this.#batches;
-    const rest = first === undefined ? this.#endOffset : first.runs.find((run) => !isDone(run))?.firstOffset;
-    this.#startOffset = Math.max(this.#startOffset, rest ?? this.#startOffset);
+  advanceStartOffset(): void {
+    let completedBatchCount = 0;
+    while (this.#batches[completedBatchCount]?.ranges.every(isCompleted) === true) completedBatchCount++;
+    if (completedBatchCount > 0) this.#batches.splice(0, completedBatchCount);
+    const [firstBatch] = this.#batches;
+    const firstIncompleteOffset =
+      firstBatch === undefined ? this.#endOffset : firstBatch.ranges.find((range) => !isCompleted(range))?.firstOffset;
+    this.#startOffset = Math.max(this.#startOffset, firstIncompleteOffset ?? this.#startOffset);
   }
 
-  #indexAfter(offset: number): number {
+  #findIndexAfter(offset: number): number {
     const count = this.#batches.length;
     // Most requests concern the last batch.
     if ((this.#batches[count - 1]?.firstOffset ?? -1) <= offset) return count;
@@ -167,71 +171,77 @@ export class InFlight {
   }
 }
 
-export function batchOf(run: Run): Batch {
-  return { firstOffset: run.firstOffset, lastOffset: run.lastOffset, runs: [run], isSplit: false };
+export function createInFlightBatch(range: RecordRange): InFlightBatch {
+  return { firstOffset: range.firstOffset, lastOffset: range.lastOffset, ranges: [range], isSplit: false };
 }
 
-export function runOf(firstOffset: number, lastOffset: number, state: RecordState, deliveryCount: number): Run {
+export function createRecordRange(
+  firstOffset: number,
+  lastOffset: number,
+  state: RecordState,
+  deliveryCount: number,
+): RecordRange {
   const lockedUntilMs = Number.POSITIVE_INFINITY;
-  return { firstOffset, lastOffset, state, deliveryCount, memberId: NO_MEMBER, lockedUntilMs, change: undefined };
+  return { firstOffset, lastOffset, state, deliveryCount, memberId: NO_MEMBER, lockedUntilMs, pendingChange: undefined };
 }
 
-export function isAvailable({ state, change }: Run): boolean {
-  return state === RecordState.AVAILABLE && change === undefined;
+export function isAvailable({ state, pendingChange }: RecordRange): boolean {
+  return state === RecordState.AVAILABLE && pendingChange === undefined;
 }
 
-function isDone({ state, change }: Run): boolean {
-  return isFinal(state) && change === undefined;
+function isCompleted({ state, pendingChange }: RecordRange): boolean {
+  return isFinalRecordState(state) && pendingChange === undefined;
 }
 
 /** Sets the state of a run that is no longer acquired by any member. */
-export function settle(run: Run, state: RecordState): void {
-  run.state = state;
-  run.memberId = NO_MEMBER;
-  run.lockedUntilMs = Number.POSITIVE_INFINITY;
-  run.change = undefined;
+export function unlockWithState(range: RecordRange, state: RecordState): void {
+  range.state = state;
+  range.memberId = NO_MEMBER;
+  range.lockedUntilMs = Number.POSITIVE_INFINITY;
+  range.pendingChange = undefined;
 }
 
 /** The runs of the batch from `firstOffset` to `lastOffset`. Splits the runs at both ends of this range if necessary. */
-export function runsWithin(batch: Batch, firstOffset: number, lastOffset: number): readonly Run[] {
-  if (firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset) return batch.runs;
-  splitAt(batch, firstOffset);
-  splitAt(batch, lastOffset + 1);
-  return batch.runs.filter((run) => run.firstOffset >= firstOffset && run.lastOffset <= lastOffset);
+export function splitAndSelectRanges(batch: InFlightBatch, firstOffset: number, lastOffset: number): readonly RecordRange[] {
+  if (firstOffset <= batch.firstOffset && lastOffset >= batch.lastOffset) return batch.ranges;
+  splitRangeAtOffset(batch, firstOffset);
+  splitRangeAtOffset(batch, lastOffset + 1);
+  return batch.ranges.filter((range) => range.firstOffset >= firstOffset && range.lastOffset <= lastOffset);
 }
 
 /** Splits the run that contains `offset`, so that a run starts at `offset`. Does nothing if `offset` is outside the batch. */
-export function splitAt(batch: Batch, offset: number): void {
+export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   if (offset <= batch.firstOffset || offset > batch.lastOffset) return;
   batch.isSplit = true;
-  const index = batch.runs.findIndex((run) => offset > run.firstOffset && offset <= run.lastOffset);
-  const run = batch.runs[index];
-  if (run === undefined) return;
-  const parts = [
-    { ...run, lastOffset: offset - 1 },
-    { ...run, firstOffset: offset },
+  const index = batch.ranges.findIndex((range) => offset > range.firstOffset && offset <= range.lastOffset);
+  const range = batch.ranges[index];
+  if (range === undefined) return;
+  const splitRanges = [
+    { ...range, lastOffset: offset - 1 },
+    { ...range, firstOffset: offset },
   ];
-  batch.runs = [...batch.runs.slice(0, index), ...parts, ...batch.runs.slice(index + 1)];
+  batch.ranges = [...batch.ranges.slice(0, index), ...splitRanges, ...batch.ranges.slice(index + 1)];
 }
 
 /** Otherwise, a batch that is acknowledged in many steps would keep one run per step. */
-export function joinRuns(batch: Batch): void {
-  if (batch.runs.length < 2) return;
-  const joined: Run[] = [];
-  for (const run of batch.runs) {
-    const last = joined.at(-1);
-    if (last !== undefined && isSame(last, run)) joined[joined.length - 1] = { ...last, lastOffset: run.lastOffset };
-    else joined.push(run);
+export function mergeAdjacentRanges(batch: InFlightBatch): void {
+  if (batch.ranges.length < 2) return;
+  const mergedRanges: RecordRange[] = [];
+  for (const range of batch.ranges) {
+    const lastRange = mergedRanges.at(-1);
+    if (lastRange !== undefined && hasSameState(lastRange, range))
+      mergedRanges[mergedRanges.length - 1] = { ...lastRange, lastOffset: range.lastOffset };
+    else mergedRanges.push(range);
   }
-  if (joined.length < batch.runs.length) batch.runs = joined;
+  if (mergedRanges.length < batch.ranges.length) batch.ranges = mergedRanges;
 }
 
-function isSame(a: Run, b: Run): boolean {
+function hasSameState(a: RecordRange, b: RecordRange): boolean {
   return (
     a.state === b.state &&
-    (a.deliveryCount === b.deliveryCount || isFinal(a.state)) &&
+    (a.deliveryCount === b.deliveryCount || isFinalRecordState(a.state)) &&
     a.memberId === b.memberId &&
     a.lockedUntilMs === b.lockedUntilMs &&
-    a.change === b.change
+    a.pendingChange === b.pendingChange
   );
 }

@@ -14,7 +14,7 @@ interface ReadBatch extends LogBatch {
   readonly sizeInBytes: number;
 }
 
-export function batchesIn({ records }: LogRead): readonly ReadBatch[] {
+export function parseLogBatches({ records }: LogRead): readonly ReadBatch[] {
   const batches: ReadBatch[] = [];
   for (const chunk of Buffer.isBuffer(records) ? [records] : records) {
     for (let position = 0; position < chunk.length; ) {
@@ -27,45 +27,49 @@ export function batchesIn({ records }: LogRead): readonly ReadBatch[] {
 }
 
 /** Lends the caller the memory of the batches from the first to the last acquired record, and releases the rest. */
-export function deliveredPart(batches: readonly ReadBatch[], acquired: readonly AcquiredRecords[]): readonly Buffer[] {
-  const firstOffset = acquired[0]?.firstOffset ?? Number.POSITIVE_INFINITY;
-  const lastOffset = acquired.at(-1)?.lastOffset ?? -1;
-  const first = Math.max(
+export function sliceAcquiredBatches(
+  batches: readonly ReadBatch[],
+  acquiredRecords: readonly AcquiredRecords[],
+): readonly Buffer[] {
+  const firstOffset = acquiredRecords[0]?.firstOffset ?? Number.POSITIVE_INFINITY;
+  const lastOffset = acquiredRecords.at(-1)?.lastOffset ?? -1;
+  const firstBatchIndex = Math.max(
     0,
     batches.findLastIndex(({ baseOffset }) => baseOffset <= firstOffset),
   );
-  const parts = new Map<Buffer, { from: number; to: number }>();
+  const slicesByChunk = new Map<Buffer, { startPosition: number; endPosition: number }>();
   for (const [index, { baseOffset, chunk, position, sizeInBytes }] of batches.entries()) {
-    const part = parts.get(chunk) ?? { from: position, to: position };
-    if (index < first) part.from = part.to = position + sizeInBytes;
-    else if (baseOffset <= lastOffset) part.to = position + sizeInBytes;
-    parts.set(chunk, part);
+    const slice = slicesByChunk.get(chunk) ?? { startPosition: position, endPosition: position };
+    if (index < firstBatchIndex) slice.startPosition = slice.endPosition = position + sizeInBytes;
+    else if (baseOffset <= lastOffset) slice.endPosition = position + sizeInBytes;
+    slicesByChunk.set(chunk, slice);
   }
-  const delivered: Buffer[] = [];
-  for (const [chunk, { from, to }] of parts) {
-    if (from === 0 && to === chunk.length) delivered.push(chunk);
+  const deliveredChunks: Buffer[] = [];
+  for (const [chunk, { startPosition, endPosition }] of slicesByChunk) {
+    if (startPosition === 0 && endPosition === chunk.length) deliveredChunks.push(chunk);
     else {
-      if (to > from) delivered.push(lend(chunk.subarray(from, to)));
+      if (endPosition > startPosition) deliveredChunks.push(lend(chunk.subarray(startPosition, endPosition)));
       release(chunk);
     }
   }
-  return delivered;
+  return deliveredChunks;
 }
 
 /** Returns the batches of aborted transactions. Does not include their markers, which are delivered because members skip them. */
-export function abortedIn(batches: readonly ReadBatch[], { abortedTransactions = [] }: LogRead): readonly LogBatch[] {
+export function findAbortedBatches(batches: readonly ReadBatch[], { abortedTransactions = [] }: LogRead): readonly LogBatch[] {
   if (abortedTransactions.length === 0) return [];
-  const aborted = [...abortedTransactions].sort((a, b) => a.firstOffset - b.firstOffset);
-  const producers = new Set<number>();
+  const pendingAborts = [...abortedTransactions].sort((a, b) => a.firstOffset - b.firstOffset);
+  const abortedProducerIds = new Set<number>();
   return batches.filter(({ chunk, position, lastOffset }) => {
     const batch = new RecordBatch(chunk, position);
     const { producerId } = batch;
     if (producerId < 0) return false;
-    while ((aborted[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) producers.add(aborted.shift()?.producerId ?? -1);
-    if (!batch.isControl) return batch.isTransactional && producers.has(producerId);
+    while ((pendingAborts[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset)
+      abortedProducerIds.add(pendingAborts.shift()?.producerId ?? -1);
+    if (!batch.isControl) return batch.isTransactional && abortedProducerIds.has(producerId);
     const [marker] = recordsOf(batch);
     const isAbort = marker !== undefined && marker.key !== null && controlRecordKind(marker.key) === 'Abort';
-    if (isAbort) producers.delete(producerId);
-    return producers.has(producerId);
+    if (isAbort) abortedProducerIds.delete(producerId);
+    return abortedProducerIds.has(producerId);
   });
 }

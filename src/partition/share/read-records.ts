@@ -3,57 +3,63 @@ import type { LogRead, ReadOptions } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 
 /** Smaller reads would not be cheaper, because logs return whole batches. */
-const READ_AT_LEAST_BYTES = 64 * 1024;
+const MIN_READ_BYTES = 64 * 1024;
 
-export interface WantedRecords extends ReadOptions {
+export interface ReadRecordsOptions extends ReadOptions {
   readonly fetchOffset: number;
   /** Given that the log was read up to `nextOffset`, the number of further records that the member could acquire. */
-  missingAt(nextOffset: number): number;
+  countMissingRecords(nextOffset: number): number;
 }
 
-export function readRecords(log: Pick<Log, 'read'>, wanted: WantedRecords): LogRead | Promise<LogRead> {
-  const nothing = { records: [], sizeInBytes: 0, nextOffset: wanted.fetchOffset };
-  return readOn(log, wanted, nothing, READ_AT_LEAST_BYTES);
+export function readRecords(log: Pick<Log, 'read'>, options: ReadRecordsOptions): LogRead | Promise<LogRead> {
+  const emptyRead = { records: [], sizeInBytes: 0, nextOffset: options.fetchOffset };
+  return continueReading(log, options, emptyRead, MIN_READ_BYTES);
 }
 
-function readOn(
+function continueReading(
   log: Pick<Log, 'read'>,
-  wanted: WantedRecords,
-  before: LogRead,
-  worthReading: number,
+  options: ReadRecordsOptions,
+  previousRead: LogRead,
+  targetReadBytes: number,
 ): LogRead | Promise<LogRead> {
-  const { fetchOffset, upTo } = wanted;
-  const leftBytes = wanted.maxBytes - before.sizeInBytes;
-  const isFirst = before.sizeInBytes === 0;
-  const take = (read: LogRead): LogRead | Promise<LogRead> => {
-    const all = isFirst ? read : joined(before, read);
-    const missing = wanted.missingAt(all.nextOffset);
-    if (missing <= 0 || worthReading >= leftBytes || all.sizeInBytes >= wanted.maxBytes) return all;
-    const bytesPerRecord = all.sizeInBytes / Math.max(1, all.nextOffset - fetchOffset);
+  const { fetchOffset, upTo: readBound } = options;
+  const remainingBytes = options.maxBytes - previousRead.sizeInBytes;
+  const isFirstRead = previousRead.sizeInBytes === 0;
+  const handleRead = (logRead: LogRead): LogRead | Promise<LogRead> => {
+    const combinedRead = isFirstRead ? logRead : concatReads(previousRead, logRead);
+    const missingRecordCount = options.countMissingRecords(combinedRead.nextOffset);
+    if (missingRecordCount <= 0 || targetReadBytes >= remainingBytes || combinedRead.sizeInBytes >= options.maxBytes)
+      return combinedRead;
+    const bytesPerRecord = combinedRead.sizeInBytes / Math.max(1, combinedRead.nextOffset - fetchOffset);
     // An empty read means that the next batch is larger than the limit.
-    const next = read.sizeInBytes === 0 ? 4 * worthReading : READ_AT_LEAST_BYTES + Math.ceil(missing * bytesPerRecord);
-    return readOn(log, wanted, all, next);
+    const nextReadBytes =
+      logRead.sizeInBytes === 0 ? 4 * targetReadBytes : MIN_READ_BYTES + Math.ceil(missingRecordCount * bytesPerRecord);
+    return continueReading(log, options, combinedRead, nextReadBytes);
   };
   /** Delivers what was read before. The next fetch then starts at the failed offset and returns the error. */
-  const fail = (reason: unknown): LogRead => {
-    if (isFirst) throw reason;
-    return before;
+  const handleFailure = (reason: unknown): LogRead => {
+    if (isFirstRead) throw reason;
+    return previousRead;
   };
   try {
-    const maxBytes = Math.min(leftBytes, worthReading);
-    const read = log.read(before.nextOffset, { maxBytes, minOneBatch: wanted.minOneBatch && isFirst, upTo });
-    return read instanceof Promise ? read.then(take, fail) : take(read);
+    const maxBytes = Math.min(remainingBytes, targetReadBytes);
+    const logRead = log.read(previousRead.nextOffset, {
+      maxBytes,
+      minOneBatch: options.minOneBatch && isFirstRead,
+      upTo: readBound,
+    });
+    return logRead instanceof Promise ? logRead.then(handleRead, handleFailure) : handleRead(logRead);
   } catch (reason) {
-    return fail(reason);
+    return handleFailure(reason);
   }
 }
 
-function joined(a: LogRead, b: LogRead): LogRead {
+function concatReads(firstRead: LogRead, secondRead: LogRead): LogRead {
   return {
-    records: [a.records, b.records].flat(),
-    sizeInBytes: a.sizeInBytes + b.sizeInBytes,
-    nextOffset: b.nextOffset,
+    records: [firstRead.records, secondRead.records].flat(),
+    sizeInBytes: firstRead.sizeInBytes + secondRead.sizeInBytes,
+    nextOffset: secondRead.nextOffset,
     // A transaction that appears in both reads is listed twice, which is harmless.
-    abortedTransactions: [...(a.abortedTransactions ?? []), ...(b.abortedTransactions ?? [])],
+    abortedTransactions: [...(firstRead.abortedTransactions ?? []), ...(secondRead.abortedTransactions ?? [])],
   };
 }

@@ -10,12 +10,12 @@ export const RecordState = {
 export type RecordState = (typeof RecordState)[keyof typeof RecordState];
 
 /** Whether records in this state are never delivered again. */
-export function isFinal(state: RecordState): boolean {
+export function isFinalRecordState(state: RecordState): boolean {
   return state === RecordState.ACKNOWLEDGED || state === RecordState.ARCHIVED;
 }
 
 /** A new state for consecutive records that a member had acquired. The change is written to the share coordinator. */
-export interface Change {
+export interface RecordStateChange {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly state: RecordState;

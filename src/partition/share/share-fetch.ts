@@ -8,11 +8,11 @@
 import type { ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
-import type { Closable } from '../parked-fetch.ts';
-import type { Parked } from '../partition.ts';
-import { errorOfFailure } from '../partition-read.ts';
+import type { ClosableConnection } from '../parked-fetch.ts';
+import type { WaitingFetch } from '../partition.ts';
+import { toReadErrorCode } from '../partition-read.ts';
 import type { AcquiredRecords } from './acquire.ts';
-import { abortedIn, batchesIn, deliveredPart } from './log-batches.ts';
+import { findAbortedBatches, parseLogBatches, sliceAcquiredBatches } from './log-batches.ts';
 import { readRecords } from './read-records.ts';
 import type { SharePartition } from './share-partition.ts';
 
@@ -20,111 +20,113 @@ export interface ShareFetchOptions {
   readonly memberId: string;
   /** In order of priority: earlier partitions use up the limits first. */
   readonly partitions: readonly SharePartition[];
-  readonly isStrict: boolean;
+  readonly isRecordLimitStrict: boolean;
   readonly batchSize: number;
   readonly maxRecords: number;
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly maxWaitMs: number;
   readonly readCommitted: boolean;
-  readonly connection: Closable;
+  readonly connection: ClosableConnection;
 }
 
 /** The records that a member has acquired from one partition, or an error. */
-export interface Delivered {
+export interface SharePartitionFetchResult {
   readonly partition: SharePartition;
   readonly error: ErrorCode;
-  readonly acquired: readonly AcquiredRecords[];
+  readonly acquiredRecords: readonly AcquiredRecords[];
   readonly records: readonly Buffer[];
 }
 
-type Results = readonly Delivered[];
+type ShareFetchResults = readonly SharePartitionFetchResult[];
 
 const ANY_EPOCH = -1;
-const NOW = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 
-export function fetchShared(options: ShareFetchOptions, deadlines: Deadlines): Results | Promise<Results> {
+export function runShareFetch(options: ShareFetchOptions, deadlines: Deadlines): ShareFetchResults | Promise<ShareFetchResults> {
   const fetch = new ShareFetch(options);
-  return fetch.deliver(options.maxWaitMs <= 0) ?? fetch.wait(deadlines);
+  return fetch.tryDeliver(options.maxWaitMs <= 0) ?? fetch.wait(deadlines);
 }
 
-class ShareFetch implements Parked {
-  readonly #o: ShareFetchOptions;
-  readonly #upTo: ReadBound;
-  #answer: ((results: Results | Promise<Results>) => void) | undefined;
+class ShareFetch implements WaitingFetch {
+  readonly #options: ShareFetchOptions;
+  readonly #readBound: ReadBound;
+  #resolveResults: ((results: ShareFetchResults | Promise<ShareFetchResults>) => void) | undefined;
   #deadline: Deadline | undefined;
-  #forget: (() => void) | undefined;
-  #isWoken = false;
-  #bytesForEach = 0;
+  #removeCloseListener: (() => void) | undefined;
+  #isCheckScheduled = false;
+  #maxBytesPerPartition = 0;
 
   constructor(options: ShareFetchOptions) {
-    this.#o = options;
-    this.#upTo = options.readCommitted ? 'lastStable' : 'highWatermark';
+    this.#options = options;
+    this.#readBound = options.readCommitted ? 'lastStable' : 'highWatermark';
   }
 
-  /** Returns undefined if there are too few records and `isDue` is false. */
-  deliver(isDue: boolean): Results | Promise<Results> | undefined {
-    const { partitions } = this.#o;
+  /** Returns undefined if there are too few records and `isDeadlineReached` is false. */
+  tryDeliver(isDeadlineReached: boolean): ShareFetchResults | Promise<ShareFetchResults> | undefined {
+    const { partitions } = this.#options;
     // If this broker no longer leads a partition, the fetch returns immediately, because the member has to fetch from the new
     // leader.
-    const isAnyLost = partitions.some((one) => !one.isCurrent && one.refusal === undefined);
-    if (!isDue && !isAnyLost && !this.#isEnough()) return undefined;
-    const ready = partitions.filter((one) => one.nextFetchOffset !== undefined).length;
-    this.#bytesForEach = Math.floor(this.#o.maxBytes / Math.max(1, ready));
-    return this.#read(partitions, []);
+    const hasLostLeadership = partitions.some(
+      (sharePartition) => !sharePartition.isCurrent && sharePartition.loadFailure === undefined,
+    );
+    if (!isDeadlineReached && !hasLostLeadership && !this.#hasEnoughBytes()) return undefined;
+    const readyPartitionCount = partitions.filter((sharePartition) => sharePartition.nextFetchOffset !== undefined).length;
+    this.#maxBytesPerPartition = Math.floor(this.#options.maxBytes / Math.max(1, readyPartitionCount));
+    return this.#readPartitions(partitions, []);
   }
 
-  wait(deadlines: Deadlines): Promise<Results> {
-    const { connection, maxWaitMs, partitions } = this.#o;
+  wait(deadlines: Deadlines): Promise<ShareFetchResults> {
+    const { connection, maxWaitMs, partitions } = this.#options;
     return new Promise((resolve) => {
       if (connection.closed) return;
-      this.#answer = resolve;
-      this.#deadline = deadlines.after(maxWaitMs, () => this.#check(true));
-      this.#forget = connection.onClosed(() => this.#end());
-      for (const one of partitions) {
-        one.park(this);
-        one.partition.park(this);
+      this.#resolveResults = resolve;
+      this.#deadline = deadlines.after(maxWaitMs, () => this.#tryComplete(true));
+      this.#removeCloseListener = connection.onClosed(() => this.#end());
+      for (const sharePartition of partitions) {
+        sharePartition.addWaitingFetch(this);
+        sharePartition.partition.addWaitingFetch(this);
       }
     });
   }
 
   wake(): void {
-    if (this.#isWoken) return;
-    this.#isWoken = true;
-    void NOW.then(() => {
-      this.#isWoken = false;
-      this.#check(false);
+    if (this.#isCheckScheduled) return;
+    this.#isCheckScheduled = true;
+    void RESOLVED_PROMISE.then(() => {
+      this.#isCheckScheduled = false;
+      this.#tryComplete(false);
     });
   }
 
-  #check(isDue: boolean): void {
-    if (this.#answer === undefined) return;
-    const results = this.deliver(isDue);
+  #tryComplete(isDeadlineReached: boolean): void {
+    if (this.#resolveResults === undefined) return;
+    const results = this.tryDeliver(isDeadlineReached);
     if (results === undefined) return;
-    this.#answer(results);
+    this.#resolveResults(results);
     this.#end();
   }
 
   #end(): void {
-    this.#answer = undefined;
+    this.#resolveResults = undefined;
     this.#deadline?.cancel();
-    this.#forget?.();
-    for (const one of this.#o.partitions) {
-      one.unpark(this);
-      one.partition.unpark(this);
+    this.#removeCloseListener?.();
+    for (const sharePartition of this.#options.partitions) {
+      sharePartition.removeWaitingFetch(this);
+      sharePartition.partition.removeWaitingFetch(this);
     }
   }
 
-  #isEnough(): boolean {
-    const { minBytes, partitions } = this.#o;
+  #hasEnoughBytes(): boolean {
+    const { minBytes, partitions } = this.#options;
     let bytes = 0;
-    for (const one of partitions) {
-      const offset = one.nextFetchOffset;
+    for (const sharePartition of partitions) {
+      const offset = sharePartition.nextFetchOffset;
       if (offset === undefined) continue;
       if (minBytes <= 0) return true;
-      if (offset >= this.#readableEnd(one)) continue;
+      if (offset >= this.#getReadableEndOffset(sharePartition)) continue;
       if (minBytes === 1) return true;
-      bytes += this.#countBytes(one, offset);
+      bytes += this.#countBytes(sharePartition, offset);
       if (bytes >= minBytes) return true;
     }
     return false;
@@ -132,29 +134,37 @@ class ShareFetch implements Parked {
 
   /** Returns `minBytes` if the fetch should not wait, whatever the size of the records is. */
   #countBytes({ partition }: SharePartition, offset: number): number {
-    const { minBytes } = this.#o;
+    const { minBytes } = this.#options;
     try {
-      const read = partition.log.read(offset, { maxBytes: minBytes, minOneBatch: true, cutsLast: true, upTo: this.#upTo });
-      if (!(read instanceof Promise)) return read.sizeInBytes;
+      const logRead = partition.log.read(offset, {
+        maxBytes: minBytes,
+        minOneBatch: true,
+        cutsLast: true,
+        upTo: this.#readBound,
+      });
+      if (!(logRead instanceof Promise)) return logRead.sizeInBytes;
       // The records are no longer in memory, which happens only to old records. So there are enough bytes.
-      read.catch(() => {});
+      logRead.catch(() => {});
     } catch {
       // The read for the response meets the same failure, and reports it.
     }
     return minBytes;
   }
 
-  #readableEnd({ partition: { log } }: SharePartition): number {
-    return this.#upTo === 'lastStable' ? log.lastStableOffset : log.highWatermark;
+  #getReadableEndOffset({ partition: { log } }: SharePartition): number {
+    return this.#readBound === 'lastStable' ? log.lastStableOffset : log.highWatermark;
   }
 
-  #read(partitions: readonly SharePartition[], results: Delivered[]): Results | Promise<Results> {
-    for (const [index, one] of partitions.entries()) {
-      const result = this.#readOne(one, results);
+  #readPartitions(
+    partitions: readonly SharePartition[],
+    results: SharePartitionFetchResult[],
+  ): ShareFetchResults | Promise<ShareFetchResults> {
+    for (const [index, sharePartition] of partitions.entries()) {
+      const result = this.#readPartition(sharePartition, results);
       if (result instanceof Promise) {
-        return result.then((later) => {
-          if (later !== undefined) results.push(later);
-          return this.#read(partitions.slice(index + 1), results);
+        return result.then((asyncResult) => {
+          if (asyncResult !== undefined) results.push(asyncResult);
+          return this.#readPartitions(partitions.slice(index + 1), results);
         });
       }
       if (result !== undefined) results.push(result);
@@ -163,59 +173,80 @@ class ShareFetch implements Parked {
   }
 
   /** Returns undefined if the member cannot acquire records of the partition now. */
-  #readOne(one: SharePartition, before: Results): Delivered | undefined | Promise<Delivered | undefined> {
-    const error = errorOf(one);
-    if (error !== ErrorCode.NONE) return nothing(one, error);
-    const fetchOffset = one.nextFetchOffset;
+  #readPartition(
+    sharePartition: SharePartition,
+    earlierResults: ShareFetchResults,
+  ): SharePartitionFetchResult | undefined | Promise<SharePartitionFetchResult | undefined> {
+    const error = checkPartition(sharePartition);
+    if (error !== ErrorCode.NONE) return buildEmptyResult(sharePartition, error);
+    const fetchOffset = sharePartition.nextFetchOffset;
     if (fetchOffset === undefined) return undefined;
-    const left = this.#left(before);
-    if (left.records <= 0 || fetchOffset >= this.#readableEnd(one)) return nothing(one, ErrorCode.NONE);
-    const take = (read: Parameters<typeof batchesIn>[0]): Delivered => {
-      const logBatches = batchesIn(read);
-      const { memberId, isStrict, batchSize, connection } = this.#o;
-      const aborted = abortedIn(logBatches, read);
-      const wanted = { memberId, isStrict, batchSize, maxRecords: left.records, fetchOffset, logBatches, aborted };
-      const acquired = connection.closed ? [] : one.acquire(wanted);
-      return { partition: one, error: ErrorCode.NONE, acquired, records: deliveredPart(logBatches, acquired) };
+    const remainingBudget = this.#computeRemainingBudget(earlierResults);
+    if (remainingBudget.records <= 0 || fetchOffset >= this.#getReadableEndOffset(sharePartition))
+      return buildEmptyResult(sharePartition, ErrorCode.NONE);
+    const acquireFromRead = (logRead: Parameters<typeof parseLogBatches>[0]): SharePartitionFetchResult => {
+      const logBatches = parseLogBatches(logRead);
+      const { memberId, isRecordLimitStrict, batchSize, connection } = this.#options;
+      const abortedBatches = findAbortedBatches(logBatches, logRead);
+      const acquireOptions = {
+        memberId,
+        isRecordLimitStrict,
+        batchSize,
+        maxRecords: remainingBudget.records,
+        fetchOffset,
+        logBatches,
+        abortedBatches,
+      };
+      const acquiredRecords = connection.closed ? [] : sharePartition.acquire(acquireOptions);
+      return {
+        partition: sharePartition,
+        error: ErrorCode.NONE,
+        acquiredRecords,
+        records: sliceAcquiredBatches(logBatches, acquiredRecords),
+      };
     };
     try {
-      const read = readRecords(one.partition.log, {
+      const logRead = readRecords(sharePartition.partition.log, {
         fetchOffset,
-        maxBytes: Math.min(left.bytes, this.#bytesForEach),
-        minOneBatch: left.bytes === this.#o.maxBytes,
-        upTo: this.#upTo,
-        missingAt: (nextOffset) =>
-          nextOffset >= this.#readableEnd(one) ? 0 : one.missingAt(nextOffset, { fetchOffset, maxRecords: left.records }),
+        maxBytes: Math.min(remainingBudget.bytes, this.#maxBytesPerPartition),
+        minOneBatch: remainingBudget.bytes === this.#options.maxBytes,
+        upTo: this.#readBound,
+        countMissingRecords: (nextOffset) =>
+          nextOffset >= this.#getReadableEndOffset(sharePartition)
+            ? 0
+            : sharePartition.countMissingRecords(nextOffset, { fetchOffset, maxRecords: remainingBudget.records }),
       });
-      if (!(read instanceof Promise)) return take(read);
-      one.isReading = true;
-      return read.then(take, (reason: unknown) => nothing(one, errorOfRead(reason))).finally(() => one.readEnded());
+      if (!(logRead instanceof Promise)) return acquireFromRead(logRead);
+      sharePartition.isReading = true;
+      return logRead
+        .then(acquireFromRead, (reason: unknown) => buildEmptyResult(sharePartition, toShareReadErrorCode(reason)))
+        .finally(() => sharePartition.finishRead());
     } catch (reason) {
-      return nothing(one, errorOfRead(reason));
+      return buildEmptyResult(sharePartition, toShareReadErrorCode(reason));
     }
   }
 
-  #left(before: Results): { readonly records: number; readonly bytes: number } {
-    let { maxRecords: records, maxBytes: bytes } = this.#o;
-    for (const { acquired, records: delivered } of before) {
-      for (const { firstOffset, lastOffset } of acquired) records -= lastOffset - firstOffset + 1;
-      for (const { length } of delivered) bytes -= length;
+  #computeRemainingBudget(earlierResults: ShareFetchResults): { readonly records: number; readonly bytes: number } {
+    let { maxRecords: records, maxBytes: bytes } = this.#options;
+    for (const { acquiredRecords, records: deliveredChunks } of earlierResults) {
+      for (const { firstOffset, lastOffset } of acquiredRecords) records -= lastOffset - firstOffset + 1;
+      for (const { length } of deliveredChunks) bytes -= length;
     }
     return { records, bytes: Math.max(0, bytes) };
   }
 }
 
-function nothing(partition: SharePartition, error: ErrorCode): Delivered {
-  return { partition, error, acquired: [], records: [] };
+function buildEmptyResult(partition: SharePartition, error: ErrorCode): SharePartitionFetchResult {
+  return { partition, error, acquiredRecords: [], records: [] };
 }
 
-function errorOf(one: SharePartition): ErrorCode {
-  if (one.refusal !== undefined) return one.refusal.error;
-  return one.partition.checkLeader(ANY_EPOCH);
+function checkPartition(sharePartition: SharePartition): ErrorCode {
+  if (sharePartition.loadFailure !== undefined) return sharePartition.loadFailure.error;
+  return sharePartition.partition.checkLeader(ANY_EPOCH);
 }
 
-function errorOfRead(reason: unknown): ErrorCode {
-  const error = errorOfFailure(reason);
+function toShareReadErrorCode(reason: unknown): ErrorCode {
+  const error = toReadErrorCode(reason);
   // The log was truncated. The next fetch starts at its new start offset.
   return error === ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NONE : error;
 }

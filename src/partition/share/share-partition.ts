@@ -11,14 +11,21 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
-import type { Parked, Partition } from '../partition.ts';
-import { acknowledge, type Acknowledgement, type Refusal } from './acknowledge.ts';
-import { acquire, type AcquiredRecords, type AcquireOptions } from './acquire.ts';
-import { archived, endLocks, release, settleChanges, type ShareLimits, toArchive } from './changes.ts';
-import { type Change, RecordState } from './record-state.ts';
-import { InFlight } from './in-flight.ts';
-import { restore, stateBatchesOf } from './state-batches.ts';
-import { refusalOf, type StateStore } from './state-store.ts';
+import type { WaitingFetch, Partition } from '../partition.ts';
+import { applyAcknowledgements, type Acknowledgement, type SharePartitionFailure } from './acknowledge.ts';
+import { acquireRecords, type AcquiredRecords, type AcquireOptions } from './acquire.ts';
+import {
+  completeArchiving,
+  expireLocks,
+  releaseMemberRecords,
+  commitOrRollBackChanges,
+  type ShareLimits,
+  listInterruptedArchivals,
+} from './changes.ts';
+import { type RecordStateChange, RecordState } from './record-state.ts';
+import { InFlightRecords } from './in-flight.ts';
+import { restoreInFlightRecords, toStateBatches } from './state-batches.ts';
+import { toSharePartitionFailure, type StateStore } from './state-store.ts';
 import { StateWriter } from './state-writer.ts';
 import { NO_START_OFFSET } from '../../wire/special-values.ts';
 
@@ -28,8 +35,8 @@ export type OffsetReset = 'earliest' | 'latest' | { readonly timestamp: number }
 export interface ShareConfigs {
   limitsOf(groupId: string): ShareLimits;
   /** Includes every change that was made before the call, on any broker. Resolves with undefined if no controller responds. */
-  offsetResetOf(groupId: string): Promise<OffsetReset | undefined>;
-  /** The offset that stands for `latest`. Default: the high watermark. */
+  loadOffsetReset(groupId: string): Promise<OffsetReset | undefined>;
+  /** The offset that stands for `latestOffset`. Default: the high watermark. */
   latestOffsetOf?(groupId: string, partition: Partition): number | undefined;
   isReadCommitted(groupId: string): boolean;
 }
@@ -42,13 +49,13 @@ export interface SharePartitionOptions {
   readonly deadlines: Deadlines;
   readonly configs: ShareConfigs;
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
-  sendToDeadLetterQueue(groupId: string, partition: Partition, change: Change): Promise<void>;
+  sendToDeadLetterQueue(groupId: string, partition: Partition, change: RecordStateChange): Promise<void>;
   /** Holds each write to a dead-letter queue until its records are archived. */
-  readonly archiving?: Set<Promise<unknown>>;
+  readonly pendingDeadLetterWrites?: Set<Promise<unknown>>;
 }
 
 /** Members retry after this error. */
-const NOT_KNOWN_YET = {
+const START_OFFSET_UNAVAILABLE = {
   error: ErrorCode.OFFSET_NOT_AVAILABLE,
   message: 'No controller is available to determine the start offset of the group.',
 };
@@ -59,23 +66,23 @@ export class SharePartition {
   readonly leaderEpoch: number;
   /** True while records are read from a file for one member. Other members then have to wait. */
   isReading = false;
-  readonly #o: SharePartitionOptions;
+  readonly #options: SharePartitionOptions;
   readonly #writer: StateWriter;
-  readonly #waiting = new Set<Parked>();
-  #inFlight = new InFlight(0);
+  readonly #waitingFetches = new Set<WaitingFetch>();
+  #inFlight = new InFlightRecords(0);
   #stateEpoch = 0;
   #isLoaded = false;
   #isFenced = false;
-  #refusal: Refusal | undefined;
-  #locks: Deadline | undefined;
-  #locksEndMs = Number.POSITIVE_INFINITY;
+  #loadFailure: SharePartitionFailure | undefined;
+  #lockExpiryTimer: Deadline | undefined;
+  #nextLockExpiryMs = Number.POSITIVE_INFINITY;
 
   constructor(options: SharePartitionOptions) {
-    this.#o = options;
+    this.#options = options;
     this.groupId = options.groupId;
     this.partition = options.partition;
     this.leaderEpoch = options.partition.leaderEpoch;
-    this.#writer = new StateWriter((changes) => this.#send(changes));
+    this.#writer = new StateWriter((changes) => this.#sendStateWrite(changes));
   }
 
   /** Whether this broker has led the partition without interruption since this object was created. */
@@ -84,45 +91,45 @@ export class SharePartition {
   }
 
   /** Why the state could not be loaded; undefined if it was loaded or is still loading. */
-  get refusal(): Refusal | undefined {
-    return this.#refusal;
+  get loadFailure(): SharePartitionFailure | undefined {
+    return this.#loadFailure;
   }
 
   get limits(): ShareLimits {
-    return this.#o.configs.limitsOf(this.groupId);
+    return this.#options.configs.limitsOf(this.groupId);
   }
 
   /** The next offset to read for a member. Undefined if no records can be acquired now, whatever the log contains. */
   get nextFetchOffset(): number | undefined {
     if (!this.#isLoaded || this.isReading || !this.isCurrent) return undefined;
-    this.#inFlight.startAt(this.partition.log.logStartOffset);
+    this.#inFlight.applyLogStartOffset(this.partition.log.logStartOffset);
     const { nextFetchOffset, endOffset, size } = this.#inFlight;
     return nextFetchOffset < endOffset || size < this.limits.maxRecordLocks ? nextFetchOffset : undefined;
   }
 
-  /** First waits for the pending writes of the previous share partition (`before`). */
-  async load(before: Promise<void> | undefined): Promise<Refusal | undefined> {
-    await before;
-    this.#refusal = await this.#load();
-    return this.#refusal;
+  /** First waits for the pending writes of the previous share partition (`predecessorWrites`). */
+  async load(predecessorWrites: Promise<void> | undefined): Promise<SharePartitionFailure | undefined> {
+    await predecessorWrites;
+    this.#loadFailure = await this.#load();
+    return this.#loadFailure;
   }
 
-  async #load(): Promise<Refusal | undefined> {
+  async #load(): Promise<SharePartitionFailure | undefined> {
     const { partition, groupId, leaderEpoch } = this;
-    const asked = { topicId: partition.topicId, partitions: [{ partition: partition.index, leaderEpoch }] };
-    const response = await this.#o.store.read({ groupId, topics: [asked] });
+    const topicRequest = { topicId: partition.topicId, partitions: [{ partition: partition.index, leaderEpoch }] };
+    const response = await this.#options.store.read({ groupId, topics: [topicRequest] });
     const state = response.results[0]?.partitions[0];
-    const refusal = refusalOf(state);
-    if (refusal !== undefined || state === undefined) return refusal;
-    const stored = Number(state.startOffset);
-    const start = stored === NO_START_OFFSET ? await this.#firstOffset() : stored;
-    if (typeof start !== 'number') return start;
+    const failure = toSharePartitionFailure(state);
+    if (failure !== undefined || state === undefined) return failure;
+    const storedStartOffset = Number(state.startOffset);
+    const startOffsetOrFailure = storedStartOffset === NO_START_OFFSET ? await this.#resolveInitialOffset() : storedStartOffset;
+    if (typeof startOffsetOrFailure !== 'number') return startOffsetOrFailure;
     const batches = state.stateBatches.map((batch) => ({
       ...batch,
       firstOffset: Number(batch.firstOffset),
       lastOffset: Number(batch.lastOffset),
     }));
-    const inFlight = restore(start, batches);
+    const inFlight = restoreInFlightRecords(startOffsetOrFailure, batches);
     const name = `${groupId}-${partition.topicId}:${partition.name}`;
     if (inFlight === undefined) {
       return { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: `Failed to initialize the share partition ${name}` };
@@ -130,142 +137,152 @@ export class SharePartition {
     this.#inFlight = inFlight;
     this.#stateEpoch = state.stateEpoch;
     this.#isLoaded = true;
-    this.#wake();
-    for (const change of toArchive(inFlight, this.limits)) this.#sendToDeadLetterQueue(change);
+    this.#wakeWaitingFetches();
+    for (const change of listInterruptedArchivals(inFlight, this.limits)) this.#sendToDeadLetterQueue(change);
     return undefined;
   }
 
-  async #firstOffset(): Promise<number | Refusal> {
-    const reset = await this.#o.configs.offsetResetOf(this.groupId);
-    if (reset === undefined) return NOT_KNOWN_YET;
-    const timestamp = reset === 'earliest' ? EARLIEST_TIMESTAMP : reset === 'latest' ? LATEST_TIMESTAMP : reset.timestamp;
+  async #resolveInitialOffset(): Promise<number | SharePartitionFailure> {
+    const resetStrategy = await this.#options.configs.loadOffsetReset(this.groupId);
+    if (resetStrategy === undefined) return START_OFFSET_UNAVAILABLE;
+    const timestamp =
+      resetStrategy === 'earliest' ? EARLIEST_TIMESTAMP : resetStrategy === 'latest' ? LATEST_TIMESTAMP : resetStrategy.timestamp;
     const error = this.partition.checkLeader(this.leaderEpoch);
     if (error !== ErrorCode.NONE) return { error, message: null };
-    const latest = reset === 'latest' ? this.#o.configs.latestOffsetOf?.(this.groupId, this.partition) : undefined;
-    if (latest !== undefined) return latest;
-    const found = await this.partition.lookUpOffset(timestamp, 'highWatermark');
-    if ('error' in found) return { error: found.error, message: null };
+    const latestOffset =
+      resetStrategy === 'latest' ? this.#options.configs.latestOffsetOf?.(this.groupId, this.partition) : undefined;
+    if (latestOffset !== undefined) return latestOffset;
+    const lookupResult = await this.partition.lookUpOffset(timestamp, 'highWatermark');
+    if ('error' in lookupResult) return { error: lookupResult.error, message: null };
     // All records are older than the timestamp, so the group starts at the end of the log.
-    return found.offset < 0 ? this.partition.highWatermark : found.offset;
+    return lookupResult.offset < 0 ? this.partition.highWatermark : lookupResult.offset;
   }
 
   /** How many of `maxRecords` records the member has to acquire from the records after `nextOffset`. */
-  missingAt(nextOffset: number, o: { readonly fetchOffset: number; readonly maxRecords: number }): number {
+  countMissingRecords(nextOffset: number, options: { readonly fetchOffset: number; readonly maxRecords: number }): number {
     const { endOffset, size } = this.#inFlight;
-    const room = this.limits.maxRecordLocks - size;
-    if (room <= 0 && nextOffset >= endOffset) return 0;
-    const wanted = room > 0 ? Math.min(o.maxRecords, room) : o.maxRecords;
-    return wanted - this.#inFlight.availableWithin(o.fetchOffset, nextOffset - 1);
+    const freeLockCount = this.limits.maxRecordLocks - size;
+    if (freeLockCount <= 0 && nextOffset >= endOffset) return 0;
+    const targetRecordCount = freeLockCount > 0 ? Math.min(options.maxRecords, freeLockCount) : options.maxRecords;
+    return targetRecordCount - this.#inFlight.countAvailable(options.fetchOffset, nextOffset - 1);
   }
 
   acquire(options: Omit<AcquireOptions, 'limits' | 'nowMs'>): readonly AcquiredRecords[] {
     const { limits } = this;
-    const nowMs = this.#o.clock.monotonic();
-    const acquired = acquire(this.#inFlight, { ...options, limits, nowMs });
-    if (acquired.length > 0) this.#watchLocks(nowMs + limits.lockDurationMs);
-    return acquired;
+    const nowMs = this.#options.clock.monotonic();
+    const acquiredRecords = acquireRecords(this.#inFlight, { ...options, limits, nowMs });
+    if (acquiredRecords.length > 0) this.#scheduleLockExpiry(nowMs + limits.lockDurationMs);
+    return acquiredRecords;
   }
 
   /** Resolves with undefined once the acknowledgements are persisted, or with the error if they are rejected. */
-  acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<Refusal | undefined> {
+  acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<SharePartitionFailure | undefined> {
     const { limits } = this;
-    const nowMs = this.#o.clock.monotonic();
-    const { changes, refusal } = acknowledge(this.#inFlight, acknowledgements, { memberId, limits, nowMs });
-    if (refusal === undefined) return this.#write(changes, false);
-    this.#settle(changes, false);
-    return Promise.resolve(refusal);
+    const nowMs = this.#options.clock.monotonic();
+    const { changes, failure } = applyAcknowledgements(this.#inFlight, acknowledgements, { memberId, limits, nowMs });
+    if (failure === undefined) return this.#persistChanges(changes, false);
+    this.#commitOrRollBack(changes, false);
+    return Promise.resolve(failure);
   }
 
-  release(memberId: string): Promise<Refusal | undefined> {
-    return this.#write(release(this.#inFlight, memberId, this.limits), false);
+  release(memberId: string): Promise<SharePartitionFailure | undefined> {
+    return this.#persistChanges(releaseMemberRecords(this.#inFlight, memberId, this.limits), false);
   }
 
-  park(waiting: Parked): void {
-    this.#waiting.add(waiting);
+  addWaitingFetch(waitingFetch: WaitingFetch): void {
+    this.#waitingFetches.add(waitingFetch);
   }
 
-  unpark(waiting: Parked): void {
-    this.#waiting.delete(waiting);
+  removeWaitingFetch(waitingFetch: WaitingFetch): void {
+    this.#waitingFetches.delete(waitingFetch);
   }
 
   /** Must be called when a read for one member has ended. */
-  readEnded(): void {
+  finishRead(): void {
     this.isReading = false;
-    this.#wake();
+    this.#wakeWaitingFetches();
   }
 
   /** Stops the delivery of records. Resolves when all pending writes have completed. */
   fence(): Promise<void> {
     this.#isFenced = true;
-    this.#locks?.cancel();
-    this.#wake();
-    return this.#writer.idle();
+    this.#lockExpiryTimer?.cancel();
+    this.#wakeWaitingFetches();
+    return this.#writer.waitUntilIdle();
   }
 
-  #wake(): void {
-    for (const waiting of this.#waiting) waiting.wake(this.partition);
+  #wakeWaitingFetches(): void {
+    for (const waitingFetch of this.#waitingFetches) waitingFetch.wake(this.partition);
   }
 
   /** Makes sure that the partition's only timer fires when the next acquisition lock expires. */
-  #watchLocks(untilMs: number): void {
-    if (untilMs >= this.#locksEndMs) return;
-    this.#locks?.cancel();
-    this.#locksEndMs = untilMs;
-    this.#locks = this.#o.deadlines.after(untilMs - this.#o.clock.monotonic(), () => this.#endLocks());
+  #scheduleLockExpiry(expiryMs: number): void {
+    if (expiryMs >= this.#nextLockExpiryMs) return;
+    this.#lockExpiryTimer?.cancel();
+    this.#nextLockExpiryMs = expiryMs;
+    this.#lockExpiryTimer = this.#options.deadlines.after(expiryMs - this.#options.clock.monotonic(), () =>
+      this.#handleLockExpiry(),
+    );
   }
 
-  #endLocks(): void {
-    this.#locksEndMs = Number.POSITIVE_INFINITY;
+  #handleLockExpiry(): void {
+    this.#nextLockExpiryMs = Number.POSITIVE_INFINITY;
     if (!this.isCurrent) return;
-    const nowMs = this.#o.clock.monotonic();
-    const changes = endLocks(this.#inFlight, nowMs, this.limits);
+    const nowMs = this.#options.clock.monotonic();
+    const changes = expireLocks(this.#inFlight, nowMs, this.limits);
     // The records are already available again. If this write fails, only their delivery counts are lost.
-    void this.#write(changes, true);
-    this.#watchLocks(this.#inFlight.nextLockEndMs(nowMs));
-    if (changes.length > 0) this.#wake();
+    void this.#persistChanges(changes, true);
+    this.#scheduleLockExpiry(this.#inFlight.findNextLockExpiryMs(nowMs));
+    if (changes.length > 0) this.#wakeWaitingFetches();
   }
 
-  #write(changes: readonly Change[], isAlone: boolean): Promise<Refusal | undefined> {
+  #persistChanges(
+    changes: readonly RecordStateChange[],
+    needsSeparateRequest: boolean,
+  ): Promise<SharePartitionFailure | undefined> {
     if (changes.length === 0) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      const done = (refusal: Refusal | undefined): void => {
-        this.#settle(changes, refusal === undefined);
-        if (refusal === undefined || isAlone) {
+      const onComplete = (failure: SharePartitionFailure | undefined): void => {
+        this.#commitOrRollBack(changes, failure === undefined);
+        if (failure === undefined || needsSeparateRequest) {
           for (const change of changes) if (change.state === RecordState.ARCHIVING) this.#sendToDeadLetterQueue(change);
         }
-        resolve(refusal);
+        resolve(failure);
       };
-      this.#writer.add({ changes, isAlone, done });
+      this.#writer.add({ changes, needsSeparateRequest, onComplete });
     });
   }
 
-  #settle(changes: readonly Change[], arePersisted: boolean): void {
-    settleChanges(this.#inFlight, changes, arePersisted, this.#o.clock.monotonic());
-    this.#inFlight.advance();
-    if (this.#waiting.size > 0) this.#wake();
+  #commitOrRollBack(changes: readonly RecordStateChange[], arePersisted: boolean): void {
+    commitOrRollBackChanges(this.#inFlight, changes, arePersisted, this.#options.clock.monotonic());
+    this.#inFlight.advanceStartOffset();
+    if (this.#waitingFetches.size > 0) this.#wakeWaitingFetches();
   }
 
-  #sendToDeadLetterQueue(change: Change): void {
-    const { archiving } = this.#o;
-    const sent = this.#o.sendToDeadLetterQueue(this.groupId, this.partition, change).then(() => {
-      archived(this.#inFlight, change);
-      return this.#write([{ ...change, state: RecordState.ARCHIVED }], false);
+  #sendToDeadLetterQueue(change: RecordStateChange): void {
+    const { pendingDeadLetterWrites } = this.#options;
+    const deadLetterWrite = this.#options.sendToDeadLetterQueue(this.groupId, this.partition, change).then(() => {
+      completeArchiving(this.#inFlight, change);
+      return this.#persistChanges([{ ...change, state: RecordState.ARCHIVED }], false);
     });
-    archiving?.add(sent);
-    void sent.then(() => archiving?.delete(sent));
+    pendingDeadLetterWrites?.add(deadLetterWrite);
+    void deadLetterWrite.then(() => pendingDeadLetterWrites?.delete(deadLetterWrite));
   }
 
-  async #send(changes: readonly Change[]): Promise<Refusal | undefined> {
+  async #sendStateWrite(changes: readonly RecordStateChange[]): Promise<SharePartitionFailure | undefined> {
     const { partition, groupId, leaderEpoch } = this;
-    const written = {
+    const partitionState = {
       partition: partition.index,
       stateEpoch: this.#stateEpoch,
       leaderEpoch,
       startOffset: this.#inFlight.startOffset,
       deliveryCompleteCount: this.#inFlight.deliveryCompleteCount,
-      stateBatches: stateBatchesOf(changes),
+      stateBatches: toStateBatches(changes),
     };
-    const response = await this.#o.store.write({ groupId, topics: [{ topicId: partition.topicId, partitions: [written] }] });
-    return refusalOf(response.results[0]?.partitions[0]);
+    const response = await this.#options.store.write({
+      groupId,
+      topics: [{ topicId: partition.topicId, partitions: [partitionState] }],
+    });
+    return toSharePartitionFailure(response.results[0]?.partitions[0]);
   }
 }

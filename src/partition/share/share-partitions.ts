@@ -9,11 +9,11 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Partitions } from '../partitions.ts';
-import type { Acknowledgement, Refusal } from './acknowledge.ts';
-import { type Delivered, fetchShared, type ShareFetchOptions } from './share-fetch.ts';
+import type { Acknowledgement, SharePartitionFailure } from './acknowledge.ts';
+import { type SharePartitionFetchResult, runShareFetch, type ShareFetchOptions } from './share-fetch.ts';
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts';
 import { type TopicIdPartition, partitionKey, type ShareSession, ShareSessions } from './share-sessions.ts';
-import { FENCING } from './state-store.ts';
+import { FENCING_ERRORS } from './state-store.ts';
 
 export interface SharePartitionsOptions extends Omit<SharePartitionOptions, 'groupId' | 'partition' | 'deadlines'> {
   readonly partitions: Partitions;
@@ -28,7 +28,7 @@ export interface GroupFetchOptions extends Omit<ShareFetchOptions, 'partitions' 
 
 export type { Acknowledgement, TopicIdPartition, ShareSession };
 
-export type FetchedSharePartition = Pick<Delivered, 'error' | 'acquired' | 'records'> & {
+export type FetchedSharePartition = Pick<SharePartitionFetchResult, 'error' | 'acquiredRecords' | 'records'> & {
   readonly topicPartition: TopicIdPartition;
 };
 
@@ -37,61 +37,65 @@ const ANY_EPOCH = -1;
 export class SharePartitions {
   readonly sessions: ShareSessions;
   /** The writes to dead-letter queues that are under way. They follow the response to an acknowledgement. */
-  readonly archiving = new Set<Promise<unknown>>();
-  readonly #o: SharePartitionsOptions;
+  readonly pendingDeadLetterWrites = new Set<Promise<unknown>>();
+  readonly #options: SharePartitionsOptions;
   /** By group id, and then by topic id and partition index. */
-  readonly #groups = new Map<string, Map<string, SharePartition>>();
+  readonly #partitionsByGroupId = new Map<string, Map<string, SharePartition>>();
   /** Removed share partitions whose writes are still pending. */
-  readonly #leaving = new Map<string, Promise<void>>();
+  readonly #pendingWritesOfRemoved = new Map<string, Promise<void>>();
 
   constructor(options: SharePartitionsOptions) {
-    this.#o = { ...options, archiving: this.archiving };
-    this.sessions = new ShareSessions(options.maxSessions, (session) => this.#lost(session));
+    this.#options = { ...options, pendingDeadLetterWrites: this.pendingDeadLetterWrites };
+    this.sessions = new ShareSessions(options.maxSessions, (session) => this.#handleSessionDisconnect(session));
   }
 
   /** Number of share partitions. A partition counts once for each group that consumes it. */
   get size(): number {
     let size = 0;
-    for (const partitions of this.#groups.values()) size += partitions.size;
+    for (const partitions of this.#partitionsByGroupId.values()) size += partitions.size;
     return size;
   }
 
   lockDurationMs(groupId: string): number {
-    return this.#o.configs.limitsOf(groupId).lockDurationMs;
+    return this.#options.configs.limitsOf(groupId).lockDurationMs;
   }
 
   fetch(options: GroupFetchOptions): readonly FetchedSharePartition[] | Promise<readonly FetchedSharePartition[]> {
-    const { groupId, partitions: places, maxRecords, maxBytes } = options;
-    if (places.length === 0 || maxRecords === 0 || maxBytes === 0) return [];
-    const refused: FetchedSharePartition[] = [];
-    const found = new Map<SharePartition, TopicIdPartition>();
-    for (const place of places) {
-      const partition = this.#take(groupId, place);
-      if (typeof partition === 'number') refused.push({ topicPartition: place, error: partition, acquired: [], records: [] });
-      else found.set(partition, place);
+    const { groupId, partitions: topicPartitions, maxRecords, maxBytes } = options;
+    if (topicPartitions.length === 0 || maxRecords === 0 || maxBytes === 0) return [];
+    const errorResults: FetchedSharePartition[] = [];
+    const topicPartitionBySharePartition = new Map<SharePartition, TopicIdPartition>();
+    for (const topicPartition of topicPartitions) {
+      const partition = this.#getOrCreate(groupId, topicPartition);
+      if (typeof partition === 'number')
+        errorResults.push({ topicPartition, error: partition, acquiredRecords: [], records: [] });
+      else topicPartitionBySharePartition.set(partition, topicPartition);
     }
-    if (found.size === 0) return refused;
-    const readCommitted = this.#o.configs.isReadCommitted(groupId);
-    const results = fetchShared({ ...options, readCommitted, partitions: [...found.keys()] }, this.#o.partitions.deadlines);
-    const answer = (all: readonly Delivered[]): readonly FetchedSharePartition[] => [
-      ...all.flatMap(({ partition, error, acquired, records }) => {
-        const place = found.get(partition);
-        return place === undefined ? [] : [{ topicPartition: place, error, acquired, records }];
+    if (topicPartitionBySharePartition.size === 0) return errorResults;
+    const readCommitted = this.#options.configs.isReadCommitted(groupId);
+    const results = runShareFetch(
+      { ...options, readCommitted, partitions: [...topicPartitionBySharePartition.keys()] },
+      this.#options.partitions.deadlines,
+    );
+    const buildResults = (fetchResults: readonly SharePartitionFetchResult[]): readonly FetchedSharePartition[] => [
+      ...fetchResults.flatMap(({ partition, error, acquiredRecords, records }) => {
+        const topicPartition = topicPartitionBySharePartition.get(partition);
+        return topicPartition === undefined ? [] : [{ topicPartition, error, acquiredRecords, records }];
       }),
-      ...refused,
+      ...errorResults,
     ];
-    return results instanceof Promise ? results.then(answer) : answer(results);
+    return results instanceof Promise ? results.then(buildResults) : buildResults(results);
   }
 
   async acknowledge(
     groupId: string,
     memberId: string,
-    place: TopicIdPartition,
+    topicPartition: TopicIdPartition,
     acknowledgements: readonly Acknowledgement[],
-  ): Promise<Refusal | undefined> {
-    const partition = this.#find(groupId, place);
-    if (partition === undefined) return UNKNOWN;
-    return this.#checked(partition, place, await partition.acknowledge(memberId, acknowledgements));
+  ): Promise<SharePartitionFailure | undefined> {
+    const partition = this.#find(groupId, topicPartition);
+    if (partition === undefined) return UNKNOWN_PARTITION_FAILURE;
+    return this.#removeIfFenced(partition, topicPartition, await partition.acknowledge(memberId, acknowledgements));
   }
 
   /** Closes the member's session and releases the records that it has acquired. */
@@ -101,82 +105,99 @@ export class SharePartitions {
   }
 
   /** Must be called when topics were deleted or leaders have changed, since members may never ask for these partitions again. */
-  removeLost(): void {
-    for (const partitions of this.#groups.values()) for (const one of partitions.values()) if (!one.isCurrent) this.#remove(one);
+  removeStalePartitions(): void {
+    for (const partitions of this.#partitionsByGroupId.values())
+      for (const sharePartition of partitions.values()) if (!sharePartition.isCurrent) this.#remove(sharePartition);
   }
 
   /** Must be called when `share.version` was set to 0. */
   clear(): void {
     this.sessions.clear();
-    for (const groupId of [...this.#groups.keys()]) this.#forget(groupId);
+    for (const groupId of [...this.#partitionsByGroupId.keys()]) this.#removeGroup(groupId);
   }
 
   async #release({ groupId, memberId, partitions }: ShareSession): Promise<void> {
-    const released = [...partitions.values()].map(async (place) => {
-      const partition = this.#find(groupId, place);
-      if (partition !== undefined) this.#checked(partition, place, await partition.release(memberId));
+    const pendingReleases = [...partitions.values()].map(async (topicPartition) => {
+      const partition = this.#find(groupId, topicPartition);
+      if (partition !== undefined) this.#removeIfFenced(partition, topicPartition, await partition.release(memberId));
     });
-    await Promise.all(released);
+    await Promise.all(pendingReleases);
   }
 
-  #lost(session: ShareSession): void {
+  #handleSessionDisconnect(session: ShareSession): void {
     void this.#release(session);
-    if (!this.sessions.hasMemberOf(session.groupId)) this.#forget(session.groupId);
+    if (!this.sessions.hasMemberOf(session.groupId)) this.#removeGroup(session.groupId);
   }
 
-  #forget(groupId: string): void {
-    for (const partition of this.#groups.get(groupId)?.values() ?? []) this.#remove(partition);
+  #removeGroup(groupId: string): void {
+    for (const partition of this.#partitionsByGroupId.get(groupId)?.values() ?? []) this.#remove(partition);
   }
 
-  #checked(partition: SharePartition, place: TopicIdPartition, refusal: Refusal | undefined): Refusal | undefined {
-    if (refusal !== undefined && FENCING.has(refusal.error) && this.#find(partition.groupId, place) === partition) {
+  #removeIfFenced(
+    partition: SharePartition,
+    topicPartition: TopicIdPartition,
+    failure: SharePartitionFailure | undefined,
+  ): SharePartitionFailure | undefined {
+    if (
+      failure !== undefined &&
+      FENCING_ERRORS.has(failure.error) &&
+      this.#find(partition.groupId, topicPartition) === partition
+    ) {
       this.#remove(partition);
     }
-    return refusal;
+    return failure;
   }
 
-  #find(groupId: string, place: Pick<TopicIdPartition, 'topicId' | 'index'>): SharePartition | undefined {
-    const partition = this.#groups.get(groupId)?.get(partitionKey(place));
+  #find(groupId: string, topicPartition: Pick<TopicIdPartition, 'topicId' | 'index'>): SharePartition | undefined {
+    const partition = this.#partitionsByGroupId.get(groupId)?.get(partitionKey(topicPartition));
     if (partition === undefined || partition.isCurrent) return partition;
     this.#remove(partition);
     return undefined;
   }
 
-  #take(groupId: string, place: TopicIdPartition): SharePartition | ErrorCode {
-    const known = this.#find(groupId, place);
-    if (known !== undefined) return known;
-    const partition = this.#o.partitions.findById(place.topicId, place.index);
+  #getOrCreate(groupId: string, topicPartition: TopicIdPartition): SharePartition | ErrorCode {
+    const existingPartition = this.#find(groupId, topicPartition);
+    if (existingPartition !== undefined) return existingPartition;
+    const partition = this.#options.partitions.findById(topicPartition.topicId, topicPartition.index);
     if (partition === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = partition.checkLeader(ANY_EPOCH);
     if (error !== ErrorCode.NONE) return error;
-    const made = new SharePartition({ ...this.#o, groupId, partition, deadlines: this.#o.partitions.deadlines });
-    getOrAdd(this.#groups, groupId, () => new Map()).set(partitionKey(place), made);
-    void made.load(this.#leaving.get(leavingKey(made))).then((refusal) => {
-      if (refusal !== undefined) this.#remove(made);
+    const sharePartition = new SharePartition({
+      ...this.#options,
+      groupId,
+      partition,
+      deadlines: this.#options.partitions.deadlines,
     });
-    return made;
+    getOrAdd(this.#partitionsByGroupId, groupId, () => new Map()).set(partitionKey(topicPartition), sharePartition);
+    void sharePartition.load(this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition))).then((failure) => {
+      if (failure !== undefined) this.#remove(sharePartition);
+    });
+    return sharePartition;
   }
 
   #remove(partition: SharePartition): void {
-    const { groupId, partition: of } = partition;
-    const ofGroup = this.#groups.get(groupId);
-    const key = partitionKey(of);
-    if (ofGroup?.get(key) !== partition) return;
-    ofGroup.delete(key);
-    if (ofGroup.size === 0) this.#groups.delete(groupId);
+    const { groupId, partition: replica } = partition;
+    const groupPartitions = this.#partitionsByGroupId.get(groupId);
+    const key = partitionKey(replica);
+    if (groupPartitions?.get(key) !== partition) return;
+    groupPartitions.delete(key);
+    if (groupPartitions.size === 0) this.#partitionsByGroupId.delete(groupId);
     // A share partition that is removed before it has loaded passes on the pending writes of its predecessor.
-    const left = Promise.all([this.#leaving.get(leavingKey(partition)), partition.fence()]).then(() => {
-      if (this.#leaving.get(leavingKey(partition)) === left) this.#leaving.delete(leavingKey(partition));
-    });
-    this.#leaving.set(leavingKey(partition), left);
+    const pendingWrites = Promise.all([this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)), partition.fence()]).then(
+      () => {
+        if (this.#pendingWritesOfRemoved.get(toGroupPartitionKey(partition)) === pendingWrites)
+          this.#pendingWritesOfRemoved.delete(toGroupPartitionKey(partition));
+      },
+    );
+    this.#pendingWritesOfRemoved.set(toGroupPartitionKey(partition), pendingWrites);
   }
 }
 
-const UNKNOWN: Refusal = {
+const UNKNOWN_PARTITION_FAILURE: SharePartitionFailure = {
   error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   message: RESPONSE_TEXTS.UNKNOWN_TOPIC_OR_PARTITION,
 };
 
-function leavingKey({ groupId, partition }: SharePartition): string {
+function toGroupPartitionKey({ groupId, partition }: SharePartition): string {
   return JSON.stringify([groupId, partitionKey(partition)]);
 }

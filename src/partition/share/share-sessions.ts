@@ -6,7 +6,7 @@
  * sessions.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { Closable } from '../parked-fetch.ts';
+import type { ClosableConnection } from '../parked-fetch.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../../wire/special-values.ts';
 
 const MAX_INT32 = 0x7fff_ffff;
@@ -21,14 +21,14 @@ export interface SessionPartition extends Omit<TopicIdPartition, 'topic'> {
 export interface ShareSession {
   readonly groupId: string;
   readonly memberId: string;
-  readonly connection: Closable;
+  readonly connection: ClosableConnection;
   readonly partitions: Map<string, SessionPartition>;
   epoch: number;
 }
 
 export interface ShareSessionRequest extends Readonly<Omit<ShareSession, 'partitions'>> {
   readonly partitions: readonly TopicIdPartition[];
-  readonly forgotten: readonly TopicIdPartition[];
+  readonly forgottenPartitions: readonly TopicIdPartition[];
   readonly hasAcknowledgements: boolean;
 }
 
@@ -39,19 +39,21 @@ export interface TopicIdPartition {
 }
 
 /** `session` is undefined if the request closes the session. */
-export type Opened = { readonly error: ErrorCode } | { readonly session: ShareSession | undefined; readonly isNew: boolean };
+export type OpenShareSessionResult =
+  | { readonly error: ErrorCode }
+  | { readonly session: ShareSession | undefined; readonly isNew: boolean };
 
 export class ShareSessions {
-  readonly #limit: number;
+  readonly #maxSessions: number;
   readonly #sessions = new Map<string, ShareSession>();
   /** The latest session of each connection. */
-  readonly #ofConnection = new Map<Closable, ShareSession>();
-  readonly #onLost: (session: ShareSession) => void;
+  readonly #sessionsByConnection = new Map<ClosableConnection, ShareSession>();
+  readonly #onDisconnect: (session: ShareSession) => void;
 
-  /** `onLost` is called for each session whose connection has closed. */
-  constructor(limit: number, onLost: (session: ShareSession) => void) {
-    this.#limit = limit;
-    this.#onLost = onLost;
+  /** `onDisconnect` is called for each session whose connection has closed. */
+  constructor(maxSessions: number, onDisconnect: (session: ShareSession) => void) {
+    this.#maxSessions = maxSessions;
+    this.#onDisconnect = onDisconnect;
   }
 
   get size(): number {
@@ -64,24 +66,24 @@ export class ShareSessions {
   }
 
   /** For ShareFetch. The errors and their order are the same as in Apache Kafka's SharePartitionManager.newContext. */
-  open(request: ShareSessionRequest): Opened {
-    const { groupId, memberId, epoch, partitions, forgotten } = request;
-    const key = keyOf(groupId, memberId);
+  open(request: ShareSessionRequest): OpenShareSessionResult {
+    const { groupId, memberId, epoch, partitions, forgottenPartitions } = request;
+    const key = toSessionKey(groupId, memberId);
     if (epoch === INITIAL_EPOCH) return this.#create(key, request);
     const session = this.#sessions.get(key);
     if (session === undefined) return { error: ErrorCode.SHARE_SESSION_NOT_FOUND };
     if (epoch === FINAL_EPOCH) return { session: undefined, isNew: false };
     if (session.epoch !== epoch) return { error: ErrorCode.INVALID_SHARE_SESSION_EPOCH };
-    addTo(session, partitions, true);
-    for (const place of forgotten) session.partitions.delete(partitionKey(place));
+    addPartitions(session, partitions, true);
+    for (const topicPartition of forgottenPartitions) session.partitions.delete(partitionKey(topicPartition));
     session.epoch = nextEpoch(epoch);
     return { session, isNew: false };
   }
 
   /** For ShareAcknowledge, which cannot open a session. */
-  advance(groupId: string, memberId: string, epoch: number): ErrorCode {
+  advanceEpoch(groupId: string, memberId: string, epoch: number): ErrorCode {
     if (epoch === INITIAL_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
-    const session = this.#sessions.get(keyOf(groupId, memberId));
+    const session = this.#sessions.get(toSessionKey(groupId, memberId));
     if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
     if (epoch === FINAL_EPOCH) return ErrorCode.NONE;
     if (session.epoch !== epoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
@@ -91,7 +93,7 @@ export class ShareSessions {
 
   /** Removes the session and returns it, so that the caller can release its records. */
   remove(groupId: string, memberId: string): ShareSession | undefined {
-    const key = keyOf(groupId, memberId);
+    const key = toSessionKey(groupId, memberId);
     const session = this.#sessions.get(key);
     this.#sessions.delete(key);
     return session;
@@ -101,39 +103,43 @@ export class ShareSessions {
     this.#sessions.clear();
   }
 
-  #create(key: string, request: ShareSessionRequest): Opened {
+  #create(key: string, request: ShareSessionRequest): OpenShareSessionResult {
     const { groupId, memberId, connection, hasAcknowledgements } = request;
     if (hasAcknowledgements) return { error: ErrorCode.INVALID_REQUEST };
     this.#sessions.delete(key);
-    if (this.#sessions.size >= this.#limit) return { error: ErrorCode.SHARE_SESSION_LIMIT_REACHED };
+    if (this.#sessions.size >= this.#maxSessions) return { error: ErrorCode.SHARE_SESSION_LIMIT_REACHED };
     const session: ShareSession = { groupId, memberId, connection, partitions: new Map(), epoch: 1 };
-    addTo(session, request.partitions, false);
+    addPartitions(session, request.partitions, false);
     this.#sessions.set(key, session);
 
     // A closed connection calls the listener at once, which must then find the session.
-    const isWatched = this.#ofConnection.has(connection);
-    this.#ofConnection.set(connection, session);
-    if (!isWatched) connection.onClosed(() => this.#connectionClosed(connection));
+    const hasCloseListener = this.#sessionsByConnection.has(connection);
+    this.#sessionsByConnection.set(connection, session);
+    if (!hasCloseListener) connection.onClosed(() => this.#handleConnectionClosed(connection));
     return { session, isNew: true };
   }
 
-  #connectionClosed(connection: Closable): void {
-    const session = this.#ofConnection.get(connection);
-    this.#ofConnection.delete(connection);
+  #handleConnectionClosed(connection: ClosableConnection): void {
+    const session = this.#sessionsByConnection.get(connection);
+    this.#sessionsByConnection.delete(connection);
     if (session === undefined) return;
     // The member may have opened a new session through another connection.
-    const isLatest = this.#sessions.get(keyOf(session.groupId, session.memberId)) === session;
+    const isLatest = this.#sessions.get(toSessionKey(session.groupId, session.memberId)) === session;
     if (isLatest) this.remove(session.groupId, session.memberId);
-    this.#onLost(isLatest ? session : { ...session, partitions: new Map() });
+    this.#onDisconnect(isLatest ? session : { ...session, partitions: new Map() });
   }
 }
 
-function addTo({ partitions }: ShareSession, places: readonly TopicIdPartition[], isInNextResponse: boolean): void {
-  for (const { topicId, topic, index } of places) {
+function addPartitions(
+  { partitions }: ShareSession,
+  topicPartitions: readonly TopicIdPartition[],
+  isInNextResponse: boolean,
+): void {
+  for (const { topicId, topic, index } of topicPartitions) {
     const key = partitionKey({ topicId, index });
-    const known = partitions.get(key);
-    if (known === undefined) partitions.set(key, { topicId, topic, index, isInNextResponse });
-    else known.topic ??= topic;
+    const existingPartition = partitions.get(key);
+    if (existingPartition === undefined) partitions.set(key, { topicId, topic, index, isInNextResponse });
+    else existingPartition.topic ??= topic;
   }
 }
 
@@ -141,7 +147,7 @@ export function partitionKey({ topicId, index }: Pick<TopicIdPartition, 'topicId
   return `${topicId}:${index}`;
 }
 
-function keyOf(groupId: string, memberId: string): string {
+function toSessionKey(groupId: string, memberId: string): string {
   return JSON.stringify([groupId, memberId]);
 }
 

@@ -1,7 +1,7 @@
 /** Converts in-flight records to the state batches that the share coordinator stores, and state batches to in-flight records. */
-import { gapOf } from './acquire.ts';
-import type { Change, RecordState } from './record-state.ts';
-import { batchOf, InFlight, isAvailable, runOf } from './in-flight.ts';
+import { createGapBatch } from './acquire.ts';
+import type { RecordStateChange, RecordState } from './record-state.ts';
+import { createInFlightBatch, InFlightRecords, isAvailable, createRecordRange } from './in-flight.ts';
 
 export interface StateBatch {
   readonly firstOffset: number;
@@ -11,30 +11,30 @@ export interface StateBatch {
 }
 
 /** Converts changes to state batches. Joins adjacent changes with the same state, as the coordinator would. */
-export function stateBatchesOf(changes: readonly Change[]): readonly StateBatch[] {
+export function toStateBatches(changes: readonly RecordStateChange[]): readonly StateBatch[] {
   const batches: StateBatch[] = [];
   for (const { firstOffset, lastOffset, state, deliveryCount } of changes) {
-    const last = batches.at(-1);
-    const continues =
-      last?.lastOffset === firstOffset - 1 && last.deliveryState === state && last.deliveryCount === deliveryCount;
-    if (last !== undefined && continues) batches[batches.length - 1] = { ...last, lastOffset };
+    const lastBatch = batches.at(-1);
+    const extendsLastBatch =
+      lastBatch?.lastOffset === firstOffset - 1 && lastBatch.deliveryState === state && lastBatch.deliveryCount === deliveryCount;
+    if (lastBatch !== undefined && extendsLastBatch) batches[batches.length - 1] = { ...lastBatch, lastOffset };
     else batches.push({ firstOffset, lastOffset, deliveryState: state, deliveryCount });
   }
   return batches;
 }
 
 /** Records between the batches are available. Returns undefined if batches overlap or start before the start offset. */
-export function restore(startOffset: number, batches: readonly StateBatch[]): InFlight | undefined {
-  const inFlight = new InFlight(startOffset);
-  let next = startOffset;
+export function restoreInFlightRecords(startOffset: number, batches: readonly StateBatch[]): InFlightRecords | undefined {
+  const inFlight = new InFlightRecords(startOffset);
+  let nextOffset = startOffset;
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
-    if (firstOffset < next || lastOffset < firstOffset) return undefined;
-    if (firstOffset > next) inFlight.add(gapOf(next, firstOffset - 1));
-    const run = runOf(firstOffset, lastOffset, deliveryState as RecordState, deliveryCount);
-    inFlight.add(batchOf(run));
-    if (firstOffset > next || isAvailable(run)) inFlight.noteAvailable();
-    next = lastOffset + 1;
+    if (firstOffset < nextOffset || lastOffset < firstOffset) return undefined;
+    if (firstOffset > nextOffset) inFlight.add(createGapBatch(nextOffset, firstOffset - 1));
+    const range = createRecordRange(firstOffset, lastOffset, deliveryState as RecordState, deliveryCount);
+    inFlight.add(createInFlightBatch(range));
+    if (firstOffset > nextOffset || isAvailable(range)) inFlight.markRecordsAvailable();
+    nextOffset = lastOffset + 1;
   }
-  inFlight.advance();
+  inFlight.advanceStartOffset();
   return inFlight;
 }

@@ -21,7 +21,7 @@ const partitionsAt = (broker: Broker | undefined): PartitionImage[] =>
 /** Returns all committed batches of a broker, by partition. */
 async function logsOf(broker: Broker | undefined): Promise<Record<string, string>> {
   const logs: Record<string, string> = {};
-  for (const { name, log } of broker?.services.partitions.all() ?? []) {
+  for (const { name, log } of broker?.services.partitions.listAll() ?? []) {
     const { records } = await log.read(log.logStartOffset, { maxBytes: 1_000_000, minOneBatch: true, upTo: 'highWatermark' });
     logs[name] = `${log.highWatermark} ${records.toString('hex')}`;
   }

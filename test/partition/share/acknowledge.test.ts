@@ -1,8 +1,8 @@
 /** Errors and their order follow Apache Kafka's SharePartition.acknowledge. */
 import assert from 'node:assert/strict';
-import { acknowledge, AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
+import { applyAcknowledgements, AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
 import type { ShareLimits } from '../../../src/partition/share/changes.ts';
-import type { InFlight } from '../../../src/partition/share/in-flight.ts';
+import type { InFlightRecords } from '../../../src/partition/share/in-flight.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { formatInFlight, LIMITS, LOCK_MS, parseInFlight, parseRange } from './in-flight-fixture.ts';
 
@@ -11,9 +11,9 @@ const { INVALID_RECORD_STATE, INVALID_REQUEST } = ErrorCode;
 const HELD = '5-9 acquired 1 anna';
 const NOW_MS = 30;
 
-function send(inFlight: InFlight, ranges: string, types: readonly number[] = [ACCEPT], limits: Partial<ShareLimits> = {}) {
+function send(inFlight: InFlightRecords, ranges: string, types: readonly number[] = [ACCEPT], limits: Partial<ShareLimits> = {}) {
   const acknowledgements = ranges.split(' ').map((range) => ({ ...parseRange(range), types }));
-  return acknowledge(inFlight, acknowledgements, { memberId: 'anna', limits: { ...LIMITS, ...limits }, nowMs: NOW_MS });
+  return applyAcknowledgements(inFlight, acknowledgements, { memberId: 'anna', limits: { ...LIMITS, ...limits }, nowMs: NOW_MS });
 }
 
 describe('An acknowledgement', () => {
@@ -28,7 +28,7 @@ describe('An acknowledgement', () => {
   ] as const) {
     it(`of type ${type} after ${deliveryCount} of 5 deliveries makes a batch ${state}`, () => {
       const inFlight = parseInFlight(`5-9 acquired ${deliveryCount} anna`);
-      const { changes } = send(inFlight, '5-9', [type], { hasDeadLetters });
+      const { changes } = send(inFlight, '5-9', [type], { hasDeadLetterQueue: hasDeadLetters });
       assert.equal(formatInFlight(inFlight), `5-9 ${state} ${deliveryCount}`);
       assert.deepEqual([changes[0]?.cause, inFlight.batches[0]?.isSplit], [cause, false]);
     });
@@ -47,7 +47,7 @@ describe('An acknowledgement', () => {
   ] as const) {
     it(`of ${ranges} with the start offset ${startOffset} leaves ${after}`, () => {
       const inFlight = parseInFlight(before, startOffset);
-      assert.equal(send(inFlight, ranges).refusal, undefined);
+      assert.equal(send(inFlight, ranges).failure, undefined);
       assert.equal(formatInFlight(inFlight), after);
     });
   }
@@ -70,20 +70,20 @@ describe('An acknowledgement', () => {
     [`${HELD}, 10 archived 1`, '10', INVALID_RECORD_STATE, /offset is not acquired/],
   ] as const) {
     it(`of ${ranges} is refused with '${before}' in flight`, () => {
-      const { changes, refusal } = send(parseInFlight(before, 5), ranges);
-      assert.deepEqual([changes, refusal?.error], [[], error]);
-      assert.match(refusal?.message ?? '', message);
+      const { changes, failure } = send(parseInFlight(before, 5), ranges);
+      assert.deepEqual([changes, failure?.error], [[], error]);
+      assert.match(failure?.message ?? '', message);
     });
   }
 
   it('renews the locks of its records only, and only if the group allows it', () => {
     const inFlight = parseInFlight(HELD);
     for (const range of ['5-9', '7'])
-      assert.match(send(inFlight, range, [RENEW], { mayRenew: false }).refusal?.message ?? '', /not enabled/);
+      assert.match(send(inFlight, range, [RENEW], { canRenewLocks: false }).failure?.message ?? '', /not enabled/);
 
     assert.deepEqual(send(inFlight, '7', [RENEW]), { changes: [] });
     assert.deepEqual(
-      inFlight.batches[0]?.runs.map(({ lockedUntilMs }) => lockedUntilMs),
+      inFlight.batches[0]?.ranges.map(({ lockedUntilMs }) => lockedUntilMs),
       [LOCK_MS, NOW_MS + LOCK_MS, LOCK_MS],
     );
   });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { acquire, type AcquireOptions, type LogBatch } from '../../../src/partition/share/acquire.ts';
+import { acquireRecords, type AcquireOptions, type LogBatch } from '../../../src/partition/share/acquire.ts';
 import type { ShareLimits } from '../../../src/partition/share/changes.ts';
 import { formatAcquired, formatInFlight, LIMITS, parseInFlight, parseRange } from './in-flight-fixture.ts';
 import { violations } from './in-flight-violations.ts';
 
 interface Case
-  extends Partial<Pick<AcquireOptions, 'isStrict' | 'batchSize' | 'maxRecords' | 'fetchOffset'>>,
+  extends Partial<Pick<AcquireOptions, 'isRecordLimitStrict' | 'batchSize' | 'maxRecords' | 'fetchOffset'>>,
     Partial<ShareLimits> {
   readonly before?: string;
   readonly startOffset?: number;
@@ -36,19 +36,19 @@ const CASES: Record<string, readonly Case[]> = {
     { maxRecords: 6, before: '0-4 available 1', gets: '0-4#2 5-9#1' },
   ],
   'splits a batch for a strict limit': [
-    { isStrict: true, maxRecords: 4, gets: '0-3#1', after: '0-3 acquired 1 anna, 4-4 available 0' },
-    { isStrict: true, maxRecords: 5, gets: '0-4#1', isSplit: false },
-    { isStrict: true, maxRecords: 4, before: '0-4 available 1', gets: '0-3#2' },
-    { isStrict: true, maxRecords: 5, before: '0-4 available 1', gets: '0-4#2', isSplit: false },
-    { isStrict: true, maxRecords: 2, before: '0-1 available 1, 2-4 available 0', gets: '0-1#2' },
-    { isStrict: true, maxRecords: 2, before: '0-4 acquired 1 ben', gets: '5-6#1', isSplit: false },
+    { isRecordLimitStrict: true, maxRecords: 4, gets: '0-3#1', after: '0-3 acquired 1 anna, 4-4 available 0' },
+    { isRecordLimitStrict: true, maxRecords: 5, gets: '0-4#1', isSplit: false },
+    { isRecordLimitStrict: true, maxRecords: 4, before: '0-4 available 1', gets: '0-3#2' },
+    { isRecordLimitStrict: true, maxRecords: 5, before: '0-4 available 1', gets: '0-4#2', isSplit: false },
+    { isRecordLimitStrict: true, maxRecords: 2, before: '0-1 available 1, 2-4 available 0', gets: '0-1#2' },
+    { isRecordLimitStrict: true, maxRecords: 2, before: '0-4 acquired 1 ben', gets: '5-6#1', isSplit: false },
   ],
   'groups new records by batchSize': [
     { batchSize: 5, gets: '0-4#1 5-9#1 10-14#1' },
     { batchSize: 4, maxRecords: 5, log: '0-4 7-9', gets: '0-4#1' },
     { batchSize: 6, gets: '0-9#1 10-14#1' },
     { batchSize: 5, maxRecords: 10, gets: '0-4#1 5-9#1' },
-    { batchSize: 5, isStrict: true, gets: '0-14#1' },
+    { batchSize: 5, isRecordLimitStrict: true, gets: '0-14#1' },
   ],
   'takes only released records once the locks are used up': [
     { maxRecordLocks: 6, before: '0-4 acquired 1 ben', gets: '5-9#1' },
@@ -131,13 +131,19 @@ function check({ before = '', startOffset, log = '0-4 5-9 10-14', aborted = '', 
   const limits = { ...LIMITS, ...options };
   const defaults = {
     memberId: 'anna',
-    isStrict: false,
+    isRecordLimitStrict: false,
     batchSize: 100,
     maxRecords: 100,
     fetchOffset: inFlight.nextFetchOffset,
     nowMs: 0,
   };
-  const acquired = acquire(inFlight, { ...defaults, ...options, limits, logBatches: parseLog(log), aborted: parseLog(aborted) });
+  const acquired = acquireRecords(inFlight, {
+    ...defaults,
+    ...options,
+    limits,
+    logBatches: parseLog(log),
+    abortedBatches: parseLog(aborted),
+  });
 
   assert.equal(formatAcquired(acquired), gets);
   assert.deepEqual(violations(inFlight, limits.maxDeliveryCount), []);

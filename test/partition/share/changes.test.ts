@@ -1,6 +1,11 @@
 /** The transitions of src/partition/share/SPEC.md. */
 import assert from 'node:assert/strict';
-import { endLocks, release, settleChanges, toArchive } from '../../../src/partition/share/changes.ts';
+import {
+  expireLocks,
+  releaseMemberRecords,
+  commitOrRollBackChanges,
+  listInterruptedArchivals,
+} from '../../../src/partition/share/changes.ts';
 import { RecordState } from '../../../src/partition/share/record-state.ts';
 import { formatInFlight, LIMITS, LOCK_MS, parseInFlight } from './in-flight-fixture.ts';
 
@@ -13,11 +18,11 @@ describe('Records in flight', () => {
   ] as const) {
     it(`are ${after} if the write of their release ${isPersisted ? 'succeeds' : 'fails'} after ${nowMs} ms`, () => {
       const inFlight = parseInFlight(`0-4 acquired ${deliveryCount} anna`);
-      const changes = release(inFlight, 'anna', LIMITS);
-      inFlight.advance();
-      assert.deepEqual([inFlight.startOffset, inFlight.nextFetchOffset, endLocks(inFlight, nowMs, LIMITS)], [0, 5, []]);
+      const changes = releaseMemberRecords(inFlight, 'anna', LIMITS);
+      inFlight.advanceStartOffset();
+      assert.deepEqual([inFlight.startOffset, inFlight.nextFetchOffset, expireLocks(inFlight, nowMs, LIMITS)], [0, 5, []]);
 
-      settleChanges(inFlight, changes, isPersisted, nowMs);
+      commitOrRollBackChanges(inFlight, changes, isPersisted, nowMs);
       assert.deepEqual([formatInFlight(inFlight), inFlight.nextFetchOffset], [after, nextFetchOffset]);
     });
   }
@@ -25,25 +30,25 @@ describe('Records in flight', () => {
   it('are released for one member, and join only equal neighbours', () => {
     const others = '2-2 available 2, 3-3 available 1, 4-4 acquired 1 ben, 5-5 acquired 1 cleo, 6-6 acknowledged 1';
     const inFlight = parseInFlight(`0 available 1, 1 acquired 1 anna, ${others}, 7 archived 1, 8 archived 2, 9 available 1`);
-    settleChanges(inFlight, release(inFlight, 'anna', LIMITS), true, 0);
+    commitOrRollBackChanges(inFlight, releaseMemberRecords(inFlight, 'anna', LIMITS), true, 0);
     assert.equal(formatInFlight(inFlight), `0-1 available 1, ${others}, 7-8 archived 1, 9-9 available 1`);
   });
 
   it('return to their own members if their changes are rolled back', () => {
     const before = '0-0 acquired 1 anna, 1-1 acquired 1 ben';
     const inFlight = parseInFlight(before);
-    const changes = ['anna', 'ben'].flatMap((memberId) => release(inFlight, memberId, LIMITS));
-    endLocks(inFlight, 0, LIMITS);
-    settleChanges(inFlight, changes, false, 0);
+    const changes = ['anna', 'ben'].flatMap((memberId) => releaseMemberRecords(inFlight, memberId, LIMITS));
+    expireLocks(inFlight, 0, LIMITS);
+    commitOrRollBackChanges(inFlight, changes, false, 0);
     assert.equal(formatInFlight(inFlight), before);
   });
 
   it('become available at the end of their lock', () => {
     const inFlight = parseInFlight('0-1 acquired 1 anna, 2-4 acquired 1 ben');
-    assert.deepEqual([endLocks(inFlight, LOCK_MS - 1, LIMITS), inFlight.nextFetchOffset], [[], 5]);
-    assert.deepEqual([inFlight.nextLockEndMs(LOCK_MS - 1), inFlight.nextLockEndMs(LOCK_MS)], [LOCK_MS, Infinity]);
+    assert.deepEqual([expireLocks(inFlight, LOCK_MS - 1, LIMITS), inFlight.nextFetchOffset], [[], 5]);
+    assert.deepEqual([inFlight.findNextLockExpiryMs(LOCK_MS - 1), inFlight.findNextLockExpiryMs(LOCK_MS)], [LOCK_MS, Infinity]);
 
-    endLocks(inFlight, LOCK_MS, LIMITS);
+    expireLocks(inFlight, LOCK_MS, LIMITS);
     assert.deepEqual([formatInFlight(inFlight), inFlight.nextFetchOffset], ['0-4 available 1', 0]);
   });
 
@@ -54,24 +59,24 @@ describe('Records in flight', () => {
   ] as const) {
     it(`are ${after} if they return when the log starts at ${startOffset}`, () => {
       const expired = parseInFlight('0-4 acquired 1 anna');
-      expired.startAt(startOffset);
-      release(expired, 'ben', LIMITS);
+      expired.applyLogStartOffset(startOffset);
+      releaseMemberRecords(expired, 'ben', LIMITS);
       assert.equal(formatInFlight(expired), '0-4 acquired 1 anna');
-      endLocks(expired, LOCK_MS, LIMITS);
+      expireLocks(expired, LOCK_MS, LIMITS);
       assert.deepEqual([formatInFlight(expired), expired.batches[0]?.isSplit], [after, startOffset === 4]);
 
       const released = parseInFlight('0-4 acquired 1 anna');
-      const changes = release(released, 'anna', LIMITS);
-      settleChanges(released, changes, true, 0);
-      released.startAt(startOffset);
+      const changes = releaseMemberRecords(released, 'anna', LIMITS);
+      commitOrRollBackChanges(released, changes, true, 0);
+      released.applyLogStartOffset(startOffset);
       assert.equal(released.nextFetchOffset, startOffset);
     });
   }
 
   it('are archived if the log has lost them before their release is persisted', () => {
     const inFlight = parseInFlight('0-4 acquired 1 anna', 2);
-    const changes = release(inFlight, 'anna', LIMITS);
-    settleChanges(inFlight, changes, false, LOCK_MS);
+    const changes = releaseMemberRecords(inFlight, 'anna', LIMITS);
+    commitOrRollBackChanges(inFlight, changes, false, LOCK_MS);
     assert.equal(formatInFlight(inFlight), '0-1 archived 1, 2-4 available 1');
   });
 
@@ -89,12 +94,15 @@ describe('Records in flight', () => {
 
   it('stay in one batch if they are released above the start offset', () => {
     const inFlight = parseInFlight('0-4 acquired 1 ben | 5-9 acquired 1 anna');
-    release(inFlight, 'anna', LIMITS);
+    releaseMemberRecords(inFlight, 'anna', LIMITS);
     assert.equal(inFlight.batches[1]?.isSplit, false);
   });
 
   it('continue on their way to the dead-letter queue, with their cause', () => {
-    const changes = toArchive(parseInFlight('0 available 1 | 1 archiving 4 | 2 archiving 5 | 3 archived 5'), LIMITS);
+    const changes = listInterruptedArchivals(
+      parseInFlight('0 available 1 | 1 archiving 4 | 2 archiving 5 | 3 archived 5'),
+      LIMITS,
+    );
     assert.deepEqual(
       changes.map(({ cause }) => cause),
       ['Offset rejected by client.', 'Offset delivery count exceeded the threshold.'],
@@ -110,17 +118,17 @@ describe('Records in flight', () => {
   ] as const) {
     it(`start at ${expected} if they are ${before}`, () => {
       const inFlight = parseInFlight(before, startOffset);
-      inFlight.advance();
-      inFlight.startAt(0);
+      inFlight.advanceStartOffset();
+      inFlight.applyLogStartOffset(0);
       assert.equal(inFlight.startOffset, expected);
     });
   }
 
   it('are counted and found by range', () => {
     const inFlight = parseInFlight('2-4 available 1 | 5-6 acknowledged 1, 7-8 archiving 1, 9 archived 1');
-    assert.deepEqual([inFlight.startOffset, inFlight.deliveryCompleteCount, inFlight.availableWithin(3, 10)], [2, 3, 3]);
+    assert.deepEqual([inFlight.startOffset, inFlight.deliveryCompleteCount, inFlight.countAvailable(3, 10)], [2, 3, 3]);
     assert.deepEqual(
-      [1, 2, 4, 5, 9, 10].map((offset) => inFlight.within(offset, offset)[0]?.firstOffset),
+      [1, 2, 4, 5, 9, 10].map((offset) => inFlight.findOverlappingBatches(offset, offset)[0]?.firstOffset),
       [undefined, 2, 2, 5, 5, undefined],
     );
   });

@@ -4,7 +4,7 @@
  */
 import type { AcquiredRecords } from '../../../src/partition/share/acquire.ts';
 import type { ShareLimits } from '../../../src/partition/share/changes.ts';
-import { InFlight, type Run, runOf } from '../../../src/partition/share/in-flight.ts';
+import { InFlightRecords, type RecordRange, createRecordRange } from '../../../src/partition/share/in-flight.ts';
 import { RecordState } from '../../../src/partition/share/record-state.ts';
 
 export const LOCK_MS = 100;
@@ -12,8 +12,8 @@ export const LIMITS: ShareLimits = {
   maxDeliveryCount: 5,
   maxRecordLocks: 100,
   lockDurationMs: LOCK_MS,
-  mayRenew: true,
-  hasDeadLetters: false,
+  canRenewLocks: true,
+  hasDeadLetterQueue: false,
 };
 
 const STATE_NAMES = Object.keys(RecordState).map((name) => name.toLowerCase());
@@ -23,27 +23,27 @@ export function parseRange(text: string): { firstOffset: number; lastOffset: num
   return { firstOffset, lastOffset };
 }
 
-export function parseRun(text: string): Run {
+export function parseRun(text: string): RecordRange {
   const [range = '', stateName = '', deliveryCount, memberId] = text.split(' ');
   if (!STATE_NAMES.includes(stateName)) throw new Error(`the run '${text}' has no valid state`);
 
   const { firstOffset, lastOffset } = parseRange(range);
-  const run = runOf(firstOffset, lastOffset, STATE_NAMES.indexOf(stateName) as RecordState, Number(deliveryCount));
+  const run = createRecordRange(firstOffset, lastOffset, STATE_NAMES.indexOf(stateName) as RecordState, Number(deliveryCount));
   return memberId === undefined ? run : { ...run, memberId, lockedUntilMs: LOCK_MS };
 }
 
-export function parseInFlight(text: string, startOffset = 0): InFlight {
-  const inFlight = new InFlight(startOffset);
+export function parseInFlight(text: string, startOffset = 0): InFlightRecords {
+  const inFlight = new InFlightRecords(startOffset);
   for (const batch of text.split(' | ').filter(Boolean)) {
     const runs = batch.split(', ').map(parseRun);
     inFlight.add({
       firstOffset: runs[0]?.firstOffset ?? 0,
       lastOffset: runs.at(-1)?.lastOffset ?? 0,
-      runs,
+      ranges: runs,
       isSplit: runs.length > 1,
     });
   }
-  inFlight.noteAvailable();
+  inFlight.markRecordsAvailable();
   return inFlight;
 }
 
@@ -51,8 +51,8 @@ export function formatRun(run: AcquiredRecords & { readonly state: number; reado
   return `${run.firstOffset}-${run.lastOffset} ${STATE_NAMES[run.state]} ${run.deliveryCount} ${run.memberId ?? ''}`.trim();
 }
 
-export function formatInFlight({ batches }: InFlight): string {
-  return batches.map(({ runs }) => runs.map(formatRun).join(', ')).join(' | ');
+export function formatInFlight({ batches }: InFlightRecords): string {
+  return batches.map(({ ranges }) => ranges.map(formatRun).join(', ')).join(' | ');
 }
 
 /** `0-4#2` is the second delivery of the offsets 0 to 4. */

@@ -1,8 +1,8 @@
 /** Checks the invariants R1 to R6 of src/partition/share/SPEC.md. */
-import { type InFlight, isAvailable } from '../../../src/partition/share/in-flight.ts';
-import { isFinal, RecordState } from '../../../src/partition/share/record-state.ts';
+import { type InFlightRecords, isAvailable } from '../../../src/partition/share/in-flight.ts';
+import { isFinalRecordState, RecordState } from '../../../src/partition/share/record-state.ts';
 
-export function violations(inFlight: InFlight, maxDeliveryCount: number): string[] {
+export function violations(inFlight: InFlightRecords, maxDeliveryCount: number): string[] {
   const found: string[] = [];
   const check = (holds: boolean, text: string): void => void (holds || found.push(text));
   const { startOffset, endOffset, batches } = inFlight;
@@ -12,16 +12,16 @@ export function violations(inFlight: InFlight, maxDeliveryCount: number): string
   for (const batch of batches) {
     check(batch.firstOffset > behind, `R1: batch ${batch.firstOffset} overlaps the one before`);
     check(batch.lastOffset < endOffset, `R1: batch ${batch.firstOffset} reaches past the end offset ${endOffset}`);
-    check(batch.isSplit || batch.runs.length === 1, `R2: batch ${batch.firstOffset} has runs, but is not split`);
+    check(batch.isSplit || batch.ranges.length === 1, `R2: batch ${batch.firstOffset} has runs, but is not split`);
     let next = batch.firstOffset;
-    for (const run of batch.runs) {
+    for (const run of batch.ranges) {
       const name = `run ${run.firstOffset} to ${run.lastOffset}`;
       check(run.firstOffset === next && run.lastOffset >= run.firstOffset, `R2: ${name} should begin at ${next}`);
       next = run.lastOffset + 1;
       const isHeld = run.state === RecordState.ACQUIRED;
       check(isHeld === (run.memberId !== ''), `R3: ${name} in state ${run.state} has member '${run.memberId}'`);
       const isLocked = run.lockedUntilMs < Number.POSITIVE_INFINITY;
-      check(isLocked === (isHeld || run.change !== undefined), `R3: ${name} in state ${run.state} is locked: ${isLocked}`);
+      check(isLocked === (isHeld || run.pendingChange !== undefined), `R3: ${name} in state ${run.state} is locked: ${isLocked}`);
       check(run.deliveryCount <= maxDeliveryCount, `R4: ${name} was delivered ${run.deliveryCount} times`);
       if (isAvailable(run)) {
         check(run.firstOffset >= startOffset, `R5: ${name} is available before the start offset ${startOffset}`);
@@ -33,10 +33,10 @@ export function violations(inFlight: InFlight, maxDeliveryCount: number): string
     behind = batch.lastOffset;
   }
   check(inFlight.nextFetchOffset === firstAvailable, `R5: next is ${inFlight.nextFetchOffset}, not ${firstAvailable}`);
-  const front = batches[0]?.runs[0];
+  const front = batches[0]?.ranges[0];
   if (front !== undefined) {
     check(
-      !(isFinal(front.state) && front.change === undefined && batches[0]?.runs.length === 1),
+      !(isFinalRecordState(front.state) && front.pendingChange === undefined && batches[0]?.ranges.length === 1),
       'R6: the first batch is completed',
     );
   }

@@ -4,12 +4,19 @@
  * completed record may be delivered again.
  */
 import { expect } from 'chai';
-import { acquire } from '../../../src/partition/share/acquire.ts';
-import { acknowledge, AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
-import { archived, endLocks, release, settleChanges, type ShareLimits, toArchive } from '../../../src/partition/share/changes.ts';
-import { type Change, RecordState } from '../../../src/partition/share/record-state.ts';
-import { InFlight } from '../../../src/partition/share/in-flight.ts';
-import { restore, type StateBatch, stateBatchesOf } from '../../../src/partition/share/state-batches.ts';
+import { acquireRecords } from '../../../src/partition/share/acquire.ts';
+import { applyAcknowledgements, AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
+import {
+  completeArchiving,
+  expireLocks,
+  releaseMemberRecords,
+  commitOrRollBackChanges,
+  type ShareLimits,
+  listInterruptedArchivals,
+} from '../../../src/partition/share/changes.ts';
+import { type RecordStateChange, RecordState } from '../../../src/partition/share/record-state.ts';
+import { InFlightRecords } from '../../../src/partition/share/in-flight.ts';
+import { restoreInFlightRecords, type StateBatch, toStateBatches } from '../../../src/partition/share/state-batches.ts';
 import { randomOf, SEED, THOROUGH } from '../../support/property.ts';
 import { violations } from './in-flight-violations.ts';
 
@@ -47,15 +54,15 @@ class World {
   readonly limits: ShareLimits;
   readonly stored = new Stored();
   readonly log: LogBatch[] = [];
-  inFlight = new InFlight(0);
+  inFlight = new InFlightRecords(0);
   nowMs = 0;
   logStartOffset = 0;
   /** Records whose final acknowledgement has succeeded, or that have reached the delivery limit. */
   readonly done = new Set<number>();
   readonly deliveries = new Map<number, number>();
   readonly held = new Map<string, { firstOffset: number; lastOffset: number }[]>(MEMBERS.map((name) => [name, []]));
-  writing: { readonly changes: readonly Change[]; readonly startOffset: number; readonly isUndone: boolean }[] = [];
-  readonly archiving: Change[] = [];
+  writing: { readonly changes: readonly RecordStateChange[]; readonly startOffset: number; readonly isUndone: boolean }[] = [];
+  readonly archiving: RecordStateChange[] = [];
 
   constructor(seed: number) {
     this.random = randomOf(seed);
@@ -63,8 +70,8 @@ class World {
       maxDeliveryCount: 2 + this.below(5),
       maxRecordLocks: 20 + this.below(60),
       lockDurationMs: LOCK_MS,
-      mayRenew: this.random() < 0.5,
-      hasDeadLetters: this.random() < 0.5,
+      canRenewLocks: this.random() < 0.5,
+      hasDeadLetterQueue: this.random() < 0.5,
     };
   }
 
@@ -97,8 +104,18 @@ class World {
     const { limits, nowMs } = this;
     const batchSize = 1 + this.below(20);
     const before = this.inFlight.endOffset;
-    const options = { memberId, isStrict, batchSize, maxRecords, fetchOffset, logBatches, aborted, limits, nowMs };
-    const acquired = acquire(this.inFlight, options);
+    const options = {
+      memberId,
+      isRecordLimitStrict: isStrict,
+      batchSize,
+      maxRecords,
+      fetchOffset,
+      logBatches,
+      abortedBatches: aborted,
+      limits,
+      nowMs,
+    };
+    const acquired = acquireRecords(this.inFlight, options);
     let count = 0;
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
       count += lastOffset - firstOffset + 1;
@@ -127,13 +144,13 @@ class World {
     const type = (): number => this.below(this.random() < 0.1 ? 5 : 4);
     const types = this.random() < 0.5 ? [type()] : Array.from({ length: size }, type);
     const { limits, nowMs } = this;
-    const { changes, refusal } = acknowledge(this.inFlight, [{ ...range, types }], { memberId, limits, nowMs });
-    if (refusal !== undefined) settleChanges(this.inFlight, changes, false, nowMs);
+    const { changes, failure } = applyAcknowledgements(this.inFlight, [{ ...range, types }], { memberId, limits, nowMs });
+    if (failure !== undefined) commitOrRollBackChanges(this.inFlight, changes, false, nowMs);
     else this.write(changes);
   }
 
   /** `isUndone`: whether the changes are rolled back if the write fails. */
-  write(changes: readonly Change[], isUndone = true): void {
+  write(changes: readonly RecordStateChange[], isUndone = true): void {
     if (changes.length > 0) this.writing.push({ changes, startOffset: this.inFlight.startOffset, isUndone });
   }
 
@@ -145,12 +162,12 @@ class World {
     const isPersisted = this.random() < 0.8;
     if (isPersisted) this.persist(write.changes, write.startOffset);
     else if (!write.isUndone) this.addDeadLetters(write.changes);
-    settleChanges(this.inFlight, write.changes, isPersisted, this.nowMs);
-    this.inFlight.advance();
+    commitOrRollBackChanges(this.inFlight, write.changes, isPersisted, this.nowMs);
+    this.inFlight.advanceStartOffset();
   }
 
-  persist(changes: readonly Change[], startOffset: number): void {
-    this.stored.write(startOffset, stateBatchesOf(changes));
+  persist(changes: readonly RecordStateChange[], startOffset: number): void {
+    this.stored.write(startOffset, toStateBatches(changes));
     this.addDeadLetters(changes);
     for (const change of changes) {
       if (change.state === RecordState.AVAILABLE) continue;
@@ -158,31 +175,31 @@ class World {
     }
   }
 
-  addDeadLetters(changes: readonly Change[]): void {
+  addDeadLetters(changes: readonly RecordStateChange[]): void {
     this.archiving.push(...changes.filter(({ state }) => state === RecordState.ARCHIVING));
   }
 
   sendToDeadLetterQueue(): void {
     const change = this.archiving.pop();
     if (change === undefined) return;
-    archived(this.inFlight, change);
-    this.stored.write(this.inFlight.startOffset, stateBatchesOf([{ ...change, state: RecordState.ARCHIVED }]));
-    this.inFlight.advance();
+    completeArchiving(this.inFlight, change);
+    this.stored.write(this.inFlight.startOffset, toStateBatches([{ ...change, state: RecordState.ARCHIVED }]));
+    this.inFlight.advanceStartOffset();
   }
 
   wait(): void {
     this.nowMs += this.below(LOCK_MS);
     // Writes that are already pending complete before this one.
-    const changes = endLocks(this.inFlight, this.nowMs, this.limits);
+    const changes = expireLocks(this.inFlight, this.nowMs, this.limits);
     if (this.writing.length === 0) this.persist(changes, this.inFlight.startOffset);
     else this.write(changes, false);
-    this.inFlight.advance();
+    this.inFlight.advanceStartOffset();
   }
 
   trim(): void {
     this.logStartOffset = Math.min(this.logEndOffset, this.logStartOffset + this.below(20));
     while ((this.log[0]?.lastOffset ?? this.logStartOffset) < this.logStartOffset && this.log.length > 1) this.log.shift();
-    this.inFlight.startAt(this.logStartOffset);
+    this.inFlight.applyLogStartOffset(this.logStartOffset);
   }
 
   /**
@@ -190,16 +207,16 @@ class World {
    * delivered again.
    */
   restart(): void {
-    const restored = restore(this.stored.startOffset, this.stored.read());
+    const restored = restoreInFlightRecords(this.stored.startOffset, this.stored.read());
     if (restored === undefined) throw new Error('the stored batches do not fit');
     this.inFlight = restored;
     this.writing = [];
-    this.archiving.splice(0, this.archiving.length, ...toArchive(restored, this.limits));
+    this.archiving.splice(0, this.archiving.length, ...listInterruptedArchivals(restored, this.limits));
     for (const held of this.held.values()) held.length = 0;
     const counts = new Map(this.stored.read().map(({ firstOffset, deliveryCount }) => [firstOffset, deliveryCount]));
     this.deliveries.clear();
     for (const [offset, count] of counts) this.deliveries.set(offset, count);
-    this.inFlight.startAt(this.logStartOffset);
+    this.inFlight.applyLogStartOffset(this.logStartOffset);
   }
 }
 
@@ -213,7 +230,7 @@ const STEPS: readonly ((world: World) => void)[] = [
   (world) => world.settle(),
   (world) => world.sendToDeadLetterQueue(),
   (world) => world.random() < 0.3 && world.wait(),
-  (world) => world.random() < 0.1 && world.write(release(world.inFlight, world.member, world.limits)),
+  (world) => world.random() < 0.1 && world.write(releaseMemberRecords(world.inFlight, world.member, world.limits)),
   (world) => world.random() < 0.05 && world.trim(),
   (world) => world.random() < 0.03 && world.restart(),
 ];
@@ -254,9 +271,13 @@ function deliverTheRest(world: World): void {
     for (const { firstOffset, lastOffset } of world.held.get(memberId)?.splice(0) ?? []) {
       const { limits, nowMs } = world;
       const types = [AcknowledgeType.ACCEPT];
-      const { changes, refusal } = acknowledge(world.inFlight, [{ firstOffset, lastOffset, types }], { memberId, limits, nowMs });
-      if (refusal === undefined) world.write(changes);
-      else settleChanges(world.inFlight, changes, false, nowMs);
+      const { changes, failure } = applyAcknowledgements(world.inFlight, [{ firstOffset, lastOffset, types }], {
+        memberId,
+        limits,
+        nowMs,
+      });
+      if (failure === undefined) world.write(changes);
+      else commitOrRollBackChanges(world.inFlight, changes, false, nowMs);
     }
   }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { abortedIn, batchesIn, deliveredPart } from '../../../src/partition/share/log-batches.ts';
+import { findAbortedBatches, parseLogBatches, sliceAcquiredBatches } from '../../../src/partition/share/log-batches.ts';
 import { writeControlRecord } from '../../../src/wire/control-record.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
@@ -14,7 +14,7 @@ describe('The batches of a share fetch', () => {
 
   function deliver(ranges: readonly string[]): readonly Buffer[] {
     const acquired = ranges.map((range) => ({ ...parseRange(range), deliveryCount: 1 }));
-    return deliveredPart(batchesIn({ records: chunks, sizeInBytes: 0, nextOffset: 10 }), acquired);
+    return sliceAcquiredBatches(parseLogBatches({ records: chunks, sizeInBytes: 0, nextOffset: 10 }), acquired);
   }
 
   for (const [ranges, baseOffsets] of [
@@ -75,11 +75,11 @@ describe('The batches of a share fetch', () => {
     ];
     const read = { records: Buffer.concat(batches), sizeInBytes: 0, nextOffset: 11, abortedTransactions };
     assert.deepEqual(
-      abortedIn(batchesIn(read), read).map(({ baseOffset }) => baseOffset),
+      findAbortedBatches(parseLogBatches(read), read).map(({ baseOffset }) => baseOffset),
       [2, 7, 10],
     );
     assert.deepEqual(
-      abortedIn(batchesIn(read).slice(3), read).map(({ baseOffset }) => baseOffset),
+      findAbortedBatches(parseLogBatches(read).slice(3), read).map(({ baseOffset }) => baseOffset),
       [7, 10],
     );
   });

@@ -18,7 +18,7 @@ async function readFromLog({ batchKib = 16, wanted = 10, maxKib = 1000, minOneBa
   const missingAt = (nextOffset: number): number => wanted - nextOffset;
   const result = await readRecords(
     { read },
-    { fetchOffset: 0, maxBytes: maxKib * KIB, minOneBatch, upTo: 'highWatermark', missingAt },
+    { fetchOffset: 0, maxBytes: maxKib * KIB, minOneBatch, upTo: 'highWatermark', countMissingRecords: missingAt },
   );
   return [result.sizeInBytes / KIB / batchKib, limitsKib];
 }

@@ -71,7 +71,7 @@ class Group {
     maxSessions: 10,
     configs: {
       limitsOf: () => this.limits,
-      offsetResetOf: async () => this.reset,
+      loadOffsetReset: async () => this.reset,
       latestOffsetOf: () => this.latestOffset,
       isReadCommitted: () => this.isReadCommitted,
     },
@@ -81,7 +81,14 @@ class Group {
   /** The result has the error or the acquired records of each partition. */
   async startFetch(options: Partial<GroupFetchOptions> = {}) {
     const { connection } = this.broker;
-    const limits = { isStrict: false, batchSize: 100, maxRecords: 100, minBytes: 1, maxBytes: 1_000_000, maxWaitMs: 500 };
+    const limits = {
+      isRecordLimitStrict: false,
+      batchSize: 100,
+      maxRecords: 100,
+      minBytes: 1,
+      maxBytes: 1_000_000,
+      maxWaitMs: 500,
+    };
     const results = this.shares.fetch({
       groupId: 'group',
       memberId: 'anna',
@@ -91,7 +98,7 @@ class Group {
       ...options,
     });
     const state = observe(
-      Promise.resolve(results).then((all) => all.map(({ error, acquired }) => error || formatAcquired(acquired))),
+      Promise.resolve(results).then((all) => all.map(({ error, acquiredRecords }) => error || formatAcquired(acquiredRecords))),
     );
     await this.broker.turn();
     return state;
@@ -115,7 +122,7 @@ class Group {
       connection,
       epoch: 0,
       partitions: BOTH,
-      forgotten: [],
+      forgottenPartitions: [],
       hasAcknowledgements: false,
     });
     return connection;
@@ -270,7 +277,7 @@ describe('A share partition', () => {
 
       const fetch = await group.startFetch();
       await broker.append('orders', ['a']);
-      assert.deepEqual([fetch.value, broker.partition('orders').waiting], [['3-3#1'], 0]);
+      assert.deepEqual([fetch.value, broker.partition('orders').waiterCount], [['3-3#1'], 0]);
     });
 
     for (const [isReadCommitted, expected] of [
@@ -465,7 +472,7 @@ describe('A share partition', () => {
 
   describe('sends to the dead-letter queue', () => {
     beforeEach(async () => {
-      Object.assign(group.limits, { hasDeadLetters: true, maxDeliveryCount: 1 });
+      Object.assign(group.limits, { hasDeadLetterQueue: true, maxDeliveryCount: 1 });
       await group.fetch();
     });
 
@@ -496,7 +503,7 @@ describe('A share partition', () => {
 
     it('when its leader changes', () => {
       changeLeadership(broker.partition('orders'), { leader: 2 });
-      group.shares.removeLost();
+      group.shares.removeStalePartitions();
       assert.equal(group.shares.size, 1);
     });
 

@@ -24,7 +24,7 @@ describe('Share sessions', () => {
       memberId: 'anna',
       connection,
       partitions: [partitionAt(0)],
-      forgotten: [],
+      forgottenPartitions: [],
       hasAcknowledgements: false,
     };
     return { error: NONE, session: undefined, ...sessions.open({ ...defaults, epoch, ...fields }) };
@@ -32,7 +32,7 @@ describe('Share sessions', () => {
 
   for (const [api, send] of [
     ['ShareFetch', (epoch: number) => open(epoch).error],
-    ['ShareAcknowledge', (epoch: number) => sessions.advance('group', 'anna', epoch)],
+    ['ShareAcknowledge', (epoch: number) => sessions.advanceEpoch('group', 'anna', epoch)],
   ] as const) {
     it(`accept only the next or the final epoch in ${api}`, () => {
       assert.deepEqual([1, -1].map(send), [SHARE_SESSION_NOT_FOUND, SHARE_SESSION_NOT_FOUND]);
@@ -50,7 +50,7 @@ describe('Share sessions', () => {
 
   it('do not begin with acknowledgements', () => {
     assert.equal(open(0, { hasAcknowledgements: true }).error, ErrorCode.INVALID_REQUEST);
-    assert.equal(sessions.advance('group', 'anna', 0), INVALID_SHARE_SESSION_EPOCH);
+    assert.equal(sessions.advanceEpoch('group', 'anna', 0), INVALID_SHARE_SESSION_EPOCH);
   });
 
   it('are limited, but a member may replace its own', () => {
@@ -61,7 +61,10 @@ describe('Share sessions', () => {
 
   it('put added partitions into the next response, and learn the names of known ones', () => {
     open(0, { partitions: [partitionAt(0), partitionAt(1)] });
-    const { session } = open(1, { partitions: [partitionAt(0, 'orders'), partitionAt(2)], forgotten: [partitionAt(1)] });
+    const { session } = open(1, {
+      partitions: [partitionAt(0, 'orders'), partitionAt(2)],
+      forgottenPartitions: [partitionAt(1)],
+    });
     assert.deepEqual(
       [...(session?.partitions.values() ?? [])],
       [

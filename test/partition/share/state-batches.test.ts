@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { restore, stateBatchesOf } from '../../../src/partition/share/state-batches.ts';
+import { restoreInFlightRecords, toStateBatches } from '../../../src/partition/share/state-batches.ts';
 import { formatInFlight, parseRun } from './in-flight-fixture.ts';
 
 describe('State batches', () => {
@@ -15,7 +15,7 @@ describe('State batches', () => {
     it(`end at ${ends.join(' and ')} for 5-9 acknowledged 2 and ${next}`, () => {
       const changes = ['5-9 acknowledged 2', next].map((text) => ({ ...parseRun(text), cause: undefined, maxDeliveryCount: 5 }));
       assert.deepEqual(
-        stateBatchesOf(changes).map(({ lastOffset }) => lastOffset),
+        toStateBatches(changes).map(({ lastOffset }) => lastOffset),
         ends,
       );
     });
@@ -31,7 +31,7 @@ describe('State batches', () => {
   ] as const) {
     it(`${stored} are ${expected ? 'restored' : 'invalid'} with the start offset 5`, () => {
       const runs = stored.split(' | ').map(parseRun);
-      const inFlight = restore(
+      const inFlight = restoreInFlightRecords(
         5,
         runs.map((run) => ({ ...run, deliveryState: run.state })),
       );
