@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { batchSizeAt, SHORTEST_BATCH } from '../../src/log/batch-header.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from '../../src/log/batch-header.ts';
 import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
 import { FACTS } from '../../test/support/protocol-data.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
@@ -224,7 +224,7 @@ async function fetchAt(client: PlainClient, topic: string, fetchOffset: number):
   const [data] = answer.responses[0]?.partitions ?? [];
   if (data?.errorCode !== 0) return `error ${data?.errorCode}`;
   const bytes = data.records ?? Buffer.alloc(0);
-  const size = bytes.length < SHORTEST_BATCH ? -1 : batchSizeAt(bytes, 0);
+  const size = bytes.length < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, 0);
   if (size < 0 || size > bytes.length) return bytes.length === 0 ? 'nothing' : 'no batch';
   const batch = new RecordBatch(bytes, 0);
   return `${batch.baseOffset} ${batch.isValid ? 'sound' : 'unsound'}`;

@@ -5,7 +5,7 @@
  */
 import { TransactionMarkers } from '../../src/host/transactions/transaction-markers.ts';
 import { METADATA_TOPIC_ID } from '../../src/log/metadata-topic.ts';
-import { ProducerAppend } from '../../src/log/producer-append.ts';
+import { ProducerAppendInfo } from '../../src/log/producer-append.ts';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { Peer } from '../../src/client/connections/peer.ts';
@@ -48,8 +48,8 @@ const FAULTS: Readonly<Record<string, () => void>> = {
   },
   /** The broker does not recognize duplicate batches, and appends them again. */
   'forgets-sequences'() {
-    ProducerEntry.prototype.duplicateOf = () => undefined;
-    Object.defineProperty(ProducerAppend.prototype, 'checkSequence', { value: () => undefined });
+    ProducerEntry.prototype.findDuplicateBatch = () => undefined;
+    Object.defineProperty(ProducerAppendInfo.prototype, 'checkSequence', { value: () => undefined });
   },
 };
 

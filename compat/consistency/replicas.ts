@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto';
 import { batchesOfFile } from '../../src/cli/file-batches.ts';
 import { readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { HIGH_WATERMARK_FILE, LOG_START_FILE } from '../../src/log/checkpoints.ts';
-import { partitionFolders } from '../../src/log/partition-directory-name.ts';
-import { LOG_SUFFIX, offsetOfName } from '../../src/log/segment-names.ts';
+import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
+import { LOG_SUFFIX, parseOffsetFromFileName } from '../../src/log/segment-names.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
@@ -44,7 +44,7 @@ export function compareReplicas(
   for (const [node, paths] of dataDirs) {
     for (const path of paths) {
       const [starts, marks] = [LOG_START_FILE, HIGH_WATERMARK_FILE].map((name) => readOffsetCheckpoint(files, `${path}/${name}`));
-      for (const { name, state, topic, partition } of partitionFolders(files, path)) {
+      for (const { name, state, topic, partition } of listPartitionFolders(files, path)) {
         if (state === 'stray') differences.push(`node ${node} has set ${name} aside`);
         if (state !== 'live' || topic === '__cluster_metadata') continue;
         const folder = `${path}/${name}`;
@@ -93,7 +93,7 @@ export const segmentsOf = (files: Files, folder: string): { readonly path: strin
   files
     .list(folder)
     .filter(({ name }) => name.endsWith(LOG_SUFFIX))
-    .map(({ name }) => ({ path: `${folder}/${name}`, baseOffset: offsetOfName(name) ?? 0 }))
+    .map(({ name }) => ({ path: `${folder}/${name}`, baseOffset: parseOffsetFromFileName(name) ?? 0 }))
     .toSorted((x, y) => x.baseOffset - y.baseOffset);
 
 export function* batchesIn(files: Files, folder: string, start: number, end: number): Generator<RecordBatch> {

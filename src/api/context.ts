@@ -16,7 +16,7 @@ import type { QuorumService } from '../host/quorum/quorum-service.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
-import type { LoopWork } from '../log/loop-work.ts';
+import type { EventLoopBudget } from '../log/loop-work.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { ClientQuotas, RequestCharge } from '../machine/quota/client-quotas.ts';
 import type { FetchSessions } from '../partition/fetch-sessions.ts';
@@ -39,7 +39,7 @@ export type { Verified, VerificationSupport } from '../host/transactions/transac
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { AppendResult, ReadBound } from '../log/log-contract.ts';
-export type { Prevalidated } from '../log/validator-contract.ts';
+export type { PrevalidationResult } from '../log/validator-contract.ts';
 export type { FetchContext, FetchedData, FetchedPartition } from '../partition/fetch-sessions.ts';
 export type { RackAwareClient } from '../partition/nearest-replica.ts';
 export type { OffsetLookupResult } from '../partition/offset-lookup.ts';
@@ -71,7 +71,7 @@ export interface ConnectionInfo {
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   /** The work that the client's compressed batches have caused. If absent, no batch waits for a worker thread. */
-  readonly eventLoopWork?: LoopWork | undefined;
+  readonly eventLoopWork?: EventLoopBudget | undefined;
   /** Lets the next Produce request start before the latest one is answered. Call it once that one has appended its batches. */
   startNextProduce?(isIdempotent?: boolean): void;
   /** Tells the connection that a fault keeps this request's response back, so that a shutdown sends no timeout in its place. */

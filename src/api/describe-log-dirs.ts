@@ -43,7 +43,7 @@ function* describeLogDir(
   if (directory.failure !== undefined) return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: directory.path, topics: [] };
   let diskSpace: { readonly totalBytes: number; readonly usableBytes: number };
   try {
-    diskSpace = directory.space();
+    diskSpace = directory.getDiskSpace();
   } catch {
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, logDir: directory.path, topics: [] };
   }
@@ -54,7 +54,7 @@ function* describeLogDir(
     if (partition.failure !== ErrorCode.NONE || !isRequested(topic, index)) continue;
     replicas.push({ topic, partitionIndex: index, partitionSize: partition.log.sizeInBytes, offsetLag: 0, isFutureKey: false });
   }
-  for (const futureLog of directory.futures()) {
+  for (const futureLog of directory.listFutureLogs()) {
     const { topic, partition: index } = futureLog;
     if (!isRequested(topic, index)) continue;
     const partition = context.partitions.find(topic, index);

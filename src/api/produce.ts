@@ -220,7 +220,7 @@ function appendBatch(batch: PartitionBatch, produceState: ProduceState): AppendA
     if (acks !== 0) trackAcknowledgement(partition, result.lastOffset + 1, partitionResponse, produceState);
     return toCompletedAttempt(partitionResponse);
   }
-  if (result.isOverOwnLimit === true) {
+  if (result.exceedsNonKafkaLimit === true) {
     logWarning(`refused records of client ${context.clientId}: ${result.message}`, context);
     return toCompletedAttempt(buildProduceError(index, result.error, result.message));
   }

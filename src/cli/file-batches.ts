@@ -1,5 +1,5 @@
 /** Iterates over the batches of a `.log` or `.checkpoint` file in chunks, so that the file may be of any size. */
-import { batchSizeAt, magicAt, SHORTEST_BATCH } from '../log/batch-header.ts';
+import { readBatchSize, readMagic, MIN_BATCH_BYTES } from '../log/batch-header.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { OpenFile } from '../world/files.ts';
 
@@ -19,10 +19,10 @@ export function* batchesOfFile(file: OpenFile): Generator<PlacedBatch> {
   let start = 0;
   while (position < end) {
     const at = position - start;
-    const isKnown = bytes.length - at >= SHORTEST_BATCH;
-    const size = isKnown ? batchSizeAt(bytes, at) : 0;
-    const need = size > 0 ? size : SHORTEST_BATCH;
-    if (size < 0 || position + need > end || (isKnown && (magicAt(bytes, at) > 2 || magicAt(bytes, at) < 0))) {
+    const isKnown = bytes.length - at >= MIN_BATCH_BYTES;
+    const size = isKnown ? readBatchSize(bytes, at) : 0;
+    const need = size > 0 ? size : MIN_BATCH_BYTES;
+    if (size < 0 || position + need > end || (isKnown && (readMagic(bytes, at) > 2 || readMagic(bytes, at) < 0))) {
       yield { position, batch: undefined };
       return;
     }

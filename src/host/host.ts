@@ -172,7 +172,7 @@ export class Host<Input, Record, Reply, After, Effect = never> {
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
     const pace = new Slices(clock, { areItemsLarge: true });
-    for await (const batch of partition.log.batches()) {
+    for await (const batch of partition.log.readBatches()) {
       const records = recordsOf(batch);
       for (let at = 0; at < records.length; at += RECORDS_AT_ONCE) {
         if (incarnation !== this.#incarnation) return false;

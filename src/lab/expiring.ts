@@ -4,7 +4,7 @@ import type { ConfigsByResource } from '../config/sources.ts';
 import { logConfigOf } from '../host/metadata/topic-log-config.ts';
 import { type Expiry, expiringIn, type LedTopic } from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
-import { segmentsBeyondSize } from '../log/retention.ts';
+import { findSegmentsOverRetentionSize } from '../log/retention.ts';
 import type { Partition } from '../partition/partition.ts';
 import { ledPartitions } from './sources/own-source.ts';
 
@@ -40,7 +40,14 @@ async function startAfterRetention({ log }: Partition, config: LogConfig, atMs: 
   const { cleanupPolicy, retentionMs } = config;
   if (!cleanupPolicy.includes('delete') || logStartOffset === logEndOffset) return logStartOffset;
   const segments = log.segmentList();
-  const excess = segmentsBeyondSize({ segments, config, logStartOffset, logEndOffset, highWatermark, nowMs: atMs }).length;
+  const excess = findSegmentsOverRetentionSize({
+    segments,
+    config,
+    logStartOffset,
+    logEndOffset,
+    highWatermark,
+    nowMs: atMs,
+  }).length;
   const afterSize = excess === 0 ? logStartOffset : (segments[excess]?.baseOffset ?? logEndOffset);
   if (!(retentionMs >= 0)) return afterSize;
   const kept = await log.offsetForTimestamp(Math.max(0, atMs - retentionMs));

@@ -7,7 +7,7 @@ import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Elsewhere, ElsewhereApi } from '../host/coordinators.ts';
-import { LoopWork } from '../log/loop-work.ts';
+import { EventLoopBudget } from '../log/loop-work.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';
@@ -187,7 +187,7 @@ function connectionOf({ image, nodeId }: BrokerServices): MutableConnection {
     clientSoftwareName: '',
     clientSoftwareVersion: '',
     closed: false,
-    eventLoopWork: new LoopWork(),
+    eventLoopWork: new EventLoopBudget(),
     onClosed: () => () => undefined,
     mute: () => undefined,
     destroy: () => undefined,

@@ -8,44 +8,45 @@ import { LOG_OVERHEAD, RECORDS_AT } from '../wire/record-batch.ts';
 /** Header size of a magic 2 batch. */
 export const BATCH_OVERHEAD = RECORDS_AT;
 /** Smallest valid length field: a magic 0 message with null key and value. */
-const SMALLEST_LENGTH = 14;
+const MIN_LENGTH_FIELD_VALUE = 14;
 /** Number of bytes needed to read the size and magic of a batch. With these, callers can check that the header is complete. */
-export const SHORTEST_BATCH = LOG_OVERHEAD + SMALLEST_LENGTH;
+export const MIN_BATCH_BYTES = LOG_OVERHEAD + MIN_LENGTH_FIELD_VALUE;
 
 /** Size of the whole batch; -1 if its length field is invalid. */
-export function batchSizeAt(bytes: Buffer, position: number): number {
+export function readBatchSize(bytes: Buffer, position: number): number {
   const length = bytes.readInt32BE(position + 8);
-  const least = magicAt(bytes, position) >= 2 ? BATCH_OVERHEAD - LOG_OVERHEAD : SMALLEST_LENGTH;
-  return length < least ? -1 : LOG_OVERHEAD + length;
+  const minLength = readMagic(bytes, position) >= 2 ? BATCH_OVERHEAD - LOG_OVERHEAD : MIN_LENGTH_FIELD_VALUE;
+  return length < minLength ? -1 : LOG_OVERHEAD + length;
 }
 
-export const magicAt = (bytes: Buffer, position: number): number => bytes.readInt8(position + 16);
+export const readMagic = (bytes: Buffer, position: number): number => bytes.readInt8(position + 16);
 
-export const baseOffsetAt = (bytes: Buffer, position: number): number => readInt64(bytes, position);
+export const readBaseOffset = (bytes: Buffer, position: number): number => readInt64(bytes, position);
 
 /** In magic 0 and 1, a message set has the offset of its last message. */
-export function lastOffsetAt(bytes: Buffer, position: number): number {
+export function readLastOffset(bytes: Buffer, position: number): number {
   const offset = readInt64(bytes, position);
-  return magicAt(bytes, position) >= 2 ? offset + bytes.readInt32BE(position + 23) : offset;
+  return readMagic(bytes, position) >= 2 ? offset + bytes.readInt32BE(position + 23) : offset;
 }
 
-export function maxTimestampAt(bytes: Buffer, position: number): number {
-  const magic = magicAt(bytes, position);
+export function readMaxTimestamp(bytes: Buffer, position: number): number {
+  const magic = readMagic(bytes, position);
   return magic >= 2 ? readInt64(bytes, position + 35) : magic === 1 ? readInt64(bytes, position + 18) : -1;
 }
 
-/** Position of the first batch in [from, to) whose last offset is at or above `offset`; `to` if there is none. */
-export function positionOfOffset(bytes: Buffer, from: number, to: number, offset: number): number {
-  let position = from;
-  while (position < to && lastOffsetAt(bytes, position) < offset) position += LOG_OVERHEAD + bytes.readInt32BE(position + 8);
+/** Position of the first batch in [from, to) whose last offset is at or above `offset`; `endPosition` if there is none. */
+export function findPositionOfOffset(bytes: Buffer, startPosition: number, endPosition: number, offset: number): number {
+  let position = startPosition;
+  while (position < endPosition && readLastOffset(bytes, position) < offset)
+    position += LOG_OVERHEAD + bytes.readInt32BE(position + 8);
   return position;
 }
 
-export function endOfWholeBatches(bytes: Buffer, from: number, to: number): number {
-  let position = from;
-  while (to - position >= SHORTEST_BATCH) {
-    const size = batchSizeAt(bytes, position);
-    if (size < 0 || position + size > to) break;
+export function findEndOfCompleteBatches(bytes: Buffer, startPosition: number, endPosition: number): number {
+  let position = startPosition;
+  while (endPosition - position >= MIN_BATCH_BYTES) {
+    const size = readBatchSize(bytes, position);
+    if (size < 0 || position + size > endPosition) break;
     position += size;
   }
   return position;

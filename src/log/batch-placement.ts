@@ -10,86 +10,93 @@
  * previous one is truncated, since it may be older data. (Apache Kafka accepts every batch as it is.)
  */
 import { RecordBatch } from '../wire/record-batch.ts';
-import { holdsOffset } from './batch-search.ts';
+import { canSegmentHoldOffset } from './batch-search.ts';
 
-interface Held {
+interface PositionedBatch {
   readonly batch: RecordBatch;
-  readonly start: number;
+  readonly position: number;
 }
 
 /** Copies the batch, because its memory is reused. */
-const held = (batch: RecordBatch, start: number): Held => ({ batch: new RecordBatch(Buffer.from(batch.bytes), 0), start });
+const copyBatch = (batch: RecordBatch, position: number): PositionedBatch => ({
+  batch: new RecordBatch(Buffer.from(batch.bytes), 0),
+  position,
+});
 
-export interface PlacedBatches {
-  inPlace(batch: RecordBatch, start: number): void;
-  /** Called before `inPlace`, with the restored base offset. The caller has to write it to the file. */
-  repaired(batch: RecordBatch, start: number): void;
+export interface BatchPlacementListener {
+  onValidBatch(batch: RecordBatch, position: number): void;
+  /** Called before `onValidBatch`, with the restored base offset. The caller has to write it to the file. */
+  onRepairedBatch(batch: RecordBatch, position: number): void;
   /** Called with a base offset at which the batch fits. The batch in the file does not change. */
-  misplaced(batch: RecordBatch): void;
+  onMisplacedBatch(batch: RecordBatch): void;
 }
 
-export class BatchPlacement {
+export class BatchPlacementChecker {
   readonly #baseOffset: number;
-  readonly #below: number;
-  readonly #to: PlacedBatches;
+  readonly #nextSegmentBaseOffset: number;
+  readonly #listener: BatchPlacementListener;
   #nextOffset: number;
   #validBytes = 0;
   /** A batch after a gap. The next batch shows whether it is misplaced. */
-  #uncertain: Held | undefined;
-  #misplaced: Held | undefined;
+  #batchAfterGap: PositionedBatch | undefined;
+  #misplacedBatch: PositionedBatch | undefined;
 
   /** `below` is the base offset of the next segment; infinity if there is none. */
-  constructor(baseOffset: number, below: number, to: PlacedBatches) {
+  constructor(baseOffset: number, nextSegmentBaseOffset: number, listener: BatchPlacementListener) {
     this.#baseOffset = baseOffset;
-    this.#below = below;
-    this.#to = to;
+    this.#nextSegmentBaseOffset = nextSegmentBaseOffset;
+    this.#listener = listener;
     this.#nextOffset = baseOffset;
   }
 
   /** Adds the next batch of the file. Its checksum must be valid. */
-  add(batch: RecordBatch, start: number): void {
+  add(batch: RecordBatch, position: number): void {
     const { baseOffset, lastOffset } = batch;
-    const isMisplaced = lastOffset < this.#nextOffset || lastOffset >= this.#below || !holdsOffset(this.#baseOffset, lastOffset);
-    if (!isMisplaced || this.#below < Number.POSITIVE_INFINITY) this.#validBytes = start + batch.sizeInBytes;
+    const isMisplaced =
+      lastOffset < this.#nextOffset ||
+      lastOffset >= this.#nextSegmentBaseOffset ||
+      !canSegmentHoldOffset(this.#baseOffset, lastOffset);
+    if (!isMisplaced || this.#nextSegmentBaseOffset < Number.POSITIVE_INFINITY) this.#validBytes = position + batch.sizeInBytes;
     if (isMisplaced) {
-      this.#misplaced = held(batch, start);
+      this.#misplacedBatch = copyBatch(batch, position);
       return;
     }
-    if (this.#uncertain !== undefined) this.#settle(this.#uncertain, lastOffset);
-    if (baseOffset > this.#nextOffset) this.#uncertain = held(batch, start);
-    else this.#place(batch, start);
+    if (this.#batchAfterGap !== undefined) this.#classifyBatchAfterGap(this.#batchAfterGap, lastOffset);
+    if (baseOffset > this.#nextOffset) this.#batchAfterGap = copyBatch(batch, position);
+    else this.#acceptBatch(batch, position);
   }
 
   /** Call it after the last batch. Returns the end position of the last batch to keep. */
-  end(): number {
-    if (this.#uncertain !== undefined) this.#settle(this.#uncertain, Number.POSITIVE_INFINITY);
-    if (this.#misplaced !== undefined && this.#misplaced.start < this.#validBytes)
-      this.#placeMisplaced(this.#misplaced, this.#below);
+  finish(): number {
+    if (this.#batchAfterGap !== undefined) this.#classifyBatchAfterGap(this.#batchAfterGap, Number.POSITIVE_INFINITY);
+    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < this.#validBytes)
+      this.#handleMisplacedBatch(this.#misplacedBatch, this.#nextSegmentBaseOffset);
     return this.#validBytes;
   }
 
   /** `lastOffset` is the last offset of the next batch; infinity if there is none. */
-  #settle(uncertain: Held, lastOffset: number): void {
-    this.#uncertain = undefined;
-    if (lastOffset > uncertain.batch.lastOffset) this.#place(uncertain.batch, uncertain.start);
-    else this.#misplaced = uncertain;
+  #classifyBatchAfterGap(batchAfterGap: PositionedBatch, lastOffset: number): void {
+    this.#batchAfterGap = undefined;
+    if (lastOffset > batchAfterGap.batch.lastOffset) this.#acceptBatch(batchAfterGap.batch, batchAfterGap.position);
+    else this.#misplacedBatch = batchAfterGap;
   }
 
-  #place(batch: RecordBatch, start: number): void {
-    if (this.#misplaced !== undefined && this.#misplaced.start < start) this.#placeMisplaced(this.#misplaced, batch.baseOffset);
-    this.#to.inPlace(batch, start);
+  #acceptBatch(batch: RecordBatch, position: number): void {
+    if (this.#misplacedBatch !== undefined && this.#misplacedBatch.position < position)
+      this.#handleMisplacedBatch(this.#misplacedBatch, batch.baseOffset);
+    this.#listener.onValidBatch(batch, position);
     this.#nextOffset = batch.lastOffset + 1;
   }
 
-  #placeMisplaced({ batch, start }: Held, below: number): void {
-    this.#misplaced = undefined;
+  #handleMisplacedBatch({ batch, position }: PositionedBatch, upperBoundOffset: number): void {
+    this.#misplacedBatch = undefined;
     const { baseOffset, lastOffsetDelta } = batch;
     const lastOffset = this.#nextOffset + lastOffsetDelta;
-    if (batch.magic < 2 || lastOffset >= below) return;
+    if (batch.magic < 2 || lastOffset >= upperBoundOffset) return;
     batch.setBaseOffset(this.#nextOffset);
-    if (baseOffset !== 0 || lastOffset + 1 < below) return this.#to.misplaced(batch);
-    this.#to.repaired(batch, start);
-    this.#to.inPlace(batch, start);
-    this.#nextOffset = below;
+    if (baseOffset !== 0 || lastOffset + 1 < upperBoundOffset) return this.#listener.onMisplacedBatch(batch);
+    this.#listener.onRepairedBatch(batch, position);
+    this.#listener.onValidBatch(batch, position);
+    this.#nextOffset = upperBoundOffset;
   }
 }

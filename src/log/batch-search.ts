@@ -3,125 +3,138 @@
  * Source: Apache Kafka's FileRecords and FileLogInputStream.
  */
 import type { OpenFile } from '../world/files.ts';
-import { BATCH_OVERHEAD, baseOffsetAt, batchSizeAt, lastOffsetAt, magicAt, SHORTEST_BATCH } from './batch-header.ts';
+import { BATCH_OVERHEAD, readBaseOffset, readBatchSize, readLastOffset, readMagic, MIN_BATCH_BYTES } from './batch-header.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
-import type { OffsetEntry } from './offset-index.ts';
+import type { OffsetIndexEntry } from './offset-index.ts';
 
-export const SEARCH_BYTES = 16 * 1024;
-const NOTHING = Buffer.alloc(0);
+export const SEARCH_BUFFER_BYTES = 16 * 1024;
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /** Iterates over the headers of the batches in [from, size) of a file. */
-class Headers {
+class BatchHeaderCursor {
   position: number;
   lastOffset = -1;
   readonly #file: OpenFile;
-  readonly #size: number;
-  readonly #atOnceBytes: number;
-  #bytes: Buffer = NOTHING;
-  #at = 0;
-  #next: number;
+  readonly #fileSize: number;
+  readonly #readBufferBytes: number;
+  #bytes: Buffer = EMPTY_BUFFER;
+  #bufferPosition = 0;
+  #nextBatchPosition: number;
 
-  constructor(file: OpenFile, from: number, size: number, atOnceBytes: number) {
+  constructor(file: OpenFile, startPosition: number, fileSize: number, readBufferBytes: number) {
     this.#file = file;
-    this.#size = size;
-    this.#atOnceBytes = atOnceBytes;
-    this.position = from;
-    this.#next = from;
+    this.#fileSize = fileSize;
+    this.#readBufferBytes = readBufferBytes;
+    this.position = startPosition;
+    this.#nextBatchPosition = startPosition;
   }
 
   get baseOffset(): number {
-    return baseOffsetAt(this.#bytes, this.#at);
+    return readBaseOffset(this.#bytes, this.#bufferPosition);
   }
 
   /** Moves to the next batch. Returns false if there is none or if it is torn. Throws CorruptBatch if its length is invalid. */
   advance(): boolean {
-    const at = this.#at + this.#next - this.position;
-    this.position = this.#next;
-    if (this.#size - this.position < SHORTEST_BATCH) return false;
-    this.#at = at;
-    if (this.#bytes.length - at < BATCH_OVERHEAD && !this.#read()) return false;
-    const batchSize = batchSizeAt(this.#bytes, this.#at);
+    const bufferPosition = this.#bufferPosition + this.#nextBatchPosition - this.position;
+    this.position = this.#nextBatchPosition;
+    if (this.#fileSize - this.position < MIN_BATCH_BYTES) return false;
+    this.#bufferPosition = bufferPosition;
+    if (this.#bytes.length - bufferPosition < BATCH_OVERHEAD && !this.#fillBuffer()) return false;
+    const batchSize = readBatchSize(this.#bytes, this.#bufferPosition);
     if (batchSize < 0) throw new CorruptBatch(this.#file.path, this.position, 'its length is invalid');
-    if (this.position + batchSize > this.#size) return false;
-    this.lastOffset = lastOffsetAt(this.#bytes, this.#at);
-    this.#next = this.position + batchSize;
+    if (this.position + batchSize > this.#fileSize) return false;
+    this.lastOffset = readLastOffset(this.#bytes, this.#bufferPosition);
+    this.#nextBatchPosition = this.position + batchSize;
     return true;
   }
 
-  #read(): boolean {
-    const bytes = Buffer.allocUnsafe(Math.min(this.#atOnceBytes, this.#size - this.position));
+  #fillBuffer(): boolean {
+    const bytes = Buffer.allocUnsafe(Math.min(this.#readBufferBytes, this.#fileSize - this.position));
     this.#bytes = bytes.subarray(0, this.#file.read(bytes, this.position));
-    this.#at = 0;
-    return this.#bytes.length >= SHORTEST_BATCH;
+    this.#bufferPosition = 0;
+    return this.#bytes.length >= MIN_BATCH_BYTES;
   }
 }
 
 /**
- * Position of the first batch in [from, size) whose last offset is in [offset, below); `size` if there is none. All offsets of
- * the file are less than `below`. The checksum does not cover base offsets, so a batch with an impossible base offset is skipped.
+ * Position of the first batch in [from, size) whose last offset is in [offset, below); `fileSize` if there is none. All offsets of
+ * the file are less than `upperBoundOffset`. The checksum does not cover base offsets, so a batch with an impossible base offset is skipped.
  * Throws CorruptBatch if `offset` belongs to a skipped batch. (Apache Kafka returns the batch as it is.)
  */
-export function findBatch(file: OpenFile, from: number, size: number, offset: number, below: number): number {
-  const headers = new Headers(file, from, size, SEARCH_BYTES);
-  let previous = -1;
-  let misplaced: number | undefined;
-  while (headers.advance()) {
-    const { lastOffset, position } = headers;
-    if (lastOffset >= below || lastOffset < previous) {
-      misplaced = position;
+export function findBatchPosition(
+  file: OpenFile,
+  startPosition: number,
+  fileSize: number,
+  offset: number,
+  upperBoundOffset: number,
+): number {
+  const cursor = new BatchHeaderCursor(file, startPosition, fileSize, SEARCH_BUFFER_BYTES);
+  let previousLastOffset = -1;
+  let misplacedPosition: number | undefined;
+  while (cursor.advance()) {
+    const { lastOffset, position } = cursor;
+    if (lastOffset >= upperBoundOffset || lastOffset < previousLastOffset) {
+      misplacedPosition = position;
       continue;
     }
-    previous = lastOffset;
+    previousLastOffset = lastOffset;
     if (lastOffset < offset) {
-      misplaced = undefined;
+      misplacedPosition = undefined;
       continue;
     }
-    if (misplaced === undefined || headers.baseOffset <= offset) return position;
+    if (misplacedPosition === undefined || cursor.baseOffset <= offset) return position;
     break;
   }
-  if (misplaced !== undefined && offset < below)
-    throw new CorruptBatch(file.path, misplaced, 'its offsets are out of order with the batches around it');
-  return size;
+  if (misplacedPosition !== undefined && offset < upperBoundOffset)
+    throw new CorruptBatch(file.path, misplacedPosition, 'its offsets are out of order with the batches around it');
+  return fileSize;
 }
 
-/** End position of the complete batches that start at position `from`. Throws CorruptBatch if a length is invalid. */
-export function endOfWhole(file: OpenFile, from: number, size: number): number {
-  const headers = new Headers(file, from, size, SEARCH_BYTES);
-  while (headers.advance());
-  return headers.position;
+/** End position of the complete batches that start at position `startPosition`. Throws CorruptBatch if a length is invalid. */
+export function findEndOfCompleteBatchesInFile(file: OpenFile, startPosition: number, fileSize: number): number {
+  const cursor = new BatchHeaderCursor(file, startPosition, fileSize, SEARCH_BUFFER_BYTES);
+  while (cursor.advance());
+  return cursor.position;
 }
 
 /** Whether the batch at `position` is complete and its last offset is in [offset, below). */
-export function isBatchFor(file: OpenFile, position: number, size: number, offset: number, below: number): boolean {
-  const headers = new Headers(file, position, size, BATCH_OVERHEAD);
-  return headers.advance() && headers.lastOffset >= offset && headers.lastOffset < below;
+export function isBatchInOffsetRange(
+  file: OpenFile,
+  position: number,
+  fileSize: number,
+  offset: number,
+  upperBoundOffset: number,
+): boolean {
+  const cursor = new BatchHeaderCursor(file, position, fileSize, BATCH_OVERHEAD);
+  return cursor.advance() && cursor.lastOffset >= offset && cursor.lastOffset < upperBoundOffset;
 }
 
-/** End position of the complete batches at the start of `bytes` whose offsets rise and stay below `bound`. */
-export function endOfRisingBatches(bytes: Buffer, bound: number): number {
+/** End position of the complete batches at the start of `bytes` whose offsets rise and stay below `upperBoundOffset`. */
+export function findEndOfAscendingBatches(bytes: Buffer, upperBoundOffset: number): number {
   let position = 0;
-  let previous = -1;
-  while (bytes.length - position >= SHORTEST_BATCH) {
-    const batchSize = batchSizeAt(bytes, position);
+  let previousLastOffset = -1;
+  while (bytes.length - position >= MIN_BATCH_BYTES) {
+    const batchSize = readBatchSize(bytes, position);
     if (batchSize < 0 || position + batchSize > bytes.length) break;
-    const lastOffset = lastOffsetAt(bytes, position);
-    if (lastOffset <= previous || lastOffset >= bound) break;
-    previous = lastOffset;
+    const lastOffset = readLastOffset(bytes, position);
+    if (lastOffset <= previousLastOffset || lastOffset >= upperBoundOffset) break;
+    previousLastOffset = lastOffset;
     position += batchSize;
   }
   return position;
 }
 
 /** Throws CorruptBatch unless the file ends at `position` or with a torn batch that starts at `position`. */
-export function mustBeCutOff(file: OpenFile, position: number, size: number): void {
-  if (size - position < SHORTEST_BATCH) return;
-  const header = Buffer.alloc(SHORTEST_BATCH);
-  if (file.read(header, position) < SHORTEST_BATCH) return;
-  const batchSize = batchSizeAt(header, 0);
-  if (batchSize < 0 || position + batchSize <= size) throw new CorruptBatch(file.path, position, 'these bytes are not a batch');
+export function assertEndOfFileOrTornBatch(file: OpenFile, position: number, fileSize: number): void {
+  if (fileSize - position < MIN_BATCH_BYTES) return;
+  const header = Buffer.alloc(MIN_BATCH_BYTES);
+  if (file.read(header, position) < MIN_BATCH_BYTES) return;
+  const batchSize = readBatchSize(header, 0);
+  if (batchSize < 0 || position + batchSize <= fileSize)
+    throw new CorruptBatch(file.path, position, 'these bytes are not a batch');
 }
 
-export interface FileEnd {
+export interface SegmentFileEnd {
   readonly nextOffset: number;
   /** End position of the last batch; less than the file size if other bytes follow. */
   readonly position: number;
@@ -133,37 +146,43 @@ export interface FileEnd {
  * at `baseOffset`, and those lower than the previous batch. If a lower batch fits into the gap before the previous batch, the
  * previous batch is ignored instead. (Apache Kafka uses the last batch as it is.)
  */
-export function endOfFile(file: OpenFile, position: number, size: number, baseOffset: number): FileEnd {
+export function findSegmentFileEnd(file: OpenFile, position: number, fileSize: number, baseOffset: number): SegmentFileEnd {
   const header = Buffer.alloc(BATCH_OVERHEAD);
-  let end = { nextOffset: baseOffset, position: 0 };
+  let fileEnd = { nextOffset: baseOffset, position: 0 };
   /** First offset of the gap before the last counted batch; undefined if there is no gap. */
-  let beforeGap: number | undefined;
-  for (let at = position; size - at >= SHORTEST_BATCH; ) {
-    const batchSize = file.read(header, at) < SHORTEST_BATCH ? -1 : batchSizeAt(header, 0);
-    if (batchSize < 0 || at + batchSize > size) break;
-    at += batchSize;
-    const lastOffset = lastOffsetAt(header, 0);
-    if (!holdsOffset(baseOffset, lastOffset)) continue;
-    const rises = lastOffset >= end.nextOffset;
-    if (!rises && (beforeGap === undefined || lastOffset < beforeGap)) continue;
-    const knowsWhatIsBefore = end.position > 0 || position === 0;
-    if (rises) beforeGap = knowsWhatIsBefore && baseOffsetAt(header, 0) > end.nextOffset ? end.nextOffset : undefined;
-    end = { nextOffset: lastOffset + 1, position: at };
+  let gapStartOffset: number | undefined;
+  for (let scanPosition = position; fileSize - scanPosition >= MIN_BATCH_BYTES; ) {
+    const batchSize = file.read(header, scanPosition) < MIN_BATCH_BYTES ? -1 : readBatchSize(header, 0);
+    if (batchSize < 0 || scanPosition + batchSize > fileSize) break;
+    scanPosition += batchSize;
+    const lastOffset = readLastOffset(header, 0);
+    if (!canSegmentHoldOffset(baseOffset, lastOffset)) continue;
+    const isAscending = lastOffset >= fileEnd.nextOffset;
+    if (!isAscending && (gapStartOffset === undefined || lastOffset < gapStartOffset)) continue;
+    const isPreviousOffsetKnown = fileEnd.position > 0 || position === 0;
+    if (isAscending)
+      gapStartOffset = isPreviousOffsetKnown && readBaseOffset(header, 0) > fileEnd.nextOffset ? fileEnd.nextOffset : undefined;
+    fileEnd = { nextOffset: lastOffset + 1, position: scanPosition };
   }
-  return end;
+  return fileEnd;
 }
 
 const MAX_RELATIVE_OFFSET = 0x7fff_ffff;
 
-export const holdsOffset = (baseOffset: number, offset: number): boolean =>
+export const canSegmentHoldOffset = (baseOffset: number, offset: number): boolean =>
   offset >= baseOffset && offset - baseOffset <= MAX_RELATIVE_OFFSET;
 
 /** Whether the index entry leads to its batch. A damaged index may slow reads down, but must not hide records. */
-export function leadsToBatch(file: OpenFile, { offset, position }: OffsetEntry, baseOffset: number, size: number): boolean {
+export function isValidIndexEntry(
+  file: OpenFile,
+  { offset, position }: OffsetIndexEntry,
+  baseOffset: number,
+  fileSize: number,
+): boolean {
   if (position === 0) return true;
   const header = Buffer.alloc(BATCH_OVERHEAD);
-  if (position < 0 || file.read(header, position) < SHORTEST_BATCH) return false;
-  const batchSize = batchSizeAt(header, 0);
-  if (batchSize < 0 || position + batchSize > size || magicAt(header, 0) < 0 || magicAt(header, 0) > 2) return false;
-  return baseOffsetAt(header, 0) >= baseOffset && baseOffsetAt(header, 0) <= offset;
+  if (position < 0 || file.read(header, position) < MIN_BATCH_BYTES) return false;
+  const batchSize = readBatchSize(header, 0);
+  if (batchSize < 0 || position + batchSize > fileSize || readMagic(header, 0) < 0 || readMagic(header, 0) > 2) return false;
+  return readBaseOffset(header, 0) >= baseOffset && readBaseOffset(header, 0) <= offset;
 }

@@ -6,60 +6,63 @@ import type { Clock } from '../world/clock.ts';
 import type { Threads } from '../world/threads.ts';
 import { WorkThread } from '../world/work-thread.ts';
 import {
-  BATCH_WORK,
-  type BatchOutcome,
+  BATCH_WORK_MESSAGE_KIND,
+  type BatchWorkOutcome,
   type BatchWork,
   type BatchWorkResults,
-  firstWanted,
-  type FoundRecord,
-  type WantedRecord,
+  findFirstMatchingRecord,
+  type RecordSearchResult,
+  type RecordSearchCriteria,
 } from './batch-work.ts';
-import { hasManyRecords, maxBytesOnLoop } from './loop-work.ts';
-import { refusalByCheck } from './record-validator.ts';
-import type { Prevalidated, ValidationOptions } from './validator-contract.ts';
+import { hasManyRecords, getMaxInlineDecompressionBytes } from './loop-work.ts';
+import { runRecordCheck } from './record-validator.ts';
+import type { PrevalidationResult, ValidationOptions } from './validator-contract.ts';
 
 export class BatchThread {
-  readonly #thread: WorkThread<BatchWork, BatchOutcome>;
+  readonly #thread: WorkThread<BatchWork, BatchWorkOutcome>;
 
   constructor(threads: Threads, clock: Clock) {
-    this.#thread = new WorkThread(BATCH_WORK, threads, clock);
+    this.#thread = new WorkThread(BATCH_WORK_MESSAGE_KIND, threads, clock);
   }
 
   /** For a batch that `validateRecords` has found too large. Does not change `records`. Undefined if the thread has ended. */
-  async validate(records: Buffer, o: ValidationOptions): Promise<Prevalidated | undefined> {
-    const { recordCheck, ...options } = o;
-    const done = await this.#do({ kind: 'validate', options, returnsPlain: recordCheck !== undefined }, records);
-    if (done === undefined) return undefined;
-    const { config } = o;
-    const { result } = done;
-    const [valid, plain] = done.bytes;
+  async validate(records: Buffer, options: ValidationOptions): Promise<PrevalidationResult | undefined> {
+    const { recordCheck, ...transferableOptions } = options;
+    const reply = await this.#runInThread(
+      { kind: 'validate', options: transferableOptions, shouldReturnDecompressed: recordCheck !== undefined },
+      records,
+    );
+    if (reply === undefined) return undefined;
+    const { config } = options;
+    const { result } = reply;
+    const [validatedBatch, decompressedRecords] = reply.bytes;
     // The schemas exist only in this thread.
-    const refusal = plain ? refusalByCheck(records, { ...o, plain }) : undefined;
-    if (refusal !== undefined) return { config, outcome: refusal };
-    return { config, outcome: result.ok ? { ...result, records: valid as Buffer } : result };
+    const rejection = decompressedRecords ? runRecordCheck(records, { ...options, decompressedRecords }) : undefined;
+    if (rejection !== undefined) return { config, outcome: rejection };
+    return { config, outcome: result.ok ? { ...result, records: validatedBatch as Buffer } : result };
   }
 
   /** Rejects with DecodeError if the batch is damaged before the record. */
-  async find(batch: RecordBatch, wanted: WantedRecord): Promise<FoundRecord> {
-    const records = hasManyRecords(batch) ? undefined : recordsIfSmall(batch);
-    if (records !== undefined) return firstWanted(records, wanted);
-    return required(await this.#do({ kind: 'find', wanted }, batch.bytes)).result;
+  async findRecord(batch: RecordBatch, criteria: RecordSearchCriteria): Promise<RecordSearchResult> {
+    const records = hasManyRecords(batch) ? undefined : decodeRecordsIfSmall(batch);
+    if (records !== undefined) return findFirstMatchingRecord(records, criteria);
+    return requireReply(await this.#runInThread({ kind: 'find', criteria }, batch.bytes)).result;
   }
 
   /** As `eachRecordOf`. Returns a promise only if the thread decompresses the batch. */
-  recordsOf(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
-    return recordsIfSmall(batch) ?? this.#decompressed(batch);
+  decodeRecords(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
+    return decodeRecordsIfSmall(batch) ?? this.#decompressInThread(batch);
   }
 
-  async #decompressed(batch: RecordBatch): Promise<Iterable<KafkaRecord>> {
-    const [plain] = required(await this.#do({ kind: 'decompress' }, batch.bytes)).bytes;
-    return eachRecordOf(batch, plain as Buffer);
+  async #decompressInThread(batch: RecordBatch): Promise<Iterable<KafkaRecord>> {
+    const [decompressedRecords] = requireReply(await this.#runInThread({ kind: 'decompress' }, batch.bytes)).bytes;
+    return eachRecordOf(batch, decompressedRecords as Buffer);
   }
 
-  async #do<K extends BatchWork['kind']>(work: BatchWork & { readonly kind: K }, batch: Buffer) {
-    const done = await this.#thread.doWithBytes(work, [batch]);
-    if (done === undefined) return undefined;
-    const { result: outcome, bytes } = done;
+  async #runInThread<K extends BatchWork['kind']>(work: BatchWork & { readonly kind: K }, batch: Buffer) {
+    const reply = await this.#thread.doWithBytes(work, [batch]);
+    if (reply === undefined) return undefined;
+    const { result: outcome, bytes } = reply;
     if ('damage' in outcome) throw new DecodeError(outcome.damage, outcome.position);
     if ('failure' in outcome) throw outcome.failure as Error;
     return { result: outcome.result as BatchWorkResults[K], bytes };
@@ -74,15 +77,15 @@ export class BatchThread {
   }
 }
 
-function required<T>(done: T | undefined): T {
-  if (done === undefined) throw new Error('the thread that processes large batches has ended');
-  return done;
+function requireReply<T>(reply: T | undefined): T {
+  if (reply === undefined) throw new Error('the thread that processes large batches has ended');
+  return reply;
 }
 
 /** Undefined if the decompression takes too long for the event loop. Only Apache Kafka before 4.0 has stored a magic below 2. */
-function recordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
+function decodeRecordsIfSmall(batch: RecordBatch): Iterable<KafkaRecord> | undefined {
   if (batch.codec === 0 || batch.magic < 2 || batch.count === 0) return eachRecordOf(batch);
-  const maxBytes = maxBytesOnLoop(batch.codec);
+  const maxBytes = getMaxInlineDecompressionBytes(batch.codec);
   if (batch.sizeInBytes > maxBytes) return undefined;
   try {
     return eachRecordOf(batch, recordBytesOf(batch, maxBytes));

@@ -7,56 +7,56 @@ import { DEFAULT_MAX_UNPACKED_BYTES, eachRecordOf, type KafkaRecord, recordBytes
 import type { Port } from '../world/threads.ts';
 import { serveWork } from '../world/work-thread.ts';
 import { validateRecords } from './record-validator.ts';
-import type { Invalid, Validated, ValidationOptions } from './validator-contract.ts';
+import type { RecordValidationFailure, ValidatedRecords, ValidationOptions } from './validator-contract.ts';
 
 /** The kind of these messages to a worker thread. */
-export const BATCH_WORK = 'batchWork';
+export const BATCH_WORK_MESSAGE_KIND = 'batchWork';
 
 /** All bounds are inclusive. */
-export interface WantedRecord {
+export interface RecordSearchCriteria {
   readonly minTimestamp: number;
   readonly maxTimestamp: number;
   readonly minOffset: number;
 }
 
 /** `empty`: the batch has no records at all. */
-export type FoundRecord = Pick<KafkaRecord, 'offset' | 'timestamp'> | 'none' | 'empty';
+export type RecordSearchResult = Pick<KafkaRecord, 'offset' | 'timestamp'> | 'none' | 'empty';
 
 export type BatchWork =
-  | { readonly kind: 'validate'; readonly options: ValidationOptions; readonly returnsPlain: boolean }
-  | { readonly kind: 'find'; readonly wanted: WantedRecord }
+  | { readonly kind: 'validate'; readonly options: ValidationOptions; readonly shouldReturnDecompressed: boolean }
+  | { readonly kind: 'find'; readonly criteria: RecordSearchCriteria }
   | { readonly kind: 'decompress' };
 
 export interface BatchWorkResults {
   /** Its bytes are the valid batch, and then the decompressed records if they were requested. */
-  readonly validate: Omit<Validated, 'records'> | Invalid;
-  readonly find: FoundRecord;
+  readonly validate: Omit<ValidatedRecords, 'records'> | RecordValidationFailure;
+  readonly find: RecordSearchResult;
   /** Its bytes are the decompressed records. */
   readonly decompress: null;
 }
 
 /** Neither errors of our own classes nor their properties survive the way from a thread. */
-export type BatchOutcome =
+export type BatchWorkOutcome =
   | { readonly result: BatchWorkResults[BatchWork['kind']] }
   | { readonly damage: string; readonly position: number }
   | { readonly failure: unknown };
 
-export function firstWanted(records: Iterable<KafkaRecord>, wanted: WantedRecord): FoundRecord {
-  let found: FoundRecord = 'empty';
+export function findFirstMatchingRecord(records: Iterable<KafkaRecord>, criteria: RecordSearchCriteria): RecordSearchResult {
+  let result: RecordSearchResult = 'empty';
   for (const { offset, timestamp } of records) {
-    if (timestamp >= wanted.minTimestamp && timestamp <= wanted.maxTimestamp && offset >= wanted.minOffset)
+    if (timestamp >= criteria.minTimestamp && timestamp <= criteria.maxTimestamp && offset >= criteria.minOffset)
       return { offset, timestamp };
-    found = 'none';
+    result = 'none';
   }
-  return found;
+  return result;
 }
 
 /** An error does not end the thread, because other clients may wait for their batches. */
 export function serveBatchWork(port: Port): void {
-  serveWork(port, BATCH_WORK, async (work: BatchWork, bytes): Promise<BatchOutcome> => {
+  serveWork(port, BATCH_WORK_MESSAGE_KIND, async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
     try {
       if (work.kind === 'validate') await prepareToCompress(targetCodecOf(work.options.config, 0) as CompressionCodec);
-      return { result: resultOf(work, bytes.given[0] as Buffer, bytes.returned) };
+      return { result: runBatchWork(work, buffers.given[0] as Buffer, buffers.returned) };
     } catch (error) {
       if (!(error instanceof DecodeError)) return { failure: error };
       return { damage: error.reason, position: error.position };
@@ -64,27 +64,27 @@ export function serveBatchWork(port: Port): void {
   });
 }
 
-function resultOf(work: BatchWork, bytes: Buffer, returned: (Buffer | null)[]): BatchWorkResults[BatchWork['kind']] {
+function runBatchWork(work: BatchWork, bytes: Buffer, outputBuffers: (Buffer | null)[]): BatchWorkResults[BatchWork['kind']] {
   const batch = new RecordBatch(bytes);
   switch (work.kind) {
     case 'validate': {
-      const plain = work.returnsPlain ? plainOf(batch) : null;
-      const validated = validateRecords(bytes, { ...work.options, plain: plain ?? undefined });
-      returned.push(validated.ok ? validated.records : null, plain);
-      if (!validated.ok) return validated;
-      const { firstOffset, lastOffset, maxTimestamp, logAppendTimeMs } = validated;
+      const decompressedRecords = work.shouldReturnDecompressed ? tryDecompressRecords(batch) : null;
+      const validation = validateRecords(bytes, { ...work.options, decompressedRecords: decompressedRecords ?? undefined });
+      outputBuffers.push(validation.ok ? validation.records : null, decompressedRecords);
+      if (!validation.ok) return validation;
+      const { firstOffset, lastOffset, maxTimestamp, logAppendTimeMs } = validation;
       return { ok: true, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs };
     }
     case 'find':
-      return firstWanted(eachRecordOf(batch), work.wanted);
+      return findFirstMatchingRecord(eachRecordOf(batch), work.criteria);
     case 'decompress':
-      returned.push(recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
+      outputBuffers.push(recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES));
       return null;
   }
 }
 
 /** Null if the records cannot be decompressed. The validation then reports why. */
-function plainOf(batch: RecordBatch): Buffer | null {
+function tryDecompressRecords(batch: RecordBatch): Buffer | null {
   try {
     return recordBytesOf(batch, DEFAULT_MAX_UNPACKED_BYTES);
   } catch (error) {

@@ -4,77 +4,109 @@
  * Invariants: a read returns only written batches below the bound. Batches and their aborted transactions come from the same
  * state of the log; if compaction replaces segments during a read, the read starts again. Source: Apache Kafka's UnifiedLog.read.
  */
-import { baseOffsetAt } from './batch-header.ts';
+import { readBaseOffset } from './batch-header.ts';
 import { StorageFailure } from '../world/files.ts';
-import type { LogRead, ReadBound, ReadOptions } from './log-contract.ts';
-import { guarded, guardedLater, lastStableOffset, type LogParts } from './log-parts.ts';
+import type { LogReadResult, ReadBound, LogReadOptions } from './log-contract.ts';
+import { guardStorage, guardStorageAsync, computeLastStableOffset, type LogState } from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
-import type { TailRead } from './tail-memory.ts';
-import type { UnreadPart } from './unread-part.ts';
+import type { BatchReadResult } from './tail-memory.ts';
+import type { SegmentSlice } from './unread-part.ts';
 import { partitionName } from '../wire/topic-name.ts';
 
-export function read(log: LogParts, offset: number, o: ReadOptions): LogRead | Promise<LogRead> {
-  const endOffset = log.writer.queuedOffset;
+export function readLog(log: LogState, offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
+  const endOffset = log.writer.queuedEndOffset;
   if (offset < log.startOffset || offset > endOffset) {
     throw new OffsetOutOfRange(
-      `offset ${offset} of ${partitionName(log.o.topic, log.o.partition)} is outside [${log.startOffset}, ${endOffset}]`,
+      `offset ${offset} of ${partitionName(log.options.topic, log.options.partition)} is outside [${log.startOffset}, ${endOffset}]`,
     );
   }
-  const { upTo } = o;
-  const allowed = upTo === 'logEnd' ? endOffset : upTo === 'highWatermark' ? log.highWatermark : lastStableOffset(log);
-  const bound = Math.min(allowed, log.writer.writtenOffset);
-  if (offset >= bound) return asRead(log, offset, upTo, { chunks: [], sizeInBytes: 0, nextOffset: offset });
-  const recent = readTail(log, offset, o, bound);
-  if (recent !== undefined) return guarded(log, () => asRead(log, offset, upTo, recent));
+  const { readBound } = options;
+  const visibleEndOffset =
+    readBound === 'logEnd' ? endOffset : readBound === 'highWatermark' ? log.highWatermark : computeLastStableOffset(log);
+  const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
+  if (offset >= upperBoundOffset) return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
+  const tailRead = readTail(log, offset, options, upperBoundOffset);
+  if (tailRead !== undefined) return guardStorage(log, () => toLogRead(log, offset, readBound, tailRead));
   requireOpen(log);
-  return guarded(log, () => readFiles(log, offset, o, bound));
+  return guardStorage(log, () => readFiles(log, offset, options, upperBoundOffset));
 }
 
 /** A read during shutdown must not open files again. */
-function requireOpen(log: LogParts): void {
-  if (log.closed) throw new StorageFailure('read', log.directory, 'closed');
+function requireOpen(log: LogState): void {
+  if (log.isClosed) throw new StorageFailure('read', log.directory, 'closed');
 }
 
 /** Returns batches of one segment only, as a read from the files does. */
-function readTail({ tail, segments }: LogParts, offset: number, o: ReadOptions, bound: number): TailRead | undefined {
-  for (let from = offset; ; ) {
-    const end = segments.higher(from)?.baseOffset ?? bound;
-    const read = tail.read(offset, o.maxBytes, o.minOneBatch, Math.min(end, bound), o.cutsLast);
-    if (read === undefined || read.sizeInBytes > 0 || end >= bound) return read;
-    from = end;
+function readTail(
+  { tailCache, segments }: LogState,
+  offset: number,
+  options: LogReadOptions,
+  upperBoundOffset: number,
+): BatchReadResult | undefined {
+  for (let segmentOffset = offset; ; ) {
+    const segmentEndOffset = segments.higherSegment(segmentOffset)?.baseOffset ?? upperBoundOffset;
+    const tailRead = tailCache.read(
+      offset,
+      options.maxBytes,
+      options.minOneBatch,
+      Math.min(segmentEndOffset, upperBoundOffset),
+      options.allowsPartialLastBatch,
+    );
+    if (tailRead === undefined || tailRead.sizeInBytes > 0 || segmentEndOffset >= upperBoundOffset) return tailRead;
+    segmentOffset = segmentEndOffset;
   }
 }
 
-function readFiles(log: LogParts, offset: number, o: ReadOptions, bound: number): LogRead | Promise<LogRead> {
+function readFiles(
+  log: LogState,
+  offset: number,
+  options: LogReadOptions,
+  upperBoundOffset: number,
+): LogReadResult | Promise<LogReadResult> {
   const { reader } = log;
   const { generation } = reader;
-  const found = reader.read(offset, o, bound);
-  if ('segment' in found) return asUnread(log, offset, o.upTo, found);
-  if (!(found instanceof Promise)) return asRead(log, offset, o.upTo, found);
-  return guardedLater(log, () => found).then((later) => {
+  const fileRead = reader.read(offset, options, upperBoundOffset);
+  if ('segment' in fileRead) return toFileRangeRead(log, offset, options.readBound, fileRead);
+  if (!(fileRead instanceof Promise)) return toLogRead(log, offset, options.readBound, fileRead);
+  return guardStorageAsync(log, () => fileRead).then((completedRead) => {
     const isStale = generation !== reader.generation;
-    if (isStale || later.sizeInBytes === 0) requireOpen(log);
-    return guarded(log, () => {
-      if (isStale) return readFiles(log, offset, o, bound);
-      return 'segment' in later ? asUnread(log, offset, o.upTo, later) : asRead(log, offset, o.upTo, later);
+    if (isStale || completedRead.sizeInBytes === 0) requireOpen(log);
+    return guardStorage(log, () => {
+      if (isStale) return readFiles(log, offset, options, upperBoundOffset);
+      return 'segment' in completedRead
+        ? toFileRangeRead(log, offset, options.readBound, completedRead)
+        : toLogRead(log, offset, options.readBound, completedRead);
     });
   });
 }
 
-function asRead(log: LogParts, offset: number, upTo: ReadBound, { chunks, sizeInBytes, nextOffset }: TailRead): LogRead {
+function toLogRead(
+  log: LogState,
+  offset: number,
+  readBound: ReadBound,
+  { chunks, sizeInBytes, nextOffset }: BatchReadResult,
+): LogReadResult {
   const records = chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : chunks;
-  if (upTo !== 'lastStable') return { records, sizeInBytes, nextOffset };
-  const [first] = chunks;
+  if (readBound !== 'lastStable') return { records, sizeInBytes, nextOffset };
+  const [firstChunk] = chunks;
   const abortedTransactions =
-    first === undefined ? [] : abortedIn(log, offset, { baseOffset: baseOffsetAt(first, 0), sizeInBytes, nextOffset });
+    firstChunk === undefined
+      ? []
+      : collectAbortedTransactions(log, offset, { baseOffset: readBaseOffset(firstChunk, 0), sizeInBytes, nextOffset });
   return { records, sizeInBytes, nextOffset, abortedTransactions };
 }
 
-function asUnread(log: LogParts, offset: number, upTo: ReadBound, part: UnreadPart): LogRead {
-  const { segment, position, sizeInBytes, nextOffset } = part;
-  const unread = segment.range(position, sizeInBytes, () => log.closed);
-  if (upTo !== 'lastStable') return { records: [], unread, sizeInBytes, nextOffset };
-  return { records: [], unread, sizeInBytes, nextOffset, abortedTransactions: abortedIn(log, offset, part) };
+function toFileRangeRead(log: LogState, offset: number, readBound: ReadBound, segmentSlice: SegmentSlice): LogReadResult {
+  const { segment, position, sizeInBytes, nextOffset } = segmentSlice;
+  const fileRange = segment.createFileRange(position, sizeInBytes, () => log.isClosed);
+  if (readBound !== 'lastStable') return { records: [], fileRange, sizeInBytes, nextOffset };
+  return {
+    records: [],
+    fileRange,
+    sizeInBytes,
+    nextOffset,
+    abortedTransactions: collectAbortedTransactions(log, offset, segmentSlice),
+  };
 }
 
 /**
@@ -82,29 +114,34 @@ function asUnread(log: LogParts, offset: number, upTo: ReadBound, part: UnreadPa
  * records to find their last offset. It returns the aborted transactions up to the next offset index entry after the records, or
  * up to the end of the segment if there is no such entry. Source: Apache Kafka's LocalLog.addAbortedTransactions.
  */
-function abortedIn(
-  { segments, reader, writer }: LogParts,
+function collectAbortedTransactions(
+  { segments, reader, writer }: LogState,
   offset: number,
-  { baseOffset, sizeInBytes, nextOffset }: Pick<UnreadPart, 'baseOffset' | 'sizeInBytes' | 'nextOffset'>,
-): NonNullable<LogRead['abortedTransactions']> {
-  const from = Math.max(offset, baseOffset);
-  const endOffset = segments.higher(from)?.baseOffset ?? writer.fileOffset;
-  let found = reader.abortedTransactions(from, endOffset, offset);
+  { baseOffset, sizeInBytes, nextOffset }: Pick<SegmentSlice, 'baseOffset' | 'sizeInBytes' | 'nextOffset'>,
+): NonNullable<LogReadResult['abortedTransactions']> {
+  const startOffset = Math.max(offset, baseOffset);
+  const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
+  let abortedTransactions = reader.findAbortedTransactions(startOffset, endOffset, offset);
   // If both bounds give the same transactions, the offset index is not needed.
-  if (found.length > 0 && found.length !== reader.abortedTransactions(from, nextOffset, offset).length) {
-    const segment = segments.floor(from) ?? segments.first;
-    const upperBound = segment.indexes.offsetFrom(segment.positionOf(from, segment.size) + sizeInBytes);
-    if (upperBound !== undefined) found = reader.abortedTransactions(from, upperBound, offset);
+  if (
+    abortedTransactions.length > 0 &&
+    abortedTransactions.length !== reader.findAbortedTransactions(startOffset, nextOffset, offset).length
+  ) {
+    const segment = segments.floorSegment(startOffset) ?? segments.first;
+    const upperBound = segment.indexes.findUpperBoundOffset(
+      segment.findPositionOfOffset(startOffset, segment.size) + sizeInBytes,
+    );
+    if (upperBound !== undefined) abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
   }
-  return found.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
+  return abortedTransactions.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
 }
 
-export function readQueued(log: LogParts, offset: number, maxBytes: number): TailRead | undefined {
-  const { tail, writer, reader } = log;
-  const held = tail.read(offset, maxBytes, true, writer.queuedOffset);
-  if (held !== undefined) return held;
-  return guarded(log, () => {
-    writer.write();
-    return reader.readRecent(offset, maxBytes, writer.queuedOffset);
+export function readQueuedBatches(log: LogState, offset: number, maxBytes: number): BatchReadResult | undefined {
+  const { tailCache, writer, reader } = log;
+  const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
+  if (tailRead !== undefined) return tailRead;
+  return guardStorage(log, () => {
+    writer.writeQueuedBatches();
+    return reader.readRecent(offset, maxBytes, writer.queuedEndOffset);
   });
 }

@@ -3,41 +3,41 @@
  * cache before, so that the search does not block the event loop. They do nothing if the system cannot load files.
  */
 import type { OpenFile } from '../world/files.ts';
-import { SEARCH_BYTES } from './batch-search.ts';
+import { SEARCH_BUFFER_BYTES } from './batch-search.ts';
 import type { Segment } from './segment.ts';
 import { OFFSET_INDEX_SUFFIX } from './segment-names.ts';
-import type { Place } from './segment-read.ts';
+import type { SegmentPosition } from './segment-read.ts';
 
 /** Returns a promise only if the bytes have to be loaded. */
-function cache(file: OpenFile, position: number, size: number): Promise<unknown> | undefined {
+function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<unknown> | undefined {
   return size <= 0 || file.isInMemory(position, size) ? undefined : file.cacheLater(position, size);
 }
 
 /** Loads the headers at `position`. The segment has `size` written bytes. */
-export function cacheHeaders({ segment, position }: Place, size: number): Promise<unknown> | undefined {
-  const { file, giveBack } = segment.handles.hold(segment.path);
-  return until(() => cache(file, position, Math.min(SEARCH_BYTES, size - position)), giveBack);
+export function prefetchBatchHeaders({ segment, position }: SegmentPosition, size: number): Promise<unknown> | undefined {
+  const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
+  return runWithCleanup(() => loadIntoPageCache(file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)), releaseFile);
 }
 
 /** Loads the offset index of an inactive segment. All later reads of the segment search it, too. */
-export function cacheIndex(segment: Segment): Promise<unknown> | undefined {
+export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefined {
   const path = segment.pathOf(OFFSET_INDEX_SUFFIX);
   const size = segment.files.stat(path)?.size ?? 0;
   if (size === 0) return undefined;
   const file = segment.files.open(path, 'read');
-  return until(
-    () => cache(file, 0, size),
+  return runWithCleanup(
+    () => loadIntoPageCache(file, 0, size),
     () => file.close(),
   );
 }
 
-/** Calls `end` when `run` has ended, or the promise that it returns. */
-function until(run: () => Promise<unknown> | undefined, end: () => void): Promise<unknown> | undefined {
-  let running: Promise<unknown> | undefined;
+/** Calls `cleanUp` when `run` has ended, or the promise that it returns. */
+function runWithCleanup(run: () => Promise<unknown> | undefined, cleanUp: () => void): Promise<unknown> | undefined {
+  let promise: Promise<unknown> | undefined;
   try {
-    running = run();
-    return running?.finally(end);
+    promise = run();
+    return promise?.finally(cleanUp);
   } finally {
-    if (running === undefined) end();
+    if (promise === undefined) cleanUp();
   }
 }

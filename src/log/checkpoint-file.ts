@@ -20,12 +20,13 @@ export function formatCheckpoint(lines: readonly string[]): string {
 
 /** Offsets by `topic-partition`. Invalid lines are skipped: checkpoints are only an optimisation. */
 export function readOffsetCheckpoint(files: Files, path: string): Map<string, number> {
-  const offsets = new Map<string, number>();
+  const offsetsByPartition = new Map<string, number>();
   for (const [topic = '', partition, offset] of readCheckpoint(files, path) ?? []) {
-    const value = Number(offset);
-    if (partition !== undefined && Number.isSafeInteger(value)) offsets.set(partitionName(topic, partition), value);
+    const parsedOffset = Number(offset);
+    if (partition !== undefined && Number.isSafeInteger(parsedOffset))
+      offsetsByPartition.set(partitionName(topic, partition), parsedOffset);
   }
-  return offsets;
+  return offsetsByPartition;
 }
 
 export interface PartitionOffset {
@@ -34,4 +35,4 @@ export interface PartitionOffset {
   readonly offset: number;
 }
 
-export const offsetLine = ({ topic, partition, offset }: PartitionOffset): string => `${topic} ${partition} ${offset}`;
+export const formatOffsetLine = ({ topic, partition, offset }: PartitionOffset): string => `${topic} ${partition} ${offset}`;

@@ -2,7 +2,7 @@
 export class CorruptBatch extends Error {
   override readonly name = 'CorruptBatch';
 
-  constructor(path: string, position: number, why: string) {
-    super(`${path} has no record batch at position ${position}: ${why}`);
+  constructor(path: string, position: number, reason: string) {
+    super(`${path} has no record batch at position ${position}: ${reason}`);
   }
 }

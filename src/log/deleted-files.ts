@@ -4,15 +4,15 @@ import { removeUnlessInUse } from '../world/files-in-use.ts';
 
 export const REMOVAL_RETRY_MS = 5000;
 
-export interface RemovalOptions {
+export interface FileRemovalOptions {
   readonly files: Files;
   /** Called once for each deleted file or folder that the system refuses to remove. */
-  readonly onRemovalRefused?: ((refusal: StorageFailure) => void) | undefined;
+  readonly onRemovalRefused?: ((inUseError: StorageFailure) => void) | undefined;
 }
 
 /** Resolves to false if the caller has to try again after REMOVAL_RETRY_MS. Rejects if the disk fails. */
-export async function removeDeleted(o: RemovalOptions, path: string, isRetry: boolean): Promise<boolean> {
-  const refusal = await removeUnlessInUse(o.files, path);
-  if (refusal !== undefined && !isRetry) o.onRemovalRefused?.(refusal);
-  return refusal === undefined;
+export async function tryRemoveDeletedPath(options: FileRemovalOptions, path: string, isRetry: boolean): Promise<boolean> {
+  const inUseError = await removeUnlessInUse(options.files, path);
+  if (inUseError !== undefined && !isRetry) options.onRemovalRefused?.(inUseError);
+  return inUseError === undefined;
 }

@@ -7,109 +7,112 @@
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Log } from './log.ts';
-import type { Opening, OpenLog } from './log-opener.ts';
+import type { OpenLogRequest, LogOpener } from './log-opener.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
-import { directoryName } from './partition-directory-name.ts';
-import { TailMemory } from './tail-memory.ts';
+import { formatDirectoryName } from './partition-directory-name.ts';
+import { TailCacheMemory } from './tail-memory.ts';
 
 export class DirectoryLogs {
   /** Future logs, at most one for each partition. */
-  private readonly copies = new Map<string, Log>();
-  private readonly noTailMemory = new TailMemory(0);
-  private readonly current = new Map<string, Log>();
-  private readonly opening = new Map<string, Promise<Log>>();
-  private readonly openLog: OpenLog;
-  private readonly tailMemory: TailMemory;
+  private readonly futureLogsByPartition = new Map<string, Log>();
+  private readonly disabledTailMemory = new TailCacheMemory(0);
+  private readonly currentLogsByPartition = new Map<string, Log>();
+  private readonly pendingOpensByPartition = new Map<string, Promise<Log>>();
+  private readonly openLog: LogOpener;
+  private readonly tailMemory: TailCacheMemory;
 
-  constructor(openLog: OpenLog, tailMemory: TailMemory) {
+  constructor(openLog: LogOpener, tailMemory: TailCacheMemory) {
     this.openLog = openLog;
     this.tailMemory = tailMemory;
   }
 
   /** Returns the open log if there is one. Rejects with StorageFailure. */
-  open(o: Opening): Promise<Log> {
-    const key = directoryName(o.topic, o.partition);
-    const known = this.current.get(key);
-    if (known !== undefined) return Promise.resolve(known);
-    let opening = this.opening.get(key);
-    if (opening === undefined) {
-      opening = this.openLog(key, o, this.tailMemory)
+  open(request: OpenLogRequest): Promise<Log> {
+    const key = formatDirectoryName(request.topic, request.partition);
+    const existingLog = this.currentLogsByPartition.get(key);
+    if (existingLog !== undefined) return Promise.resolve(existingLog);
+    let pendingOpen = this.pendingOpensByPartition.get(key);
+    if (pendingOpen === undefined) {
+      pendingOpen = this.openLog(key, request, this.tailMemory)
         .then((log) => {
-          this.current.set(key, log);
+          this.currentLogsByPartition.set(key, log);
           return log;
         })
-        .finally(() => this.opening.delete(key));
-      this.opening.set(key, opening);
+        .finally(() => this.pendingOpensByPartition.delete(key));
+      this.pendingOpensByPartition.set(key, pendingOpen);
     }
-    return opening;
+    return pendingOpen;
   }
 
-  /** Opens a future log in the directory `name`. Rejects with an Error if the partition already has another future log. */
-  async openCopy(o: Opening, name: string): Promise<Log> {
-    const log = await this.openLog(name, o, this.noTailMemory);
-    const key = directoryName(log.topic, log.partition);
-    const other = this.copies.get(key);
-    if (other !== undefined) throw new Error(`Duplicate log directories found: ${log.directory}, ${other.directory}; remove one`);
-    this.copies.set(key, log);
+  /** Opens a future log in the directory `folderName`. Rejects with an Error if the partition already has another future log. */
+  async openFutureLog(request: OpenLogRequest, folderName: string): Promise<Log> {
+    const log = await this.openLog(folderName, request, this.disabledTailMemory);
+    const key = formatDirectoryName(log.topic, log.partition);
+    const existingFutureLog = this.futureLogsByPartition.get(key);
+    if (existingFutureLog !== undefined)
+      throw new Error(`Duplicate log directories found: ${log.directory}, ${existingFutureLog.directory}; remove one`);
+    this.futureLogsByPartition.set(key, log);
     return log;
   }
 
-  adopt(copy: Log): void {
-    this.release(copy);
-    copy.keepTailIn(this.tailMemory);
-    this.current.set(directoryName(copy.topic, copy.partition), copy);
+  promoteFutureLog(futureLog: Log): void {
+    this.unregister(futureLog);
+    futureLog.setTailMemory(this.tailMemory);
+    this.currentLogsByPartition.set(formatDirectoryName(futureLog.topic, futureLog.partition), futureLog);
   }
 
-  release(log: Log): void {
-    const key = directoryName(log.topic, log.partition);
-    if (this.current.get(key) === log) this.current.delete(key);
-    if (this.copies.get(key) === log) this.copies.delete(key);
+  unregister(log: Log): void {
+    const key = formatDirectoryName(log.topic, log.partition);
+    if (this.currentLogsByPartition.get(key) === log) this.currentLogsByPartition.delete(key);
+    if (this.futureLogsByPartition.get(key) === log) this.futureLogsByPartition.delete(key);
   }
 
   get(topic: string, partition: number): Log | undefined {
-    return this.current.get(directoryName(topic, partition));
+    return this.currentLogsByPartition.get(formatDirectoryName(topic, partition));
   }
 
-  future(topic: string, partition: number): Log | undefined {
-    return this.copies.get(directoryName(topic, partition));
+  getFutureLog(topic: string, partition: number): Log | undefined {
+    return this.futureLogsByPartition.get(formatDirectoryName(topic, partition));
   }
 
-  futures(): Iterable<Log> {
-    return this.copies.values();
+  listFutureLogs(): Iterable<Log> {
+    return this.futureLogsByPartition.values();
   }
 
   /** Like `get`, but waits for a log that is being opened. Rejects if it cannot be opened. */
-  async opened(topic: string, partition: number): Promise<Log | undefined> {
-    await this.opening.get(directoryName(topic, partition));
+  async getWhenOpen(topic: string, partition: number): Promise<Log | undefined> {
+    await this.pendingOpensByPartition.get(formatDirectoryName(topic, partition));
     return this.get(topic, partition);
   }
 
-  async settled(): Promise<void> {
-    await Promise.allSettled(this.opening.values());
+  async waitForPendingOpens(): Promise<void> {
+    await Promise.allSettled(this.pendingOpensByPartition.values());
   }
 
   /** The current logs, including the metadata log. */
   values(): Iterable<Log> {
-    return this.current.values();
+    return this.currentLogsByPartition.values();
   }
 
   /** The current logs of partitions, without the metadata log. */
-  *ofPartitions(): Iterable<Log> {
-    for (const log of this.current.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
+  *listPartitionLogs(): Iterable<Log> {
+    for (const log of this.currentLogsByPartition.values()) if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
   }
 
   /** Current and future logs of partitions. The checkpoint files list no others. */
-  *ofReplicas(): Iterable<Log> {
-    yield* this.ofPartitions();
-    yield* this.copies.values();
+  *listCurrentAndFuturePartitionLogs(): Iterable<Log> {
+    yield* this.listPartitionLogs();
+    yield* this.futureLogsByPartition.values();
   }
 
   list(): Log[] {
-    return [...this.current.values(), ...this.copies.values()];
+    return [...this.currentLogsByPartition.values(), ...this.futureLogsByPartition.values()];
   }
 
   get replicaCount(): number {
-    const metadata = this.current.has(METADATA_DIRECTORY) ? 1 : 0;
-    return this.current.size + this.opening.size + this.copies.size - metadata;
+    const metadataLogCount = this.currentLogsByPartition.has(METADATA_DIRECTORY) ? 1 : 0;
+    return (
+      this.currentLogsByPartition.size + this.pendingOpensByPartition.size + this.futureLogsByPartition.size - metadataLogCount
+    );
   }
 }

@@ -1,33 +1,42 @@
 /** The periodic jobs of one log directory. Source: Apache Kafka's LogManager.startup and ReplicaManager. */
 import type { Checkpoints } from './checkpoints.ts';
 import type { DirectoryLogs } from './directory-logs.ts';
-import type { Jobs } from './jobs.ts';
+import type { JobScheduler } from './jobs.ts';
 import type { LogDirectoryOptions } from './log-directory-options.ts';
 
-const NEVER_MS = Number.MAX_SAFE_INTEGER;
+const DISABLED_INTERVAL_MS = Number.MAX_SAFE_INTEGER;
 
-export function startUpkeep(o: LogDirectoryOptions, jobs: Jobs, logs: DirectoryLogs, checkpoints: Checkpoints): void {
-  const firstMs = o.initialTaskDelayMs ?? 30_000;
+export function startLogMaintenanceJobs(
+  options: LogDirectoryOptions,
+  scheduler: JobScheduler,
+  logs: DirectoryLogs,
+  checkpoints: Checkpoints,
+): void {
+  const initialDelayMs = options.initialTaskDelayMs ?? 30_000;
   // Unlike in Apache Kafka, the delay never leaves data unsaved for longer than its interval.
-  const repeatSave = (intervalMs: number, save: () => Promise<void>): void =>
-    jobs.repeat(intervalMs, save, Math.min(firstMs, intervalMs));
+  const schedulePeriodicSave = (intervalMs: number, save: () => Promise<void>): void =>
+    scheduler.schedulePeriodic(intervalMs, save, Math.min(initialDelayMs, intervalMs));
 
-  repeatSave(o.flushOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveRecoveryPoints());
-  repeatSave(o.flushStartOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveLogStarts());
-  jobs.repeat(o.highWatermarkCheckpointIntervalMs ?? 5_000, () => checkpoints.saveHighWatermarks());
-  repeatSave(o.flushSchedulerIntervalMs ?? NEVER_MS, () => flushDue(logs, o.clock.now()));
-  jobs.repeat(o.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
-    jobs.forEach(logs.values(), (log) => log.removeExpiredProducers()),
+  schedulePeriodicSave(options.flushOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveRecoveryPoints());
+  schedulePeriodicSave(options.flushStartOffsetCheckpointIntervalMs ?? 60_000, () => checkpoints.saveLogStartOffsets());
+  scheduler.schedulePeriodic(options.highWatermarkCheckpointIntervalMs ?? 5_000, () => checkpoints.saveHighWatermarks());
+  schedulePeriodicSave(options.flushSchedulerIntervalMs ?? DISABLED_INTERVAL_MS, () => flushDueLogs(logs, options.clock.now()));
+  scheduler.schedulePeriodic(options.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
+    scheduler.forEach(logs.values(), (log) => log.removeExpiredProducers()),
   );
-  jobs.repeat(o.retentionCheckIntervalMs ?? 300_000, () => deleteOldSegments(jobs, logs), firstMs);
+  scheduler.schedulePeriodic(
+    options.retentionCheckIntervalMs ?? 300_000,
+    () => deleteOldSegments(scheduler, logs),
+    initialDelayMs,
+  );
 }
 
 /** Syncs the logs whose flush.ms has passed. Ignores the error if a log is closed during its sync. */
-async function flushDue(logs: DirectoryLogs, nowMs: number): Promise<void> {
-  const due = [...logs.values()].filter(
+async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
+  const dueLogs = [...logs.values()].filter(
     (log) => log.recoveryPoint < log.logEndOffset && nowMs - log.lastFlushMs >= log.config.flushMs,
   );
-  for (const log of due) {
+  for (const log of dueLogs) {
     await log.flush().catch((error: unknown) => {
       if (!log.isClosed) throw error;
     });
@@ -35,9 +44,9 @@ async function flushDue(logs: DirectoryLogs, nowMs: number): Promise<void> {
 }
 
 /** The cleaner deletes the old segments of compacted logs, and the metadata log is truncated at its snapshots. */
-function deleteOldSegments(jobs: Jobs, logs: DirectoryLogs): Promise<void> {
-  return jobs.forEach(logs.ofPartitions(), (log) => {
-    const isOurs = logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
-    if (isOurs) log.deleteOldSegments();
+function deleteOldSegments(scheduler: JobScheduler, logs: DirectoryLogs): Promise<void> {
+  return scheduler.forEach(logs.listPartitionLogs(), (log) => {
+    const shouldApplyRetention = logs.get(log.topic, log.partition) === log && !log.config.cleanupPolicy.includes('compact');
+    if (shouldApplyRetention) log.deleteOldSegments();
   });
 }

@@ -12,112 +12,132 @@ import { isIdempotent } from '../wire/produced-records.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import { StorageFailure } from '../world/files.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
-import type { LogParts } from './log-parts.ts';
+import type { LogState } from './log-parts.ts';
 import {
-  beginsSequence,
+  isFirstBatchOfSequence,
   firstOffsetOf,
   type ProducerBatch,
   ProducerEntry,
-  producerBatchOf,
+  toProducerBatch,
   type SearchedRange,
 } from './producer-entry.ts';
 
 /** Batches can only be read forwards, so the search goes back in ranges of offsets, each twice as long as the previous one. */
-const FIRST_RANGE = 256;
+const INITIAL_RANGE_LENGTH = 256;
 /** Unanswered batches lie close together. Only the search for a batch that was never stored can go this far. */
 const MAX_SEARCHED_BYTES = 1024 * 1024 * 1024;
 
 /** Returns undefined if the producer state can already tell whether a client's records are a duplicate. */
-export function readEarlierBatches(log: LogParts, records: Buffer): Promise<void> | undefined {
+export function loadEarlierProducerBatches(log: LogState, records: Buffer): Promise<void> | undefined {
   if (!log.producerState.isFromSnapshot || !isReadable(log) || !isIdempotent(records)) return undefined;
-  const repeated = new RecordBatch(records);
-  const entry = log.producerState.historyOf(repeated.producerId);
-  if (entry?.mayLack(repeated) !== true) return undefined;
+  const retriedBatch = new RecordBatch(records);
+  const entry = log.producerState.getDeduplicationEntry(retriedBatch.producerId);
+  if (entry?.mayBeMissingBatch(retriedBatch) !== true) return undefined;
 
-  const searches = (log.producerState.searches ??= { ranges: [], queue: Promise.resolve() });
-  const searching = searches.queue.then(() => search(log, searches.ranges, entry, repeated));
-  searches.queue = searching.catch(() => undefined);
-  return searching.catch((error: unknown) => {
+  const searches = (log.producerState.earlierBatchSearches ??= { ranges: [], queue: Promise.resolve() });
+  const searchPromise = searches.queue.then(() => searchEarlierBatches(log, searches.ranges, entry, retriedBatch));
+  searches.queue = searchPromise.catch(() => undefined);
+  return searchPromise.catch((error: unknown) => {
     if (error instanceof CorruptBatch) entry.lacksEarlierBatches = false;
     else if (!(error instanceof StorageFailure)) throw error;
     else if (isReadable(log)) log.writer.fail(error);
   });
 }
 
-const isReadable = (log: LogParts): boolean => !log.closed && log.failure === undefined;
+const isReadable = (log: LogState): boolean => !log.isClosed && log.failure === undefined;
 
 const oldestBatchOf = (entry: ProducerEntry): ProducerBatch => entry.batches[0] as ProducerBatch;
 
 /** A truncation replaces the entries and the ranges, so a search that it interrupts changes only unused ones. */
-async function search(log: LogParts, ranges: SearchedRange[], entry: ProducerEntry, repeated: RecordBatch): Promise<void> {
-  const isNeeded = (): boolean => isReadable(log) && log.producerState.searches?.ranges === ranges && entry.mayLack(repeated);
-  if (!isNeeded()) return;
+async function searchEarlierBatches(
+  log: LogState,
+  ranges: SearchedRange[],
+  entry: ProducerEntry,
+  retriedBatch: RecordBatch,
+): Promise<void> {
+  const isSearchNeeded = (): boolean =>
+    isReadable(log) && log.producerState.earlierBatchSearches?.ranges === ranges && entry.mayBeMissingBatch(retriedBatch);
+  if (!isSearchNeeded()) return;
 
   let endOffset = firstOffsetOf(oldestBatchOf(entry));
   let searchedBytes = 0;
-  for (let length = FIRST_RANGE; isNeeded(); length *= 2) {
-    endOffset = skipBySnapshot(log, entry, endOffset);
-    if (endOffset <= lowestOffset(log, entry) || searchedBytes >= MAX_SEARCHED_BYTES) {
+  for (let rangeLength = INITIAL_RANGE_LENGTH; isSearchNeeded(); rangeLength *= 2) {
+    endOffset = narrowEndOffsetUsingSnapshot(log, entry, endOffset);
+    if (endOffset <= computeMinSearchOffset(log, entry) || searchedBytes >= MAX_SEARCHED_BYTES) {
       entry.lacksEarlierBatches = false;
       return;
     }
 
-    let range = ranges.find((known) => known.startOffset < endOffset && endOffset <= known.endOffset);
+    let range = ranges.find((searchedRange) => searchedRange.startOffset < endOffset && endOffset <= searchedRange.endOffset);
     if (range === undefined) {
-      range = unreadRange(log, ranges, endOffset, length);
+      range = createNextSearchRange(log, ranges, endOffset, rangeLength);
       searchedBytes += await readRange(log, range);
       ranges.push(range);
     }
-    if (!isNeeded()) return;
+    if (!isSearchNeeded()) return;
 
-    entry.addEarlierBatches(range.producers.get(entry.producerId)?.batches ?? []);
-    if (range.withEarlierEpoch.has(entry.producerId)) entry.lacksEarlierBatches = false;
+    entry.addEarlierBatches(range.entriesByProducerId.get(entry.producerId)?.batches ?? []);
+    if (range.producerIdsWithEarlierEpoch.has(entry.producerId)) entry.lacksEarlierBatches = false;
     endOffset = range.startOffset;
   }
 }
 
 /** The snapshot at the start of a segment tells where the producer's previous batch ends. Returns 0 if it has none. */
-function skipBySnapshot(log: LogParts, { producerId, producerEpoch }: ProducerEntry, offset: number): number {
+function narrowEndOffsetUsingSnapshot(log: LogState, { producerId, producerEpoch }: ProducerEntry, offset: number): number {
   const entries = log.producerState.snapshots.read(offset);
   if (entries === undefined) return offset;
-  const previous = entries.find((entry) => entry.producerId === producerId && entry.producerEpoch === producerEpoch)?.lastBatch;
-  return previous === undefined ? 0 : Math.min(offset, previous.lastOffset + 1);
+  const previousBatch = entries.find(
+    (entry) => entry.producerId === producerId && entry.producerEpoch === producerEpoch,
+  )?.lastBatch;
+  return previousBatch === undefined ? 0 : Math.min(offset, previousBatch.lastOffset + 1);
 }
 
 /** One range is read below sequence number 0, for a producer that has used its other numbers in a deleted topic. */
-function lowestOffset(log: LogParts, entry: ProducerEntry): number {
-  const oldest = oldestBatchOf(entry);
-  return Math.max(log.segments.first.baseOffset, beginsSequence(oldest) ? firstOffsetOf(oldest) - FIRST_RANGE : 0);
+function computeMinSearchOffset(log: LogState, entry: ProducerEntry): number {
+  const oldestBatch = oldestBatchOf(entry);
+  return Math.max(
+    log.segments.first.baseOffset,
+    isFirstBatchOfSequence(oldestBatch) ? firstOffsetOf(oldestBatch) - INITIAL_RANGE_LENGTH : 0,
+  );
 }
 
 /** The range stays within its segment, whose snapshot may end the search. */
-function unreadRange(log: LogParts, ranges: readonly SearchedRange[], endOffset: number, maxLength: number): SearchedRange {
-  let startOffset = Math.max(endOffset - maxLength, log.segments.floor(endOffset - 1)?.baseOffset ?? 0);
-  for (const known of ranges) if (known.endOffset < endOffset) startOffset = Math.max(startOffset, known.endOffset);
-  return { startOffset, endOffset, producers: new Map(), withEarlierEpoch: new Set() };
+function createNextSearchRange(
+  log: LogState,
+  ranges: readonly SearchedRange[],
+  endOffset: number,
+  maxLength: number,
+): SearchedRange {
+  let startOffset = Math.max(endOffset - maxLength, log.segments.floorSegment(endOffset - 1)?.baseOffset ?? 0);
+  for (const searchedRange of ranges)
+    if (searchedRange.endOffset < endOffset) startOffset = Math.max(startOffset, searchedRange.endOffset);
+  return { startOffset, endOffset, entriesByProducerId: new Map(), producerIdsWithEarlierEpoch: new Set() };
 }
 
 /** Returns the size of the range in bytes. */
-async function readRange(log: LogParts, range: SearchedRange): Promise<number> {
+async function readRange(log: LogState, range: SearchedRange): Promise<number> {
   let sizeBytes = 0;
-  for await (const run of log.reader.runs(range.startOffset)) {
+  for await (const batches of log.reader.readBatchChunks(range.startOffset)) {
     if (!isReadable(log)) break;
-    for (const batch of run) {
+    for (const batch of batches) {
       if (batch.lastOffset >= range.endOffset) return sizeBytes;
       sizeBytes += batch.sizeInBytes;
-      if (batch.magic >= 2) noteBatch(log, range, batch);
+      if (batch.magic >= 2) addBatchToRange(log, range, batch);
     }
-    if (run.at(-1)?.lastOffset === range.endOffset - 1) break;
+    if (batches.at(-1)?.lastOffset === range.endOffset - 1) break;
   }
   return sizeBytes;
 }
 
-function noteBatch(log: LogParts, range: SearchedRange, batch: RecordBatch): void {
-  const entry = log.producerState.historyOf(batch.producerId);
+function addBatchToRange(log: LogState, range: SearchedRange, batch: RecordBatch): void {
+  const entry = log.producerState.getDeduplicationEntry(batch.producerId);
   if (entry?.lacksEarlierBatches !== true || batch.lastOffset >= oldestBatchOf(entry).lastOffset) return;
 
   const { producerId, producerEpoch } = entry;
-  if (batch.producerEpoch < producerEpoch) range.withEarlierEpoch.add(producerId);
+  if (batch.producerEpoch < producerEpoch) range.producerIdsWithEarlierEpoch.add(producerId);
   if (batch.producerEpoch !== producerEpoch || batch.isControl) return;
-  getOrAdd(range.producers, producerId, () => new ProducerEntry(producerId)).addBatch(producerEpoch, producerBatchOf(batch));
+  getOrAdd(range.entriesByProducerId, producerId, () => new ProducerEntry(producerId)).addBatch(
+    producerEpoch,
+    toProducerBatch(batch),
+  );
 }

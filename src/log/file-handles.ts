@@ -6,105 +6,105 @@ import { type Files, type OpenFile, type OpenMode, StorageFailure } from '../wor
 
 const DEFAULT_CAPACITY = 1000;
 
-interface Handle {
+interface CachedHandle {
   readonly file: OpenFile;
-  users: number;
+  referenceCount: number;
   /** The file has to be closed when its last user is done. */
-  doomed: boolean;
+  shouldCloseWhenUnused: boolean;
 }
 
 /** A file system that may delay the creation of a file until the file is opened. */
-export interface LaterFiles extends Files {
+export interface LazilyCreatingFiles extends Files {
   /** Returns true if the creation is delayed: the file will exist when it is opened. */
-  createLater?(path: string): boolean;
+  deferCreation?(path: string): boolean;
 }
 
-export class FileHandles {
-  private readonly files: LaterFiles;
+export class FileHandleCache {
+  private readonly files: LazilyCreatingFiles;
   private readonly capacity: number;
-  private closed = false;
+  private isClosed = false;
   /** Least recently used first. */
-  private readonly open = new Map<string, Handle>();
+  private readonly handlesByPath = new Map<string, CachedHandle>();
 
-  constructor(files: LaterFiles, capacity: number = DEFAULT_CAPACITY) {
+  constructor(files: LazilyCreatingFiles, capacity: number = DEFAULT_CAPACITY) {
     this.files = files;
     this.capacity = capacity;
   }
 
   get count(): number {
-    return this.open.size;
+    return this.handlesByPath.size;
   }
 
-  private handle(path: string, mode: OpenMode = 'write'): Handle {
-    let handle = this.open.get(path);
+  private getOrOpenHandle(path: string, mode: OpenMode = 'write'): CachedHandle {
+    let handle = this.handlesByPath.get(path);
     if (handle === undefined) {
-      if (this.closed) throw new StorageFailure('open', path, 'closed');
-      handle = { file: this.files.open(path, mode), users: 0, doomed: false };
-      this.open.set(path, handle);
-      if (this.open.size > this.capacity) this.closeOldest(path);
+      if (this.isClosed) throw new StorageFailure('open', path, 'closed');
+      handle = { file: this.files.open(path, mode), referenceCount: 0, shouldCloseWhenUnused: false };
+      this.handlesByPath.set(path, handle);
+      if (this.handlesByPath.size > this.capacity) this.closeOldest(path);
     } else {
-      this.open.delete(path);
-      this.open.set(path, handle);
+      this.handlesByPath.delete(path);
+      this.handlesByPath.set(path, handle);
     }
     return handle;
   }
 
-  private closeOldest(except: string): void {
-    for (const [path, handle] of this.open) {
-      if (handle.users > 0 || path === except) continue;
-      this.open.delete(path);
+  private closeOldest(excludedPath: string): void {
+    for (const [path, handle] of this.handlesByPath) {
+      if (handle.referenceCount > 0 || path === excludedPath) continue;
+      this.handlesByPath.delete(path);
       handle.file.close();
-      if (this.open.size <= this.capacity) return;
+      if (this.handlesByPath.size <= this.capacity) return;
     }
   }
 
   isOpen(path: string): boolean {
-    return this.open.has(path);
+    return this.handlesByPath.has(path);
   }
 
   /** Creates and opens the file, or delays its creation until it is opened. */
   create(path: string): void {
-    if (this.files.createLater?.(path) !== true) this.handle(path, 'create');
+    if (this.files.deferCreation?.(path) !== true) this.getOrOpenHandle(path, 'create');
   }
 
   /** The open file, for synchronous use: it is valid only until control returns to the event loop. */
-  file(path: string): OpenFile {
-    return this.handle(path).file;
+  getFile(path: string): OpenFile {
+    return this.getOrOpenHandle(path).file;
   }
 
   /** Calls `use` with the open file, and keeps the file open until the returned promise settles. */
-  async borrow<T>(path: string, use: (file: OpenFile) => Promise<T>): Promise<T> {
-    const { file, giveBack } = this.hold(path);
+  async withFile<T>(path: string, use: (file: OpenFile) => Promise<T>): Promise<T> {
+    const { file, giveBack: releaseFile } = this.acquire(path);
     try {
       return await use(file);
     } finally {
-      giveBack();
+      releaseFile();
     }
   }
 
   /** Keeps the file open until it is given back, even if it is renamed or replaced. */
-  hold(path: string): { readonly file: OpenFile; giveBack(): void } {
-    const handle = this.handle(path);
-    handle.users++;
-    const giveBack = (): void => {
-      handle.users--;
-      if (handle.doomed && handle.users === 0) handle.file.close();
+  acquire(path: string): { readonly file: OpenFile; giveBack(): void } {
+    const handle = this.getOrOpenHandle(path);
+    handle.referenceCount++;
+    const releaseFile = (): void => {
+      handle.referenceCount--;
+      if (handle.shouldCloseWhenUnused && handle.referenceCount === 0) handle.file.close();
     };
-    return { file: handle.file, giveBack };
+    return { file: handle.file, giveBack: releaseFile };
   }
 
   /** Files in use are closed when they are given back. No file can be opened afterwards, so waiting reads fail. */
   close(): void {
-    this.closed = true;
-    for (const path of [...this.open.keys()]) this.release(path);
+    this.isClosed = true;
+    for (const path of [...this.handlesByPath.keys()]) this.closeFile(path);
   }
 
   /** Closes the file now, or as soon as its last user is done. */
-  release(path: string): void {
-    const handle = this.open.get(path);
+  closeFile(path: string): void {
+    const handle = this.handlesByPath.get(path);
     if (handle === undefined) return;
-    this.open.delete(path);
-    if (handle.users === 0) handle.file.close();
-    else handle.doomed = true;
+    this.handlesByPath.delete(path);
+    if (handle.referenceCount === 0) handle.file.close();
+    else handle.shouldCloseWhenUnused = true;
   }
 }

@@ -2,30 +2,30 @@
 import type { Clock, Timer } from '../world/clock.ts';
 import { Slices } from '../world/slices.ts';
 
-export interface JobsOptions {
+export interface JobSchedulerOptions {
   readonly clock: Clock;
   /** True if the disk has failed: no job may start. */
   isStopped(): boolean;
   onFailure(error: unknown): void;
 }
 
-export class Jobs {
-  private readonly o: JobsOptions;
+export class JobScheduler {
+  private readonly options: JobSchedulerOptions;
   private readonly timers = new Set<Timer>();
-  private stopped = false;
+  private isStopRequested = false;
 
-  constructor(o: JobsOptions) {
-    this.o = o;
+  constructor(options: JobSchedulerOptions) {
+    this.options = options;
   }
 
   private get isStopped(): boolean {
-    return this.stopped || this.o.isStopped();
+    return this.isStopRequested || this.options.isStopped();
   }
 
-  later(delayMs: number, run: () => void | Promise<void>): void {
+  scheduleOnce(delayMs: number, run: () => void | Promise<void>): void {
     // A job that is still running when `stop` is called must not schedule its next run.
-    if (this.stopped) return;
-    const timer = this.o.clock.after(delayMs, () => {
+    if (this.isStopRequested) return;
+    const timer = this.options.clock.after(delayMs, () => {
       this.timers.delete(timer);
       return this.isStopped ? undefined : run();
     });
@@ -33,28 +33,28 @@ export class Jobs {
   }
 
   /** Runs the job `intervalMs` after the previous run has ended; never if the interval is Number.MAX_SAFE_INTEGER. */
-  repeat(intervalMs: number, run: () => Promise<void>, firstMs: number = intervalMs): void {
+  schedulePeriodic(intervalMs: number, run: () => Promise<void>, initialDelayMs: number = intervalMs): void {
     if (intervalMs >= Number.MAX_SAFE_INTEGER) return;
-    const again = (): Promise<void> =>
+    const runAndReschedule = (): Promise<void> =>
       run().then(
-        () => this.later(intervalMs, again),
-        (error: unknown) => this.o.onFailure(error),
+        () => this.scheduleOnce(intervalMs, runAndReschedule),
+        (error: unknown) => this.options.onFailure(error),
       );
-    this.later(firstMs, again);
+    this.scheduleOnce(initialDelayMs, runAndReschedule);
   }
 
   /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
-  async forEach<T>(all: Iterable<T>, run: (one: T) => void): Promise<void> {
-    const pace = new Slices(this.o.clock, { areItemsLarge: true });
-    for (const one of [...all]) {
+  async forEach<T>(items: Iterable<T>, run: (item: T) => void): Promise<void> {
+    const timeSlicer = new Slices(this.options.clock, { areItemsLarge: true });
+    for (const item of [...items]) {
       if (this.isStopped) return;
-      run(one);
-      if (pace.isDue()) await pace.rest();
+      run(item);
+      if (timeSlicer.isDue()) await timeSlicer.rest();
     }
   }
 
   stop(): void {
-    this.stopped = true;
+    this.isStopRequested = true;
     for (const timer of this.timers) timer.cancel();
     this.timers.clear();
   }

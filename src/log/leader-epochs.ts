@@ -18,30 +18,30 @@ export interface EpochEntry {
   readonly startOffset: number;
 }
 
-export interface EpochEnd {
+export interface LeaderEpochEndOffset {
   readonly leaderEpoch: number;
   readonly endOffset: number;
 }
 
-const UNKNOWN: EpochEnd = { leaderEpoch: -1, endOffset: -1 };
+const UNKNOWN_EPOCH_END_OFFSET: LeaderEpochEndOffset = { leaderEpoch: -1, endOffset: -1 };
 
 const NO_ENTRIES: readonly EpochEntry[] = [];
 
 export class LeaderEpochs {
   private readonly files: Files;
   private directory: string;
-  private list: readonly EpochEntry[] = NO_ENTRIES;
-  private writing: Promise<void> | undefined;
+  private epochEntries: readonly EpochEntry[] = NO_ENTRIES;
+  private pendingWrite: Promise<void> | undefined;
   /** The file does not have the latest changes yet. */
-  private stale = false;
+  private isDirty = false;
   private failure: StorageFailure | undefined;
-  private owner: { fail(failure: StorageFailure): void } | undefined;
+  private failureHandler: { fail(failure: StorageFailure): void } | undefined;
 
-  /** `isThere`: false if the caller knows that the file does not exist. */
-  constructor(files: Files, directory: string, isThere = true) {
+  /** `fileMayExist`: false if the caller knows that the file does not exist. */
+  constructor(files: Files, directory: string, fileMayExist = true) {
     this.files = files;
     this.directory = directory;
-    if (!isThere) return;
+    if (!fileMayExist) return;
     for (const [epoch, startOffset] of readCheckpoint(files, this.path) ?? []) {
       this.insert({ epoch: Number(epoch), startOffset: Number(startOffset) });
     }
@@ -51,119 +51,119 @@ export class LeaderEpochs {
     return `${this.directory}/${LEADER_EPOCH_FILE}`;
   }
 
-  /** Call it after the directory is renamed. No save may be running: see `saved`. */
+  /** Call it after the directory is renamed. No save may be running: see `waitUntilSaved`. */
   relocate(directory: string): void {
     this.directory = directory;
   }
 
   get isSaving(): boolean {
-    return this.writing !== undefined;
+    return this.pendingWrite !== undefined;
   }
 
   entries(): readonly EpochEntry[] {
-    return this.list;
+    return this.epochEntries;
   }
 
-  get earliest(): EpochEntry | undefined {
-    return this.list[0];
+  get earliestEntry(): EpochEntry | undefined {
+    return this.epochEntries[0];
   }
 
-  get latest(): EpochEntry | undefined {
-    return this.list[this.list.length - 1];
+  get latestEntry(): EpochEntry | undefined {
+    return this.epochEntries[this.epochEntries.length - 1];
   }
 
   /** -1 if there is no entry. */
   get latestEpoch(): number {
-    return this.latest?.epoch ?? -1;
+    return this.latestEntry?.epoch ?? -1;
   }
 
   /** Notes that `epoch` begins at `startOffset`, and removes conflicting entries. */
   assign(epoch: number, startOffset: number): void {
-    const { latest } = this;
-    if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return;
-    if (this.insert({ epoch, startOffset })) this.stale = true;
+    const { latestEntry } = this;
+    if (latestEntry !== undefined && latestEntry.epoch === epoch && startOffset >= latestEntry.startOffset) return;
+    if (this.insert({ epoch, startOffset })) this.isDirty = true;
   }
 
   private insert(entry: EpochEntry): boolean {
     if (!(entry.epoch >= 0 && entry.startOffset >= 0)) return false;
-    let keep = this.list.length;
-    while (keep > 0) {
-      const last = this.list[keep - 1];
-      if (last === undefined || (last.epoch <= entry.epoch && last.startOffset < entry.startOffset)) break;
-      keep--;
+    let retainedCount = this.epochEntries.length;
+    while (retainedCount > 0) {
+      const lastEntry = this.epochEntries[retainedCount - 1];
+      if (lastEntry === undefined || (lastEntry.epoch <= entry.epoch && lastEntry.startOffset < entry.startOffset)) break;
+      retainedCount--;
     }
-    const kept = this.list.slice(0, keep);
-    this.list = kept.at(-1)?.epoch === entry.epoch ? kept : [...kept, entry];
+    const retainedEntries = this.epochEntries.slice(0, retainedCount);
+    this.epochEntries = retainedEntries.at(-1)?.epoch === entry.epoch ? retainedEntries : [...retainedEntries, entry];
     return true;
   }
 
   truncateFromEnd(endOffset: number): void {
-    const kept = this.list.filter((entry) => entry.startOffset < endOffset);
-    if (kept.length === this.list.length) return;
-    this.list = kept;
-    this.stale = true;
+    const retainedEntries = this.epochEntries.filter((entry) => entry.startOffset < endOffset);
+    if (retainedEntries.length === this.epochEntries.length) return;
+    this.epochEntries = retainedEntries;
+    this.isDirty = true;
   }
 
   /** Removes the epochs that end at or below `startOffset`. The epoch that contains `startOffset` now begins at this offset. */
   truncateFromStart(startOffset: number): void {
-    const before = this.list.filter((entry) => entry.startOffset <= startOffset);
-    const last = before[before.length - 1];
-    if (last === undefined || (before.length === 1 && last.startOffset === startOffset)) return;
-    this.list = [{ epoch: last.epoch, startOffset }, ...this.list.slice(before.length)];
-    this.stale = true;
+    const entriesUpToStart = this.epochEntries.filter((entry) => entry.startOffset <= startOffset);
+    const lastEntry = entriesUpToStart[entriesUpToStart.length - 1];
+    if (lastEntry === undefined || (entriesUpToStart.length === 1 && lastEntry.startOffset === startOffset)) return;
+    this.epochEntries = [{ epoch: lastEntry.epoch, startOffset }, ...this.epochEntries.slice(entriesUpToStart.length)];
+    this.isDirty = true;
   }
 
   clear(): void {
-    if (this.list.length === 0) return;
-    this.list = NO_ENTRIES;
-    this.stale = true;
+    if (this.epochEntries.length === 0) return;
+    this.epochEntries = NO_ENTRIES;
+    this.isDirty = true;
   }
 
   /** The epoch of the record at `offset`; -1 if unknown. */
-  epochOf(offset: number): number {
-    return this.list.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
+  findEpochForOffset(offset: number): number {
+    return this.epochEntries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
   }
 
   /** The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown. */
-  endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
-    if (epoch === UNKNOWN.leaderEpoch) return UNKNOWN;
+  findEpochEndOffset(epoch: number, logEndOffset: number): LeaderEpochEndOffset {
+    if (epoch === UNKNOWN_EPOCH_END_OFFSET.leaderEpoch) return UNKNOWN_EPOCH_END_OFFSET;
     if (epoch === this.latestEpoch) return { leaderEpoch: epoch, endOffset: logEndOffset };
-    const higher = this.list.findIndex((entry) => entry.epoch > epoch);
-    const next = this.list[higher];
-    if (next === undefined) return UNKNOWN;
-    const floor = this.list[higher - 1];
-    return { leaderEpoch: floor?.epoch ?? epoch, endOffset: next.startOffset };
+    const nextEntryIndex = this.epochEntries.findIndex((entry) => entry.epoch > epoch);
+    const nextEntry = this.epochEntries[nextEntryIndex];
+    if (nextEntry === undefined) return UNKNOWN_EPOCH_END_OFFSET;
+    const floorEntry = this.epochEntries[nextEntryIndex - 1];
+    return { leaderEpoch: floorEntry?.epoch ?? epoch, endOffset: nextEntry.startOffset };
   }
 
-  /** Reports a failed save to `owner`, even if it failed before this call. */
-  reportTo(owner: { fail(failure: StorageFailure): void }): void {
-    this.owner = owner;
-    if (this.failure !== undefined) owner.fail(this.failure);
+  /** Reports a failed save to `failureHandler`, even if it failed before this call. */
+  setFailureHandler(failureHandler: { fail(failure: StorageFailure): void }): void {
+    this.failureHandler = failureHandler;
+    if (this.failure !== undefined) failureHandler.fail(this.failure);
   }
 
   save(): void {
-    if (this.stale) this.writing ??= this.write();
+    if (this.isDirty) this.pendingWrite ??= this.write();
   }
 
   private async write(): Promise<void> {
     try {
-      while (this.stale) {
-        this.stale = false;
-        const lines = this.list.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
+      while (this.isDirty) {
+        this.isDirty = false;
+        const lines = this.epochEntries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`);
         await this.files.replaceFile(this.path, formatCheckpoint(lines));
       }
     } catch (error) {
       if (!(error instanceof StorageFailure)) throw error;
       this.failure = error;
-      this.owner?.fail(error);
+      this.failureHandler?.fail(error);
     } finally {
-      // This runs synchronously after the last check of `stale`, so that a later `save` starts a new write.
-      this.writing = undefined;
+      // This runs synchronously after the last check of `isDirty`, so that a later `save` starts a new write.
+      this.pendingWrite = undefined;
     }
   }
 
   /** Resolves when the changes of the last `save` are in the file. */
-  async saved(): Promise<void> {
-    await this.writing;
+  async waitUntilSaved(): Promise<void> {
+    await this.pendingWrite;
   }
 }

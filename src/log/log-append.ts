@@ -2,89 +2,107 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { batchesOf, type RecordBatch } from '../wire/record-batch.ts';
 import type { AppendOptions, AppendResult } from './log-contract.ts';
-import type { LogParts } from './log-parts.ts';
+import type { LogState } from './log-parts.ts';
 import { firstOffsetOf } from './producer-entry.ts';
 import type { StagedAppend } from './producer-state.ts';
-import { placed, validateRecords } from './record-validator.ts';
-import { roll, shouldRoll } from './segment-keeper.ts';
-import type { Prevalidated, Validated, ValidationOptions } from './validator-contract.ts';
+import { finalizePrevalidatedBatch, validateRecords } from './record-validator.ts';
+import { rollSegment, shouldRoll } from './segment-keeper.ts';
+import type { PrevalidationResult, ValidatedRecords, ValidationOptions } from './validator-contract.ts';
 
-const refuse = (error: ErrorCode, message: string | null): AppendResult => ({ ok: false, error, message, recordErrors: [] });
-
-const nameOf = (log: LogParts): string => log.producerState.where;
-
-const validationOf = (log: LogParts, o: AppendOptions): ValidationOptions => ({
-  config: log.config,
-  nowMs: log.o.clock.now(),
-  origin: o.origin,
-  topicPartition: nameOf(log),
-  firstOffset: log.writer.queuedOffset,
-  partitionLeaderEpoch: o.leaderEpoch,
-  recordCheck: o.recordCheck,
-  loopWork: log.o.batchThread === undefined ? undefined : o.loopWork,
+const buildAppendError = (error: ErrorCode, message: string | null): AppendResult => ({
+  ok: false,
+  error,
+  message,
+  recordErrors: [],
 });
 
-export const prevalidate = async (log: LogParts, records: Buffer, o: AppendOptions): Promise<Prevalidated | undefined> =>
-  log.o.batchThread?.validate(records, validationOf(log, o));
+const partitionNameOf = (log: LogState): string => log.producerState.partitionName;
 
-export function append(log: LogParts, records: Buffer, o: AppendOptions): AppendResult {
-  if (log.failure !== undefined || log.closed) {
-    return refuse(ErrorCode.KAFKA_STORAGE_ERROR, log.failure?.message ?? `the log of ${nameOf(log)} is closed`);
+const buildValidationOptions = (log: LogState, options: AppendOptions): ValidationOptions => ({
+  config: log.config,
+  nowMs: log.options.clock.now(),
+  origin: options.origin,
+  topicPartition: partitionNameOf(log),
+  firstOffset: log.writer.queuedEndOffset,
+  partitionLeaderEpoch: options.leaderEpoch,
+  recordCheck: options.recordCheck,
+  eventLoopBudget: log.options.batchThread === undefined ? undefined : options.eventLoopBudget,
+});
+
+export const prevalidateRecords = async (
+  log: LogState,
+  records: Buffer,
+  options: AppendOptions,
+): Promise<PrevalidationResult | undefined> => log.options.batchThread?.validate(records, buildValidationOptions(log, options));
+
+export function appendToLog(log: LogState, records: Buffer, options: AppendOptions): AppendResult {
+  if (log.failure !== undefined || log.isClosed) {
+    return buildAppendError(
+      ErrorCode.KAFKA_STORAGE_ERROR,
+      log.failure?.message ?? `the log of ${partitionNameOf(log)} is closed`,
+    );
   }
-  const { prevalidated } = o;
-  const validation = validationOf(log, o);
-  const validated =
-    prevalidated?.config === log.config ? placed(prevalidated.outcome, validation) : validateRecords(records, validation);
-  if (!validated.ok) return validated;
-  const { firstOffset, lastOffset, logAppendTimeMs } = validated;
-  const appended = {
+  const { prevalidation } = options;
+  const validationOptions = buildValidationOptions(log, options);
+  const validationResult =
+    prevalidation?.config === log.config
+      ? finalizePrevalidatedBatch(prevalidation.outcome, validationOptions)
+      : validateRecords(records, validationOptions);
+  if (!validationResult.ok) return validationResult;
+  const { firstOffset, lastOffset, logAppendTimeMs } = validationResult;
+  const successResult = {
     ok: true,
     firstOffset,
     lastOffset,
     logAppendTimeMs,
     logStartOffset: log.startOffset,
-    duplicate: false,
+    isDuplicate: false,
   } as const;
-  if (validated.records.length === 0) return appended;
-  const batches = batchesOf(validated.records);
-  const producers = log.producerState.check(batches, {
-    origin: o.origin,
-    transactionVersion: o.transactionVersion ?? 0,
-    verificationGuard: o.verificationGuard,
+  if (validationResult.records.length === 0) return successResult;
+  const batches = batchesOf(validationResult.records);
+  const producerCheck = log.producerState.validateBatches(batches, {
+    origin: options.origin,
+    transactionVersion: options.transactionVersion ?? 0,
+    verificationGuard: options.verificationGuard,
   });
-  if (producers.kind === 'refused') return refuse(producers.error, producers.message);
-  if (producers.kind === 'duplicate') {
-    const { lastOffset: last, timestamp } = producers.batch;
+  if (producerCheck.kind === 'refused') return buildAppendError(producerCheck.error, producerCheck.message);
+  if (producerCheck.kind === 'duplicate') {
+    const { lastOffset: duplicateLastOffset, timestamp } = producerCheck.batch;
     // For a duplicate batch, Apache Kafka returns the timestamp of the batch even if the topic uses CreateTime.
     return {
-      ...appended,
-      firstOffset: firstOffsetOf(producers.batch),
-      lastOffset: last,
+      ...successResult,
+      firstOffset: firstOffsetOf(producerCheck.batch),
+      lastOffset: duplicateLastOffset,
       logAppendTimeMs: timestamp,
-      duplicate: true,
+      isDuplicate: true,
     };
   }
   try {
-    put(log, validated, batches, producers.staged);
+    storeBatches(log, validationResult, batches, producerCheck.stagedAppend);
   } catch (error) {
     const failure = log.writer.fail(error);
-    return refuse(ErrorCode.KAFKA_STORAGE_ERROR, failure.message);
+    return buildAppendError(ErrorCode.KAFKA_STORAGE_ERROR, failure.message);
   }
-  return appended;
+  return successResult;
 }
 
-function put(log: LogParts, validated: Validated, batches: readonly RecordBatch[], staged: StagedAppend | undefined): void {
-  const { segments, writer, tail, producerState, leaderEpochs } = log;
-  const { records, firstOffset, lastOffset } = validated;
+function storeBatches(
+  log: LogState,
+  validationResult: ValidatedRecords,
+  batches: readonly RecordBatch[],
+  stagedAppend: StagedAppend | undefined,
+): void {
+  const { segments, writer, tailCache, producerState, leaderEpochs } = log;
+  const { records, firstOffset, lastOffset } = validationResult;
   for (const batch of batches) if (batch.magic >= 2) leaderEpochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
   leaderEpochs.save();
-  if (shouldRoll(log, validated)) roll(log, Math.max(firstOffset, writer.queuedOffset));
+  if (shouldRoll(log, validationResult)) rollSegment(log, Math.max(firstOffset, writer.queuedEndOffset));
   const segment = segments.active;
-  segment.noteAppended(records, log.config.indexIntervalBytes);
-  writer.enqueue(tail.append(records, firstOffset, lastOffset + 1), lastOffset + 1);
-  if (staged !== undefined) {
-    producerState.apply(staged, (transaction, lastStableOffset) => {
-      if (transaction.aborted) segment.indexes.noteAborted({ ...transaction, lastStableOffset });
+  segment.indexAppendedBatches(records, log.config.indexIntervalBytes);
+  writer.enqueue(tailCache.append(records, firstOffset, lastOffset + 1), lastOffset + 1);
+  if (stagedAppend !== undefined) {
+    producerState.apply(stagedAppend, (transaction, lastStableOffset) => {
+      if (transaction.isAborted) segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
     });
   }
   producerState.endOffset = lastOffset + 1;

@@ -1,51 +1,51 @@
 /** Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's UnifiedLog.close. */
-import { guardedLater, type LogParts } from './log-parts.ts';
+import { guardStorageAsync, type LogState } from './log-parts.ts';
 
-export interface CloseOptions {
-  readonly clean: boolean;
+export interface LogCloseOptions {
+  readonly isClean: boolean;
   /** Replaces the syncs of a clean close if the log has not been used. Only for a directory that this process has created. */
-  readonly syncUnused?: (() => Promise<void>) | undefined;
+  readonly syncUnusedLog?: (() => Promise<void>) | undefined;
 }
 
-export async function close(log: LogParts, { clean, syncUnused }: CloseOptions): Promise<void> {
-  const isUnused = syncUnused !== undefined && log.writer.isUnused;
-  if (clean && log.failure === undefined)
-    await guardedLater(log, () => (isUnused ? leaveUnused(log, syncUnused) : leaveCleanly(log)));
-  refuseUse(log);
-  for (const timer of log.removals) timer.cancel();
-  log.writer.abandon();
-  await log.removing;
-  await log.writer.settled();
-  await log.leaderEpochs.saved();
-  log.tail.clear();
-  for (const segment of log.segments.values()) log.handles.release(segment.path);
+export async function closeLog(log: LogState, { isClean, syncUnusedLog }: LogCloseOptions): Promise<void> {
+  const isUnused = syncUnusedLog !== undefined && log.writer.isUnused;
+  if (isClean && log.failure === undefined)
+    await guardStorageAsync(log, () => (isUnused ? closeUnusedLog(log, syncUnusedLog) : flushAndClose(log)));
+  markClosed(log);
+  for (const timer of log.removalTimers) timer.cancel();
+  log.writer.abort();
+  await log.pendingRemoval;
+  await log.writer.waitForRunningSync();
+  await log.leaderEpochs.waitUntilSaved();
+  log.tailCache.clear();
+  for (const segment of log.segments.values()) log.handles.closeFile(segment.path);
 }
 
 /** The segment and its indexes have always been empty, so they have no content to sync. */
-function leaveUnused(log: LogParts, sync: () => Promise<void>): Promise<void> {
-  refuseUse(log);
+function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void> {
+  markClosed(log);
   log.segments.active.indexes.deactivate();
   return sync();
 }
 
-async function leaveCleanly(log: LogParts): Promise<void> {
+async function flushAndClose(log: LogState): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles, reader } = log;
   await writer.flush();
-  refuseUse(log);
-  const { active } = segments;
-  active.indexes.deactivate();
-  const snapshot = producerState.takeSnapshot();
-  const isLeft = producerState.snapshots.removeDoubted();
-  await leaderEpochs.saved();
-  if (snapshot === undefined && !isLeft && !active.indexes.areUnsynced) return;
-  await active.sync(true);
-  if (snapshot !== undefined) await handles.borrow(snapshot, (file) => file.sync());
-  if (snapshot !== undefined) handles.release(snapshot);
-  await log.o.files.syncDirectory(log.directory);
-  await reader.settled();
+  markClosed(log);
+  const { active: activeSegment } = segments;
+  activeSegment.indexes.deactivate();
+  const snapshotPath = producerState.takeSnapshot();
+  const hasRemovedSnapshots = producerState.snapshots.removeInvalidatedFiles();
+  await leaderEpochs.waitUntilSaved();
+  if (snapshotPath === undefined && !hasRemovedSnapshots && !activeSegment.indexes.areUnsynced) return;
+  await activeSegment.sync(true);
+  if (snapshotPath !== undefined) await handles.withFile(snapshotPath, (file) => file.sync());
+  if (snapshotPath !== undefined) handles.closeFile(snapshotPath);
+  await log.options.files.syncDirectory(log.directory);
+  await reader.waitForPendingReads();
 }
 
-function refuseUse(log: LogParts): void {
-  log.closed = true;
+function markClosed(log: LogState): void {
+  log.isClosed = true;
   log.reader.close();
 }

@@ -4,16 +4,16 @@ import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FileRange, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
-import type { RemovalOptions } from './deleted-files.ts';
+import type { FileRemovalOptions } from './deleted-files.ts';
 import type { BatchThread } from './batch-thread.ts';
-import type { FileHandles } from './file-handles.ts';
+import type { FileHandleCache } from './file-handles.ts';
 import type { LogConfig } from './log-config.ts';
-import type { LoopWork } from './loop-work.ts';
-import type { AppendOrigin, Prevalidated, RecordError } from './validator-contract.ts';
-import type { TailMemory } from './tail-memory.ts';
+import type { EventLoopBudget } from './loop-work.ts';
+import type { AppendOrigin, PrevalidationResult, RecordError } from './validator-contract.ts';
+import type { TailCacheMemory } from './tail-memory.ts';
 import type { VerificationGuard } from './verification.ts';
 
-export interface LogOptions extends RemovalOptions {
+export interface LogOptions extends FileRemovalOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** The partition's directory, such as `data/orders-0`; created if missing. */
@@ -25,7 +25,7 @@ export interface LogOptions extends RemovalOptions {
   /**
    * The files in the directory, if the caller has just listed them. `topicId` must then be equal to the id in partition.metadata.
    */
-  readonly names?: readonly string[] | undefined;
+  readonly fileNames?: readonly string[] | undefined;
   readonly config: LogConfig;
   /** The first offset that may be unsynced, from recovery-point-offset-checkpoint. Default 0. */
   readonly recoveryPoint?: number;
@@ -40,9 +40,9 @@ export interface LogOptions extends RemovalOptions {
   /** transaction.partition.verification.enable; default true. */
   readonly verifiesTransactions?: boolean | undefined;
   /** Shared by all logs of a broker. */
-  readonly tailMemory?: TailMemory;
+  readonly tailMemory?: TailCacheMemory;
   /** Shared by all logs of a broker. */
-  readonly handles?: FileHandles;
+  readonly handles?: FileHandleCache;
   /** Shared by all logs of a broker. Without it, the event loop also processes large batches. */
   readonly batchThread?: BatchThread | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
@@ -60,7 +60,7 @@ export type AppendResult =
       readonly logAppendTimeMs: number;
       readonly logStartOffset: number;
       /** The batch is already in the log, at these offsets. */
-      readonly duplicate: boolean;
+      readonly isDuplicate: boolean;
     }
   | {
       readonly ok: false;
@@ -70,7 +70,7 @@ export type AppendResult =
       /** Why the records are invalid, also if the producer gets no message. */
       readonly reason?: string;
       /** Set if the records exceed a limit that Apache Kafka does not have. */
-      readonly isOverOwnLimit?: true;
+      readonly exceedsNonKafkaLimit?: true;
     };
 
 export interface AppendOptions {
@@ -83,32 +83,32 @@ export interface AppendOptions {
   readonly transactionVersion?: number | undefined;
   readonly recordCheck?: RecordCheck | undefined;
   /** If set, the append may throw LargeBatch. Append the records again with the result of `prevalidate`. */
-  readonly loopWork?: LoopWork | undefined;
+  readonly eventLoopBudget?: EventLoopBudget | undefined;
   /** Ignored if the config of the log has changed since. */
-  readonly prevalidated?: Prevalidated | undefined;
+  readonly prevalidation?: PrevalidationResult | undefined;
 }
 
 export type ReadBound = 'logEnd' | 'highWatermark' | 'lastStable';
 
-export interface LogRead {
-  /** Complete batches, except the last one if `cutsLast` is set. */
+export interface LogReadResult {
+  /** Complete batches, except the last one if `allowsPartialLastBatch` is set. */
   readonly records: Buffer | readonly Buffer[];
-  /** The file range of the batches, instead of `records`. Set only if the caller has set `unreadFromBytes`. */
-  readonly unread?: FileRange;
+  /** The file range of the batches, instead of `records`. Set only if the caller has set `minFileRangeBytes`. */
+  readonly fileRange?: FileRange;
   readonly sizeInBytes: number;
   /** One past the last offset of the complete batches, or up to the next batch; the requested offset if there are none. */
   readonly nextOffset: number;
-  /** Set only if `upTo` is 'lastStable'. */
+  /** Set only if `readBound` is 'lastStable'. */
   readonly abortedTransactions?: readonly { readonly producerId: number; readonly firstOffset: number }[];
 }
 
-export interface ReadOptions {
+export interface LogReadOptions {
   readonly maxBytes: number;
   /** Returns the first batch even if it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
   /** Cuts the last batch at `maxBytes`, as Apache Kafka does in a fetch response, but never the first. */
-  readonly cutsLast?: boolean;
-  readonly upTo: ReadBound;
+  readonly allowsPartialLastBatch?: boolean;
+  readonly readBound: ReadBound;
   /** A read of at least this size may return the file range of the batches. Default: always reads the bytes. */
-  readonly unreadFromBytes?: number;
+  readonly minFileRangeBytes?: number;
 }

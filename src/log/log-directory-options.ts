@@ -2,13 +2,13 @@
 import type { Clock } from '../world/clock.ts';
 import type { StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
-import type { RemovalOptions } from './deleted-files.ts';
+import type { FileRemovalOptions } from './deleted-files.ts';
 import type { BatchThread } from './batch-thread.ts';
 import type { MetaProperties } from './meta-properties.ts';
-import type { TailMemory } from './tail-memory.ts';
+import type { TailCacheMemory } from './tail-memory.ts';
 
 /** Settings that may change while the directory is open. */
-export const DEFAULT_LIVE_SETTINGS = {
+export const DEFAULT_DYNAMIC_LOG_SETTINGS = {
   /** producer.id.expiration.ms */
   producerIdExpirationMs: 86_400_000,
   /** log.segment.delete.delay.ms: how long the directory of a deleted partition stays. */
@@ -17,9 +17,9 @@ export const DEFAULT_LIVE_SETTINGS = {
   verifiesTransactions: true,
 };
 
-export type LiveSettings = Readonly<typeof DEFAULT_LIVE_SETTINGS>;
+export type DynamicLogSettings = Readonly<typeof DEFAULT_DYNAMIC_LOG_SETTINGS>;
 
-export interface LogDirectoryOptions extends RemovalOptions {
+export interface LogDirectoryOptions extends FileRemovalOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly path: string;
@@ -38,15 +38,15 @@ export interface LogDirectoryOptions extends RemovalOptions {
   /** log.retention.check.interval.ms */
   readonly retentionCheckIntervalMs?: number;
   /** The initial values; `LogDirectory.configure` changes them. */
-  readonly live?: LiveSettings;
+  readonly dynamicSettings?: DynamicLogSettings;
   /** producer.id.expiration.check.interval.ms */
   readonly producerIdExpirationCheckIntervalMs?: number;
   /** Shared by all directories of a broker. */
-  readonly tailMemory?: TailMemory;
+  readonly tailMemory?: TailCacheMemory;
   /** Shared by all directories of a broker. */
   readonly batchThread?: BatchThread;
   /** Called before the folder of a partition is renamed to `-stray`. */
-  readonly onStray?: (folder: string, reason?: string) => void;
+  readonly onStrayPartition?: (folder: string, reason?: string) => void;
   /** Called once if the disk fails; all logs of the directory then refuse all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
 }

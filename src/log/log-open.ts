@@ -4,129 +4,134 @@
  */
 import { prepareToCompress, ZSTD } from '../wire/compression/codec.ts';
 import { CompactionGate } from './compaction/compaction-gate.ts';
-import { FileHandles } from './file-handles.ts';
+import { FileHandleCache } from './file-handles.ts';
 import { LEADER_EPOCH_FILE, LeaderEpochs } from './leader-epochs.ts';
 import type { LogOptions } from './log-contract.ts';
-import { DEFAULT_LIVE_SETTINGS } from './log-directory-options.ts';
-import type { LogParts } from './log-parts.ts';
+import { DEFAULT_DYNAMIC_LOG_SETTINGS } from './log-directory-options.ts';
+import type { LogState } from './log-parts.ts';
 import { LogReader } from './log-reader.ts';
 import { LogWriter } from './log-writer.ts';
-import { settleTopicId } from './partition-metadata.ts';
+import { ensureTopicId } from './partition-metadata.ts';
 import { ProducerSnapshots } from './producer-snapshots.ts';
 import { ProducerState } from './producer-state.ts';
-import { fileNamesIn, type Recovered, recoverLog, type RecoveryOptions } from './recovery.ts';
+import { listFileNames, type RecoveredLog, recoverLog, type RecoveryOptions } from './recovery.ts';
 import { Segment } from './segment.ts';
-import { drawRollJitter, removeLater } from './segment-keeper.ts';
-import { isDeletedName } from './segment-names.ts';
+import { randomizeRollJitter, scheduleFileRemoval } from './segment-keeper.ts';
+import { isDeletedFileName } from './segment-names.ts';
 import { Segments } from './segments.ts';
-import { LogTail, TailMemory } from './tail-memory.ts';
+import { LogTailCache, TailCacheMemory } from './tail-memory.ts';
 import { partitionName } from '../wire/topic-name.ts';
 
 // Shared by thousands of logs.
-const NO_LISTENERS: LogParts['listeners'] = [];
-const NO_REMOVALS: LogParts['removals'] = [];
+const NO_LISTENERS: LogState['writeListeners'] = [];
+const NO_REMOVAL_TIMERS: LogState['removalTimers'] = [];
 
-export async function open(o: LogOptions): Promise<LogParts> {
-  const { files, clock, directory } = o;
-  if (o.names === undefined) files.makeDirectory(directory);
-  const names = o.names ?? fileNamesIn(files, directory);
-  const isNew = names.length === 0;
-  const topicId = o.names === undefined ? await settleTopicId(files, directory, o.topicId) : o.topicId;
-  const handles = o.handles ?? new FileHandles(files);
-  const leaderEpochs = new LeaderEpochs(files, directory, names.includes(LEADER_EPOCH_FILE));
-  const cleanShutdown = o.cleanShutdown ?? false;
-  const recovery = {
+export async function openLogState(options: LogOptions): Promise<LogState> {
+  const { files, clock, directory } = options;
+  if (options.fileNames === undefined) files.makeDirectory(directory);
+  const fileNames = options.fileNames ?? listFileNames(files, directory);
+  const isNew = fileNames.length === 0;
+  const topicId = options.fileNames === undefined ? await ensureTopicId(files, directory, options.topicId) : options.topicId;
+  const handles = options.handles ?? new FileHandleCache(files);
+  const leaderEpochs = new LeaderEpochs(files, directory, fileNames.includes(LEADER_EPOCH_FILE));
+  const cleanShutdown = options.cleanShutdown ?? false;
+  const recoveryOptions = {
     files,
     handles,
     clock,
     directory,
-    names,
-    config: o.config,
-    producers: {
+    fileNames,
+    config: options.config,
+    producerStateOptions: {
       files,
       directory,
-      where: partitionName(o.topic, o.partition),
-      expirationMs: o.producerIdExpirationMs ?? DEFAULT_LIVE_SETTINGS.producerIdExpirationMs,
-      verifiesTransactions: o.verifiesTransactions,
+      partitionName: partitionName(options.topic, options.partition),
+      expirationMs: options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
+      verifiesTransactions: options.verifiesTransactions,
     },
     leaderEpochs,
-    recoveryPoint: o.recoveryPoint ?? 0,
-    logStartOffset: o.logStartOffset ?? 0,
+    recoveryPoint: options.recoveryPoint ?? 0,
+    logStartOffset: options.logStartOffset ?? 0,
     cleanShutdown,
   };
-  const recovered = isNew && recovery.logStartOffset === 0 ? newLog(recovery) : await recoverLog(recovery);
-  if (o.config.compressionType === 'zstd') await prepareToCompress(ZSTD);
-  const log = assembled(o, recovered, { topicId, handles, leaderEpochs });
+  const recoveredLog =
+    isNew && recoveryOptions.logStartOffset === 0 ? createEmptyLog(recoveryOptions) : await recoverLog(recoveryOptions);
+  if (options.config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+  const log = assembleLogState(options, recoveredLog, { topicId, handles, leaderEpochs });
   const { writer, segments } = log;
-  if (o.names === undefined) leaderEpochs.save();
-  leaderEpochs.reportTo(writer);
+  if (options.fileNames === undefined) leaderEpochs.save();
+  leaderEpochs.setFailureHandler(writer);
   if (log.failure !== undefined) throw log.failure;
   // After a crash, even an empty log may have an unsynced topic id.
   if (isNew || !cleanShutdown) {
-    writer.noteUnsynced(segments.from(writer.recoveryPoint).filter((segment) => segment !== segments.active));
+    writer.markSegmentsUnsynced(segments.listFromOffset(writer.recoveryPoint).filter((segment) => segment !== segments.active));
   }
   // A killed process may have written records without syncing them. If flush.messages requires a sync, it comes before readers
   // see the records.
-  if (writer.queuedOffset - writer.recoveryPoint >= o.config.flushMessages) await writer.flush();
+  if (writer.queuedEndOffset - writer.recoveryPoint >= options.config.flushMessages) await writer.flush();
   // Recovery leaves the deleted files that another program has open.
-  if (names.some(isDeletedName)) removeLater(log, [], fileNamesIn(files, directory).filter(isDeletedName));
+  if (fileNames.some(isDeletedFileName)) scheduleFileRemoval(log, [], listFileNames(files, directory).filter(isDeletedFileName));
   return log;
 }
 
 /** Creates a log in an empty directory, where there is nothing to recover. Throws StorageFailure. */
-function newLog({ files, handles, clock, directory, producers }: RecoveryOptions): Recovered {
+function createEmptyLog({ files, handles, clock, directory, producerStateOptions }: RecoveryOptions): RecoveredLog {
   const segment = new Segment({ files, handles, clock, directory }, 0, 0);
   handles.create(segment.path);
-  segment.indexes.begin();
+  segment.indexes.initializeEmpty();
   const segments = new Segments();
   segments.add(segment);
-  const producerState = new ProducerState({ snapshots: new ProducerSnapshots(files, directory, []), ...producers });
+  const producerState = new ProducerState({ snapshots: new ProducerSnapshots(files, directory, []), ...producerStateOptions });
   return { segments, producerState, logStartOffset: 0, recoveryPoint: 0, logEndOffset: 0 };
 }
 
-function assembled(o: LogOptions, recovered: Recovered, found: Pick<LogParts, 'topicId' | 'handles' | 'leaderEpochs'>): LogParts {
-  const { segments, producerState, logStartOffset } = recovered;
-  const { topicId, handles, leaderEpochs } = found;
-  const tailMemory = o.tailMemory ?? new TailMemory();
+function assembleLogState(
+  options: LogOptions,
+  recoveredLog: RecoveredLog,
+  components: Pick<LogState, 'topicId' | 'handles' | 'leaderEpochs'>,
+): LogState {
+  const { segments, producerState, logStartOffset } = recoveredLog;
+  const { topicId, handles, leaderEpochs } = components;
+  const tailMemory = options.tailMemory ?? new TailCacheMemory();
   const writer = new LogWriter({
-    clock: o.clock,
-    files: o.files,
-    directory: () => log.directory,
+    clock: options.clock,
+    files: options.files,
+    getDirectory: () => log.directory,
     leaderEpochs,
     segments,
     onWritten: () => {
-      for (const listener of log.listeners) listener();
+      for (const listener of log.writeListeners) listener();
     },
     onFailure: (failure) => {
       log.failure = failure;
-      o.onFailure?.(failure);
-      for (const listener of log.listeners) listener(failure);
+      options.onFailure?.(failure);
+      for (const listener of log.writeListeners) listener(failure);
     },
   });
-  writer.flushMessages = o.config.flushMessages;
-  writer.reset(recovered.logEndOffset, o.isUnsynced === true ? 0 : recovered.recoveryPoint);
-  const log: LogParts = {
-    o,
+  writer.flushMessages = options.config.flushMessages;
+  writer.reset(recoveredLog.logEndOffset, options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint);
+  const log: LogState = {
+    options,
     topicId,
     handles,
     leaderEpochs,
     segments,
     producerState,
     writer,
-    reader: new LogReader(segments, writer, tailMemory.budgetBytes, o.batchThread),
-    tail: new LogTail(tailMemory),
-    config: o.config,
-    directory: o.directory,
+    reader: new LogReader(segments, writer, tailMemory.budgetBytes, options.batchThread),
+    tailCache: new LogTailCache(tailMemory),
+    config: options.config,
+    directory: options.directory,
     startOffset: logStartOffset,
     highWatermark: logStartOffset,
-    gapOffset: recovered.gapOffset,
-    listeners: NO_LISTENERS,
+    gapOffset: recoveredLog.gapOffset,
+    writeListeners: NO_LISTENERS,
     failure: undefined,
-    closed: false,
-    compaction: new CompactionGate(),
-    removals: NO_REMOVALS,
-    removing: undefined,
+    isClosed: false,
+    compactionGate: new CompactionGate(),
+    removalTimers: NO_REMOVAL_TIMERS,
+    pendingRemoval: undefined,
   };
-  drawRollJitter(log);
+  randomizeRollJitter(log);
   return log;
 }

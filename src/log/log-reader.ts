@@ -8,30 +8,37 @@
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { eachRecordOf } from '../wire/record.ts';
-import { batchRuns } from './batch-scanner.ts';
-import { isBatchFor, mustBeCutOff } from './batch-search.ts';
+import { scanBatchChunks } from './batch-scanner.ts';
+import { isBatchInOffsetRange, assertEndOfFileOrTornBatch } from './batch-search.ts';
 import type { BatchThread } from './batch-thread.ts';
-import { firstWanted, type WantedRecord } from './batch-work.ts';
-import { cacheHeaders, cacheIndex } from './cached-lookup.ts';
+import { findFirstMatchingRecord, type RecordSearchCriteria } from './batch-work.ts';
+import { prefetchBatchHeaders, prefetchOffsetIndex } from './cached-lookup.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
-import type { ReadOptions } from './log-contract.ts';
+import type { LogReadOptions } from './log-contract.ts';
 import type { LogWriter } from './log-writer.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Segment } from './segment.ts';
-import { LARGEST_READ_BYTES, type Place, readLater, readNow, sizeToRead, type Wanted } from './segment-read.ts';
+import {
+  MAX_READ_BYTES,
+  type SegmentPosition,
+  readSegmentAsync,
+  readSegmentSync,
+  computeReadSize,
+  type SegmentReadRequest,
+} from './segment-read.ts';
 import type { Segments } from './segments.ts';
-import type { TailRead } from './tail-memory.ts';
-import type { TimeEntry } from './time-index.ts';
-import { type AbortedTransaction, collectAborted } from './transaction-index.ts';
-import { scanRange } from './range-scan.ts';
-import { type UnreadPart, unreadPart, warm, withNextHeader } from './unread-part.ts';
+import type { BatchReadResult } from './tail-memory.ts';
+import type { TimeIndexEntry } from './time-index.ts';
+import { type AbortedTransaction, collectOverlappingAbortedTransactions } from './transaction-index.ts';
+import { scanBatchRange } from './range-scan.ts';
+import { type SegmentSlice, findSegmentSlice, prefetchSliceHeaders, extendByBatchHeader } from './unread-part.ts';
 
 /** At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be in the page cache. */
-const RECENT_BYTES = 16 * 1024 * 1024;
+const MAX_RECENT_BYTES = 16 * 1024 * 1024;
 /** Larger reads are not synchronous: the batches are sent from the file, or read in another thread. */
-const AT_ONCE_BYTES = 1024 * 1024;
-const PLACES_KEPT = 16;
-const NONE_CORRECTED: ReadonlyMap<Segment, TimeEntry> = new Map();
+const MAX_SYNC_READ_BYTES = 1024 * 1024;
+const MAX_CACHED_POSITIONS = 16;
+const NO_TIMESTAMP_CORRECTIONS: ReadonlyMap<Segment, TimeIndexEntry> = new Map();
 
 export interface TimestampedOffset {
   readonly offset: number;
@@ -40,31 +47,31 @@ export interface TimestampedOffset {
   readonly leaderEpoch: number;
 }
 
-type Written = Pick<LogWriter, 'writtenSize' | 'fileOffset' | 'wroteRecently'>;
-type Limits = Omit<ReadOptions, 'upTo'>;
-type Found = TailRead | UnreadPart;
+type WriterProgress = Pick<LogWriter, 'writtenSize' | 'fileEndOffset' | 'wroteRecently'>;
+type ReadLimits = Omit<LogReadOptions, 'readBound'>;
+type SegmentReadResult = BatchReadResult | SegmentSlice;
 
-const nothingAt = (offset: number): TailRead => ({ chunks: [], sizeInBytes: 0, nextOffset: offset });
+const createEmptyRead = (offset: number): BatchReadResult => ({ chunks: [], sizeInBytes: 0, nextOffset: offset });
 
 export class LogReader {
   private readonly segments: Segments;
-  private readonly writer: Written;
-  private readonly thread: BatchThread | undefined;
+  private readonly writer: WriterProgress;
+  private readonly batchThread: BatchThread | undefined;
   /** Remembered positions of batches, by the offset at which an earlier read has ended. Most logs are never read. */
-  private places: Map<number, Place> | undefined;
+  private cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
   /** This many bytes at the end of the active segment are read synchronously if the last write was recent. */
   private readonly recentBytes: number;
-  private readonly underWay = new Set<Promise<unknown>>();
+  private readonly pendingReads = new Set<Promise<unknown>>();
   private isClosed = false;
   /** Created by the first read of older batches. */
-  private ahead: ReadAhead | undefined;
+  private readAhead: ReadAhead | undefined;
 
   /** `recentBytes` is limited to RECENT_BYTES; 0 makes all reads asynchronous. */
-  constructor(segments: Segments, writer: Written, recentBytes: number, thread?: BatchThread) {
-    this.thread = thread;
+  constructor(segments: Segments, writer: WriterProgress, recentBytes: number, batchThread?: BatchThread) {
+    this.batchThread = batchThread;
     this.segments = segments;
     this.writer = writer;
-    this.recentBytes = Math.min(RECENT_BYTES, recentBytes);
+    this.recentBytes = Math.min(MAX_RECENT_BYTES, recentBytes);
   }
 
   /**
@@ -73,310 +80,356 @@ export class LogReader {
   generation = 0;
 
   /** Call it when written bytes are changed or removed. */
-  forgetPlaces(): void {
+  invalidateCachedPositions(): void {
     this.generation++;
-    this.places = undefined;
-    this.ahead?.forget();
+    this.cachedPositionByOffset = undefined;
+    this.readAhead?.clearReaders();
   }
 
   /** Running reads and the read-ahead open no more files. */
   close(): void {
     this.isClosed = true;
-    this.ahead?.forget();
+    this.readAhead?.clearReaders();
   }
 
-  private sizeOf(segment: Segment): number {
+  private getWrittenSize(segment: Segment): number {
     return segment === this.segments.active ? this.writer.writtenSize : segment.size;
   }
 
   /** One past the last possible offset of the segment. */
-  private endOf(segment: Segment): number {
-    return this.segments.higher(segment.baseOffset)?.baseOffset ?? this.writer.fileOffset;
+  private getSegmentEndOffset(segment: Segment): number {
+    return this.segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.writer.fileEndOffset;
   }
 
-  private placeOf(offset: number): Place | undefined {
-    const known = this.places?.get(offset);
-    if (known !== undefined) {
-      this.places?.delete(offset);
-      const { segment, position } = known;
-      const file = segment.handles.file(segment.path);
-      if (isBatchFor(file, position, this.sizeOf(segment), offset, this.endOf(segment))) return known;
+  private locateOffset(offset: number): SegmentPosition | undefined {
+    const cachedPosition = this.cachedPositionByOffset?.get(offset);
+    if (cachedPosition !== undefined) {
+      this.cachedPositionByOffset?.delete(offset);
+      const { segment, position } = cachedPosition;
+      const file = segment.handles.getFile(segment.path);
+      if (isBatchInOffsetRange(file, position, this.getWrittenSize(segment), offset, this.getSegmentEndOffset(segment)))
+        return cachedPosition;
     }
-    let segment: Segment | undefined = this.segments.floor(offset) ?? this.segments.first;
-    for (; segment !== undefined; segment = this.segments.higher(segment.baseOffset)) {
-      const position = segment.positionOf(offset, this.sizeOf(segment), this.endOf(segment));
-      if (position < this.sizeOf(segment)) return { segment, position };
+    let segment: Segment | undefined = this.segments.floorSegment(offset) ?? this.segments.first;
+    for (; segment !== undefined; segment = this.segments.higherSegment(segment.baseOffset)) {
+      const position = segment.findPositionOfOffset(offset, this.getWrittenSize(segment), this.getSegmentEndOffset(segment));
+      if (position < this.getWrittenSize(segment)) return { segment, position };
     }
     return undefined;
   }
 
-  private rememberEnd(segment: Segment, nextOffset: number, position: number): void {
+  private cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
     // The batch after the last one of a segment is in the next segment.
-    if (this.segments.floor(nextOffset) !== segment) return;
-    this.places ??= new Map();
-    this.places.set(nextOffset, { segment, position });
-    if (this.places.size <= PLACES_KEPT) return;
-    for (const oldest of this.places.keys()) {
-      this.places.delete(oldest);
+    if (this.segments.floorSegment(nextOffset) !== segment) return;
+    this.cachedPositionByOffset ??= new Map();
+    this.cachedPositionByOffset.set(nextOffset, { segment, position });
+    if (this.cachedPositionByOffset.size <= MAX_CACHED_POSITIONS) return;
+    for (const oldestOffset of this.cachedPositionByOffset.keys()) {
+      this.cachedPositionByOffset.delete(oldestOffset);
       return;
     }
   }
 
   /** Notes that the batches in [from, to) are valid, and that the batch with `nextOffset` begins at position `to`. */
-  private readonly seen = (segment: Segment, from: number, to: number, nextOffset: number): void => {
-    segment.noteChecked(from, to);
-    this.noteRead(segment, from, to, nextOffset);
+  private readonly onRangeVerified = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void => {
+    segment.markRangeVerified(startPosition, endPosition);
+    this.onRangeRead(segment, startPosition, endPosition, nextOffset);
   };
 
-  private noteRead(segment: Segment, from: number, to: number, nextOffset: number): void {
-    this.rememberEnd(segment, nextOffset, to);
-    if (this.isClosed || this.isRecent({ segment, position: to })) return;
+  private onRangeRead(segment: Segment, startPosition: number, endPosition: number, nextOffset: number): void {
+    this.cacheEndPosition(segment, nextOffset, endPosition);
+    if (this.isClosed || this.isRecent({ segment, position: endPosition })) return;
     // The segment may have been deleted or replaced during the read.
-    if (this.segments.floor(segment.baseOffset) !== segment) return;
-    this.ahead ??= new ReadAhead({
-      sizeOf: (of) => this.sizeOf(of),
-      after: ({ baseOffset }) => this.segments.higher(baseOffset),
+    if (this.segments.floorSegment(segment.baseOffset) !== segment) return;
+    this.readAhead ??= new ReadAhead({
+      getWrittenSize: (targetSegment) => this.getWrittenSize(targetSegment),
+      getNextSegment: ({ baseOffset }) => this.segments.higherSegment(baseOffset),
     });
-    this.ahead.note(segment, from, to);
+    this.readAhead.recordRead(segment, startPosition, endPosition);
   }
 
   /** Reads batches of one segment, with the limits of `LogTail.read`. The returned memory is lent. Throws CorruptBatch. */
-  read(offset: number, o: Limits, bound: number): Found | Promise<Found> {
+  read(offset: number, limits: ReadLimits, upperBoundOffset: number): SegmentReadResult | Promise<SegmentReadResult> {
     const { generation } = this;
-    const lookup = this.cacheLookup(offset);
-    const found =
-      lookup === undefined
-        ? this.readCached(offset, o, bound)
-        : lookup.then(() => (this.isAsOf(generation) ? this.readCached(offset, o, bound) : nothingAt(offset)));
-    if (!(found instanceof Promise)) return found;
-    const read = found.finally(() => this.underWay.delete(read));
-    this.underWay.add(read);
-    return read;
+    const pendingPrefetch = this.prefetchLookupData(offset);
+    const result =
+      pendingPrefetch === undefined
+        ? this.readAfterPrefetch(offset, limits, upperBoundOffset)
+        : pendingPrefetch.then(() =>
+            this.isCurrentGeneration(generation)
+              ? this.readAfterPrefetch(offset, limits, upperBoundOffset)
+              : createEmptyRead(offset),
+          );
+    if (!(result instanceof Promise)) return result;
+    const pendingRead = result.finally(() => this.pendingReads.delete(pendingRead));
+    this.pendingReads.add(pendingRead);
+    return pendingRead;
   }
 
   /** Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the caller starts again. */
-  private isAsOf(generation: number): boolean {
+  private isCurrentGeneration(generation: number): boolean {
     return generation === this.generation && !this.isClosed;
   }
 
-  /** Loads what `placeOf` reads into the page cache. Returns a promise only if something is missing there. */
-  private cacheLookup(offset: number): Promise<unknown> | undefined {
+  /** Loads what `locateOffset` reads into the page cache. Returns a promise only if something is missing there. */
+  private prefetchLookupData(offset: number): Promise<unknown> | undefined {
     const { generation } = this;
-    const known = this.places?.get(offset);
-    const segment = known?.segment ?? this.segments.floor(offset) ?? this.segments.first;
-    const headers = (): Promise<unknown> | undefined => {
-      const place = known ?? { segment, position: segment.indexes.lookup(offset).position };
-      return place.position < 0 || this.isRecent(place) ? undefined : cacheHeaders(place, this.sizeOf(segment));
+    const cachedPosition = this.cachedPositionByOffset?.get(offset);
+    const segment = cachedPosition?.segment ?? this.segments.floorSegment(offset) ?? this.segments.first;
+    const prefetchHeaders = (): Promise<unknown> | undefined => {
+      const location = cachedPosition ?? { segment, position: segment.indexes.lookup(offset).position };
+      return location.position < 0 || this.isRecent(location)
+        ? undefined
+        : prefetchBatchHeaders(location, this.getWrittenSize(segment));
     };
-    const index = known === undefined && segment !== this.segments.active ? cacheIndex(segment) : undefined;
-    return index === undefined ? headers() : index.then(() => (this.isAsOf(generation) ? headers() : undefined));
+    const indexPrefetch =
+      cachedPosition === undefined && segment !== this.segments.active ? prefetchOffsetIndex(segment) : undefined;
+    return indexPrefetch === undefined
+      ? prefetchHeaders()
+      : indexPrefetch.then(() => (this.isCurrentGeneration(generation) ? prefetchHeaders() : undefined));
   }
 
-  private readCached(offset: number, o: Limits, bound: number): Found | Promise<Found> {
-    const { maxBytes, minOneBatch, unreadFromBytes = Number.POSITIVE_INFINITY } = o;
+  private readAfterPrefetch(
+    offset: number,
+    limits: ReadLimits,
+    upperBoundOffset: number,
+  ): SegmentReadResult | Promise<SegmentReadResult> {
+    const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
     // A read that returns less than the requested size ends with a complete batch.
-    const cutsLast = o.cutsLast === true && maxBytes <= LARGEST_READ_BYTES;
-    const place = this.placeOf(offset);
-    if (place === undefined) return nothingAt(offset);
-    const { segment, position } = place;
-    const available = this.sizeOf(segment) - position;
-    const wanted: Wanted = { segment, position, offset, maxBytes, minOneBatch, cutsLast, unreadFromBytes, bound, available };
-    const part = this.unreadPartAt(wanted, false);
-    if (part !== undefined) return part;
-    const size = sizeToRead(wanted);
-    if (this.isRecent(place) && size <= Math.max(AT_ONCE_BYTES, unreadFromBytes)) return readNow(wanted, this.seen);
-    return size < unreadFromBytes ? this.readLater(wanted) : this.findLater(wanted);
+    const allowsPartialLastBatch = limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
+    const location = this.locateOffset(offset);
+    if (location === undefined) return createEmptyRead(offset);
+    const { segment, position } = location;
+    const availableBytes = this.getWrittenSize(segment) - position;
+    const request: SegmentReadRequest = {
+      segment,
+      position,
+      offset,
+      maxBytes,
+      minOneBatch,
+      allowsPartialLastBatch,
+      minFileRangeBytes,
+      upperBoundOffset,
+      availableBytes,
+    };
+    const segmentSlice = this.tryFindSlice(request, false);
+    if (segmentSlice !== undefined) return segmentSlice;
+    const size = computeReadSize(request);
+    if (this.isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes))
+      return readSegmentSync(request, this.onRangeVerified);
+    return size < minFileRangeBytes ? this.readAsync(request) : this.findSliceAsync(request);
   }
 
-  private async readLater(wanted: Wanted): Promise<Found> {
-    return (await readLater(wanted, this.seen)) ?? this.findLater(wanted);
+  private async readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+    return (await readSegmentAsync(request, this.onRangeVerified)) ?? this.findSliceAsync(request);
   }
 
   /** Undefined if the records have to be read, or if the headers are not in the page cache. */
-  private unreadPartAt(wanted: Wanted, isWarm: boolean): UnreadPart | undefined {
-    const { segment, bound, unreadFromBytes } = wanted;
-    const maxBytes = Math.min(wanted.maxBytes, LARGEST_READ_BYTES, wanted.available);
-    const endOffset = this.endOf(segment);
-    if (maxBytes < unreadFromBytes || bound < endOffset) return undefined;
-    const part = unreadPart(wanted, maxBytes, endOffset, isWarm);
-    if (part !== undefined) this.noteRead(segment, part.position, part.endPosition, part.nextOffset);
-    return part;
+  private tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
+    const { segment, upperBoundOffset, minFileRangeBytes } = request;
+    const maxBytes = Math.min(request.maxBytes, MAX_READ_BYTES, request.availableBytes);
+    const endOffset = this.getSegmentEndOffset(segment);
+    if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
+    const segmentSlice = findSegmentSlice(request, maxBytes, endOffset, isInPageCache);
+    if (segmentSlice !== undefined)
+      this.onRangeRead(segment, segmentSlice.position, segmentSlice.endPosition, segmentSlice.nextOffset);
+    return segmentSlice;
   }
 
-  /** Like `unreadPartAt`, but asynchronous: waits for the disk, and scans the batches if they were not checked before. */
-  private async findLater(wanted: Wanted): Promise<Found> {
-    const { segment, position, offset, available, bound } = wanted;
+  /** Like `tryFindSlice`, but asynchronous: waits for the disk, and scans the batches if they were not checked before. */
+  private async findSliceAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+    const { segment, position, offset, availableBytes, upperBoundOffset } = request;
     const { generation } = this;
-    const nothing = nothingAt(offset);
-    const size = sizeToRead(wanted);
-    const isCached = await this.cacheRange(wanted, withNextHeader(size, available));
-    if (!this.isAsOf(generation)) return nothing;
-    if (segment.isChecked(position + size)) {
-      if (!isCached) await warm(wanted, size);
-      if (!this.isAsOf(generation)) return nothing;
-      const part = this.unreadPartAt({ ...wanted, available: this.sizeOf(segment) - position }, true);
-      if (part !== undefined) return part;
+    const emptyRead = createEmptyRead(offset);
+    const size = computeReadSize(request);
+    const isCached = await this.loadRangeIntoPageCache(request, extendByBatchHeader(size, availableBytes));
+    if (!this.isCurrentGeneration(generation)) return emptyRead;
+    if (segment.isVerifiedUpTo(position + size)) {
+      if (!isCached) await prefetchSliceHeaders(request, size);
+      if (!this.isCurrentGeneration(generation)) return emptyRead;
+      const segmentSlice = this.tryFindSlice({ ...request, availableBytes: this.getWrittenSize(segment) - position }, true);
+      if (segmentSlice !== undefined) return segmentSlice;
     }
-    return segment.handles.borrow(segment.path, async (file) => {
-      const found = await scanRange(file, wanted, size, isCached);
-      if (found === undefined || generation !== this.generation) return nothing;
-      const { sizeInBytes, limit, baseOffset, nextOffset } = found;
+    return segment.handles.withFile(segment.path, async (file) => {
+      const scannedRange = await scanBatchRange(file, request, size, isCached);
+      if (scannedRange === undefined || generation !== this.generation) return emptyRead;
+      const { sizeInBytes, limitBytes, baseOffset, nextOffset } = scannedRange;
       const endPosition = position + sizeInBytes;
-      this.seen(segment, position, endPosition, nextOffset);
-      const isCut =
-        wanted.cutsLast && sizeInBytes < limit && isBatchFor(file, endPosition, position + available, nextOffset, bound);
-      return { segment, position, sizeInBytes: isCut ? limit : sizeInBytes, endPosition, baseOffset, nextOffset };
+      this.onRangeVerified(segment, position, endPosition, nextOffset);
+      const endsWithPartialBatch =
+        request.allowsPartialLastBatch &&
+        sizeInBytes < limitBytes &&
+        isBatchInOffsetRange(file, endPosition, position + availableBytes, nextOffset, upperBoundOffset);
+      return {
+        segment,
+        position,
+        sizeInBytes: endsWithPartialBatch ? limitBytes : sizeInBytes,
+        endPosition,
+        baseOffset,
+        nextOffset,
+      };
     });
   }
 
   /** Resolves to whether the bytes are in the page cache now. */
-  private cacheRange(place: Place, size: number): Promise<boolean> {
-    const { segment, position } = place;
-    return segment.handles.borrow(segment.path, async (file) => {
-      await this.ahead?.passed(place, size);
+  private loadRangeIntoPageCache(location: SegmentPosition, size: number): Promise<boolean> {
+    const { segment, position } = location;
+    return segment.handles.withFile(segment.path, async (file) => {
+      await this.readAhead?.waitForOverlappingLoads(location, size);
       return file.isInMemory(position, size) || file.cacheLater(position, size);
     });
   }
 
   /** Like `read`, but synchronous. Undefined if the batches need an asynchronous read. */
-  readRecent(offset: number, maxBytes: number, bound: number): TailRead | undefined {
-    const place = this.placeOf(offset);
-    if (place === undefined || !this.isRecent(place)) return undefined;
-    const { segment, position } = place;
-    const available = this.sizeOf(segment) - position;
-    const rest = { minOneBatch: true, cutsLast: false, unreadFromBytes: Number.POSITIVE_INFINITY };
-    return readNow({ segment, position, offset, maxBytes, bound, available, ...rest }, this.seen);
+  readRecent(offset: number, maxBytes: number, upperBoundOffset: number): BatchReadResult | undefined {
+    const location = this.locateOffset(offset);
+    if (location === undefined || !this.isRecent(location)) return undefined;
+    const { segment, position } = location;
+    const availableBytes = this.getWrittenSize(segment) - position;
+    const defaultLimits = { minOneBatch: true, allowsPartialLastBatch: false, minFileRangeBytes: Number.POSITIVE_INFINITY };
+    return readSegmentSync(
+      { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
+      this.onRangeVerified,
+    );
   }
 
   /** Resolves when no read is running. */
-  async settled(): Promise<void> {
-    await Promise.allSettled(this.underWay);
-    await this.ahead?.settled();
+  async waitForPendingReads(): Promise<void> {
+    await Promise.allSettled(this.pendingReads);
+    await this.readAhead?.waitForLoads();
   }
 
-  private isRecent({ segment, position }: Place): boolean {
+  private isRecent({ segment, position }: SegmentPosition): boolean {
     const { writtenSize, wroteRecently } = this.writer;
     return segment === this.segments.active && position >= writtenSize - this.recentBytes && wroteRecently;
   }
 
   /** Those that ended at or after `startOffset` and began before `to`. Searches from the segment that contains `from`. */
-  abortedTransactions(from: number, to: number, startOffset: number): AbortedTransaction[] {
-    const found: AbortedTransaction[] = [];
-    for (const segment of this.segments.from(from)) {
-      if (collectAborted(segment.indexes.abortedTransactions(), startOffset, to, found)) break;
+  findAbortedTransactions(fromOffset: number, toOffset: number, startOffset: number): AbortedTransaction[] {
+    const transactions: AbortedTransaction[] = [];
+    for (const segment of this.segments.listFromOffset(fromOffset)) {
+      if (collectOverlappingAbortedTransactions(segment.indexes.getAbortedTransactions(), startOffset, toOffset, transactions))
+        break;
     }
-    return found;
+    return transactions;
   }
 
   /** The first such record at or after `startOffset`. Throws CorruptBatch if a corrupt batch comes before it. */
-  async offsetForTimestamp(timestamp: number, startOffset: number): Promise<TimestampedOffset | undefined> {
+  async findOffsetForTimestamp(timestamp: number, startOffset: number): Promise<TimestampedOffset | undefined> {
     const { generation } = this;
     // If the record of an index entry has been removed, the search continues in the next segment.
     for (const segment of this.segments.values()) {
-      if (segment.largestTimestamp() < timestamp) continue;
-      const from = Math.max(segment.indexes.lookupTimestamp(timestamp).offset, startOffset);
-      const size = this.sizeOf(segment);
-      const below = this.endOf(segment);
-      let end = segment.startBefore(from);
-      let previous = segment.baseOffset;
-      for await (const { position, batches } of batchRuns(segment, end, size)) {
+      if (segment.getLargestTimestamp() < timestamp) continue;
+      const fromOffset = Math.max(segment.indexes.lookupTimestamp(timestamp).offset, startOffset);
+      const size = this.getWrittenSize(segment);
+      const segmentEndOffset = this.getSegmentEndOffset(segment);
+      let endPosition = segment.findScanStartPosition(fromOffset);
+      let previousLastOffset = segment.baseOffset;
+      for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
         for (const batch of batches) {
-          end = position + batch.position + batch.sizeInBytes;
+          endPosition = position + batch.position + batch.sizeInBytes;
           const { lastOffset } = batch;
           // The batch has a wrong base offset. It is skipped, as in `findBatch`.
-          if (lastOffset < previous || lastOffset >= below) continue;
-          previous = lastOffset;
+          if (lastOffset < previousLastOffset || lastOffset >= segmentEndOffset) continue;
+          previousLastOffset = lastOffset;
           if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
-          const wanted = { minTimestamp: timestamp, maxTimestamp: Number.POSITIVE_INFINITY, minOffset: startOffset };
-          const record = await recordIn(segment, end, batch, wanted, this.thread);
+          const criteria = { minTimestamp: timestamp, maxTimestamp: Number.POSITIVE_INFINITY, minOffset: startOffset };
+          const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.batchThread);
           if (record !== undefined) return record;
         }
       }
       // Start again if segments were removed meanwhile, since their files can no longer be opened.
-      if (generation !== this.generation) return this.offsetForTimestamp(timestamp, startOffset);
-      mustBeCutOff(segment.handles.file(segment.path), end, size);
+      if (generation !== this.generation) return this.findOffsetForTimestamp(timestamp, startOffset);
+      assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
     }
     return undefined;
   }
 
-  /** `corrected`: greatest timestamps of segments whose time index is wrong. */
-  async offsetOfMaxTimestamp(
-    corrected: ReadonlyMap<Segment, TimeEntry> = NONE_CORRECTED,
+  /** `correctedMaxBySegment`: greatest timestamps of segments whose time index is wrong. */
+  async findOffsetOfMaxTimestamp(
+    correctedMaxBySegment: ReadonlyMap<Segment, TimeIndexEntry> = NO_TIMESTAMP_CORRECTIONS,
   ): Promise<TimestampedOffset | undefined> {
-    const greatestOf = (of: Segment): TimeEntry => corrected.get(of) ?? of.indexes.greatestTimestamp();
+    const getMaxTimestampEntry = (targetSegment: Segment): TimeIndexEntry =>
+      correctedMaxBySegment.get(targetSegment) ?? targetSegment.indexes.getMaxTimestampEntry();
     let segment = this.segments.first;
     for (const candidate of this.segments.values()) {
-      if (greatestOf(candidate).timestamp > greatestOf(segment).timestamp) segment = candidate;
+      if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) segment = candidate;
     }
     const { generation } = this;
-    const { timestamp, offset } = greatestOf(segment);
+    const { timestamp, offset } = getMaxTimestampEntry(segment);
     if (timestamp < 0) return undefined;
-    const size = this.sizeOf(segment);
-    let end = segment.startBefore(offset);
-    for await (const { position, batches } of batchRuns(segment, end, size)) {
+    const size = this.getWrittenSize(segment);
+    let endPosition = segment.findScanStartPosition(offset);
+    for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
       for (const batch of batches) {
-        end = position + batch.position + batch.sizeInBytes;
+        endPosition = position + batch.position + batch.sizeInBytes;
         if (batch.maxTimestamp !== timestamp) continue;
-        const wanted = { minTimestamp: timestamp, maxTimestamp: timestamp, minOffset: Number.NEGATIVE_INFINITY };
-        const record = await recordIn(segment, end, batch, wanted, this.thread);
+        const criteria = { minTimestamp: timestamp, maxTimestamp: timestamp, minOffset: Number.NEGATIVE_INFINITY };
+        const record = await findRecordInBatch(segment, endPosition, batch, criteria, this.batchThread);
         if (record !== undefined) return record;
       }
     }
-    if (generation !== this.generation) return this.offsetOfMaxTimestamp();
-    mustBeCutOff(segment.handles.file(segment.path), end, size);
+    if (generation !== this.generation) return this.findOffsetOfMaxTimestamp();
+    assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
     // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds nothing.)
-    const greatest = await greatestBelow(timestamp, segment, size);
-    return this.offsetOfMaxTimestamp(new Map([...corrected, [segment, greatest]]));
+    const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
+    return this.findOffsetOfMaxTimestamp(new Map([...correctedMaxBySegment, [segment, maxEntry]]));
   }
 
-  async *batches(from: number): AsyncGenerator<RecordBatch> {
-    for await (const run of this.runs(from)) for (const batch of run) yield batch;
+  async *readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
+    for await (const chunk of this.readBatchChunks(fromOffset)) for (const batch of chunk) yield batch;
   }
 
   /** Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws CorruptBatch. */
-  async *runs(from: number): AsyncGenerator<readonly RecordBatch[]> {
-    let next = from;
-    let segment: Segment | undefined = this.segments.floor(from) ?? this.segments.first;
+  async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
+    let nextOffset = fromOffset;
+    let segment: Segment | undefined = this.segments.floorSegment(fromOffset) ?? this.segments.first;
     while (segment !== undefined) {
-      next = Math.max(next, segment.baseOffset);
-      const size = this.sizeOf(segment);
-      let end = segment.positionOf(next, size);
-      for await (const { position, batches } of batchRuns(segment, end, size)) {
-        const last = batches.at(-1) as RecordBatch;
-        next = last.lastOffset + 1;
-        end = position + last.position + last.sizeInBytes;
+      nextOffset = Math.max(nextOffset, segment.baseOffset);
+      const size = this.getWrittenSize(segment);
+      let endPosition = segment.findPositionOfOffset(nextOffset, size);
+      for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
+        const lastBatch = batches.at(-1) as RecordBatch;
+        nextOffset = lastBatch.lastOffset + 1;
+        endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
         yield batches;
       }
-      const isCurrent = this.segments.floor(segment.baseOffset) === segment;
-      if (end < size && isCurrent) throw new CorruptBatch(segment.path, end, 'the batch is truncated or missing');
-      const current = this.segments.floor(next);
-      segment = current === undefined || current === segment ? this.segments.higher(segment.baseOffset) : current;
+      const isCurrent = this.segments.floorSegment(segment.baseOffset) === segment;
+      if (endPosition < size && isCurrent) throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
+      const currentSegment = this.segments.floorSegment(nextOffset);
+      segment =
+        currentSegment === undefined || currentSegment === segment
+          ? this.segments.higherSegment(segment.baseOffset)
+          : currentSegment;
     }
   }
 }
 
 /** The greatest timestamp below `timestamp` and the last offset of its batch, found without the index. */
-async function greatestBelow(timestamp: number, segment: Segment, size: number): Promise<TimeEntry> {
-  let greatest: TimeEntry = { timestamp: -1, offset: segment.baseOffset };
-  for await (const { batches } of batchRuns(segment, 0, size)) {
+async function findMaxTimestampBelow(timestamp: number, segment: Segment, size: number): Promise<TimeIndexEntry> {
+  let maxEntry: TimeIndexEntry = { timestamp: -1, offset: segment.baseOffset };
+  for await (const { batches } of scanBatchChunks(segment, 0, size)) {
     for (const { maxTimestamp, lastOffset } of batches) {
-      const isSought = maxTimestamp < timestamp && segment.holdsOffset(lastOffset);
-      if (isSought && maxTimestamp > greatest.timestamp) greatest = { timestamp: maxTimestamp, offset: lastOffset };
+      const isCandidate = maxTimestamp < timestamp && segment.canHoldOffset(lastOffset);
+      if (isCandidate && maxTimestamp > maxEntry.timestamp) maxEntry = { timestamp: maxTimestamp, offset: lastOffset };
     }
   }
-  return greatest;
+  return maxEntry;
 }
 
-/** Throws CorruptBatch if the batch, which ends at position `end`, is corrupt and no record can be read. */
-async function recordIn(
+/** Throws CorruptBatch if the batch, which ends at position `endPosition`, is corrupt and no record can be read. */
+async function findRecordInBatch(
   { path }: Segment,
-  end: number,
+  endPosition: number,
   batch: RecordBatch,
-  wanted: WantedRecord,
-  thread: BatchThread | undefined,
+  criteria: RecordSearchCriteria,
+  batchThread: BatchThread | undefined,
 ): Promise<TimestampedOffset | undefined> {
-  const found = thread === undefined ? firstWanted(eachRecordOf(batch), wanted) : await thread.find(batch, wanted);
-  if (typeof found === 'object') return { ...found, leaderEpoch: batch.partitionLeaderEpoch };
-  if (found === 'none' || batch.isValid) return undefined;
-  throw new CorruptBatch(path, end - batch.sizeInBytes, 'the checksum does not match');
+  const searchResult =
+    batchThread === undefined
+      ? findFirstMatchingRecord(eachRecordOf(batch), criteria)
+      : await batchThread.findRecord(batch, criteria);
+  if (typeof searchResult === 'object') return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
+  if (searchResult === 'none' || batch.isValid) return undefined;
+  throw new CorruptBatch(path, endPosition - batch.sizeInBytes, 'the checksum does not match');
 }

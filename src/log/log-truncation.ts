@@ -2,25 +2,25 @@
  * Truncates a log, or restarts it at another offset. Afterwards all its state is as if nothing had been appended at or after the
  * offset. Source: Apache Kafka's UnifiedLog.truncateTo and truncateFullyAndStartAt.
  */
-import { type LogParts, setHighWatermark } from './log-parts.ts';
+import { type LogState, setHighWatermark } from './log-parts.ts';
 import { rebuildProducerState } from './recovery.ts';
-import { discard, restart } from './segment-keeper.ts';
+import { discardSegments, resetSegments } from './segment-keeper.ts';
 
-export async function truncateTo(log: LogParts, offset: number): Promise<void> {
+export async function truncateLogTo(log: LogState, offset: number): Promise<void> {
   const { writer, segments, leaderEpochs } = log;
-  const last = offset < writer.queuedOffset ? segments.floor(offset) : undefined;
-  if (last?.isShared === true) await last.unshare();
-  if (offset >= writer.queuedOffset) {
-    leaderEpochs.truncateFromEnd(writer.queuedOffset);
+  const segmentToTruncate = offset < writer.queuedEndOffset ? segments.floorSegment(offset) : undefined;
+  if (segmentToTruncate?.isHardLinked === true) await segmentToTruncate.breakHardLink();
+  if (offset >= writer.queuedEndOffset) {
+    leaderEpochs.truncateFromEnd(writer.queuedEndOffset);
     leaderEpochs.save();
     return;
   }
   if (offset < segments.first.baseOffset) {
-    restartAt(log, offset);
+    truncateFullyAndStartAt(log, offset);
     return;
   }
-  writer.write();
-  discard(
+  writer.writeQueuedBatches();
+  discardSegments(
     log,
     segments.values().filter((segment) => segment.baseOffset > offset),
   );
@@ -28,29 +28,29 @@ export async function truncateTo(log: LogParts, offset: number): Promise<void> {
   leaderEpochs.truncateFromEnd(offset);
   leaderEpochs.save();
   log.startOffset = Math.min(log.startOffset, offset);
-  settleEnd(log, offset);
+  resetLogEnd(log, offset);
   await rebuildProducerState(log.producerState, segments, {
     logStartOffset: log.startOffset,
     logEndOffset: offset,
-    nowMs: log.o.clock.now(),
+    nowMs: log.options.clock.now(),
   });
   log.producerState.takeSnapshot();
   setHighWatermark(log, log.highWatermark);
 }
 
-export function restartAt(log: LogParts, offset: number): void {
-  log.writer.write();
-  restart(log, offset);
+export function truncateFullyAndStartAt(log: LogState, offset: number): void {
+  log.writer.writeQueuedBatches();
+  resetSegments(log, offset);
   log.leaderEpochs.clear();
   log.leaderEpochs.save();
   log.producerState.restartAt(offset);
   log.startOffset = offset;
-  settleEnd(log, offset);
+  resetLogEnd(log, offset);
   log.highWatermark = offset;
 }
 
-function settleEnd({ tail, reader, writer }: LogParts, offset: number): void {
-  tail.clear();
-  reader.forgetPlaces();
+function resetLogEnd({ tailCache, reader, writer }: LogState, offset: number): void {
+  tailCache.clear();
+  reader.invalidateCachedPositions();
   writer.reset(offset, writer.recoveryPoint);
 }

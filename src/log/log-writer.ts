@@ -14,15 +14,15 @@ import { release } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';
 import { type Files, StorageFailure } from '../world/files.ts';
 import type { LeaderEpochs } from './leader-epochs.ts';
-import { reserveAhead } from './reserved-space.ts';
+import { preallocateSpace } from './reserved-space.ts';
 import type { Segment } from './segment.ts';
 
-const RECENT_MS = 30_000;
+const RECENT_WRITE_WINDOW_MS = 30_000;
 
 export interface LogWriterOptions {
   readonly clock: Clock;
   readonly files: Files;
-  directory(): string;
+  getDirectory(): string;
   readonly leaderEpochs: LeaderEpochs;
   readonly segments: { readonly active: Segment };
   /** Called after `writtenOffset` has changed. */
@@ -30,39 +30,39 @@ export interface LogWriterOptions {
   readonly onFailure: (failure: StorageFailure) => void;
 }
 
-interface Waiter {
+interface FlushWaiter {
   readonly offset: number;
   readonly resolve: () => void;
   readonly reject: (failure: StorageFailure) => void;
 }
 
 /** Joins buffers that are adjacent in memory. */
-function joined(buffers: readonly Buffer[]): readonly Buffer[] {
+function mergeAdjacentBuffers(buffers: readonly Buffer[]): readonly Buffer[] {
   if (buffers.length === 1) return buffers;
-  const runs: Buffer[] = [];
+  const mergedBuffers: Buffer[] = [];
   for (let i = 0; i < buffers.length; ) {
-    const first = buffers[i] as Buffer;
-    const { buffer, byteOffset } = first;
-    let size = first.length;
+    const firstBuffer = buffers[i] as Buffer;
+    const { buffer, byteOffset } = firstBuffer;
+    let size = firstBuffer.length;
     for (i++; i < buffers.length; i++) {
-      const next = buffers[i] as Buffer;
-      if (next.buffer !== buffer || next.byteOffset !== byteOffset + size) break;
-      size += next.length;
+      const nextBuffer = buffers[i] as Buffer;
+      if (nextBuffer.buffer !== buffer || nextBuffer.byteOffset !== byteOffset + size) break;
+      size += nextBuffer.length;
     }
-    runs.push(size === first.length ? first : Buffer.from(buffer, byteOffset, size));
+    mergedBuffers.push(size === firstBuffer.length ? firstBuffer : Buffer.from(buffer, byteOffset, size));
   }
-  return runs;
+  return mergedBuffers;
 }
 
 export class LogWriter {
-  private readonly o: LogWriterOptions;
+  private readonly options: LogWriterOptions;
   private queue: Buffer[] = [];
   private queuedBytes = 0;
-  private scheduled = false;
+  private isWriteScheduled = false;
   /** One past the last offset that is queued or written. */
-  queuedOffset = 0;
+  queuedEndOffset = 0;
   /** One past the last offset in the file. */
-  fileOffset = 0;
+  fileEndOffset = 0;
   writtenOffset = 0;
   recoveryPoint = 0;
   flushMessages = Number.MAX_SAFE_INTEGER;
@@ -70,47 +70,47 @@ export class LogWriter {
   /** Time of the last write, by the monotonic clock. */
   private lastWriteMs = Number.NEGATIVE_INFINITY;
   /** Rolled segments that may be unsynced, oldest first. */
-  private rolled: Segment[] = [];
+  private unsyncedRolledSegments: Segment[] = [];
   /** True if the directory has new files whose names may be unsynced. */
-  private directoryChanged = false;
-  private wantedOffset = 0;
-  private syncing = false;
-  private running: Promise<void> | undefined;
-  private waiters: Waiter[] = [];
+  private isDirectoryDirty = false;
+  private syncTargetOffset = 0;
+  private isSyncing = false;
+  private runningSync: Promise<void> | undefined;
+  private flushWaiters: FlushWaiter[] = [];
   private failure: StorageFailure | undefined;
   /** Incremented at the opening and by each truncation. A sync that was running at that moment must not advance the offsets. */
   private generation = 0;
 
-  constructor(o: LogWriterOptions) {
-    this.o = o;
-    this.lastSyncMs = o.clock.now();
+  constructor(options: LogWriterOptions) {
+    this.options = options;
+    this.lastSyncMs = options.clock.now();
   }
 
   reset(endOffset: number, recoveryPoint: number): void {
     this.generation++;
-    this.queuedOffset = endOffset;
-    this.fileOffset = endOffset;
+    this.queuedEndOffset = endOffset;
+    this.fileEndOffset = endOffset;
     this.writtenOffset = endOffset;
     this.recoveryPoint = Math.min(recoveryPoint, endOffset);
-    this.wantedOffset = Math.min(this.wantedOffset, endOffset);
+    this.syncTargetOffset = Math.min(this.syncTargetOffset, endOffset);
   }
 
   get writtenSize(): number {
-    return this.o.segments.active.size - this.queuedBytes;
+    return this.options.segments.active.size - this.queuedBytes;
   }
 
   /** Whether the last write is certainly still in the page cache. */
   get wroteRecently(): boolean {
-    return this.o.clock.monotonic() - this.lastWriteMs < RECENT_MS;
+    return this.options.clock.monotonic() - this.lastWriteMs < RECENT_WRITE_WINDOW_MS;
   }
 
   get isIdle(): boolean {
-    return this.queue.length === 0 && !this.syncing;
+    return this.queue.length === 0 && !this.isSyncing;
   }
 
   /** Whether the log was opened at offset 0, has had no append and no truncation since then, and is not being synced. */
   get isUnused(): boolean {
-    return this.queuedOffset === 0 && this.generation === 1 && !this.syncing;
+    return this.queuedEndOffset === 0 && this.generation === 1 && !this.isSyncing;
   }
 
   /** Queues `records` for writing, and releases them when they are written. Throws StorageFailure. */
@@ -119,131 +119,140 @@ export class LogWriter {
     if (this.queue.length === 0) this.queue = [records];
     else this.queue.push(records);
     this.queuedBytes += records.length;
-    this.queuedOffset = endOffset;
-    if (this.scheduled) return;
+    this.queuedEndOffset = endOffset;
+    if (this.isWriteScheduled) return;
     // Opening a file, and perhaps creating its folder, takes long. It happens now, where the caller's slices count that time.
-    const { handles, path } = this.o.segments.active;
-    if (!handles.isOpen(path)) this.write();
-    this.scheduled = true;
-    this.o.clock.endOfTurn(() => {
-      this.scheduled = false;
+    const { handles, path } = this.options.segments.active;
+    if (!handles.isOpen(path)) this.writeQueuedBatches();
+    this.isWriteScheduled = true;
+    this.options.clock.endOfTurn(() => {
+      this.isWriteScheduled = false;
       if (this.failure !== undefined) return;
       try {
-        this.write();
-        this.advance();
+        this.writeQueuedBatches();
+        this.advanceWrittenOffset();
       } catch (error) {
         this.fail(error);
       }
     });
   }
 
-  write(): void {
+  writeQueuedBatches(): void {
     if (this.queue.length === 0) return;
-    const segment = this.o.segments.active;
+    const segment = this.options.segments.active;
     const position = this.writtenSize;
-    const file = segment.handles.file(segment.path);
-    reserveAhead(file, position, this.queuedBytes);
-    file.write(joined(this.queue), position);
+    const file = segment.handles.getFile(segment.path);
+    preallocateSpace(file, position, this.queuedBytes);
+    file.write(mergeAdjacentBuffers(this.queue), position);
     for (const records of this.queue) release(records);
     this.queue = [];
     this.queuedBytes = 0;
-    this.fileOffset = this.queuedOffset;
-    this.lastWriteMs = this.o.clock.monotonic();
+    this.fileEndOffset = this.queuedEndOffset;
+    this.lastWriteMs = this.options.clock.monotonic();
   }
 
   /** Advances `writtenOffset` as far as allowed, and requests a sync if flush.messages requires one. */
-  advance(): void {
-    const due = this.fileOffset - this.recoveryPoint >= this.flushMessages;
-    const offset = due ? Math.max(this.writtenOffset, this.recoveryPoint) : this.fileOffset;
-    if (due) this.want(this.fileOffset);
+  advanceWrittenOffset(): void {
+    const isSyncDue = this.fileEndOffset - this.recoveryPoint >= this.flushMessages;
+    const offset = isSyncDue ? Math.max(this.writtenOffset, this.recoveryPoint) : this.fileEndOffset;
+    if (isSyncDue) this.requestSync(this.fileEndOffset);
     if (offset === this.writtenOffset) return;
     this.writtenOffset = offset;
-    this.o.onWritten();
+    this.options.onWritten();
   }
 
   /** Notes the segments that exist when the log is opened. They may be unsynced if the process was killed. */
-  noteUnsynced(segments: readonly Segment[]): void {
-    this.rolled = [...segments];
-    this.directoryChanged = true;
+  markSegmentsUnsynced(segments: readonly Segment[]): void {
+    this.unsyncedRolledSegments = [...segments];
+    this.isDirectoryDirty = true;
   }
 
-  noteRolled(segment: Segment): void {
-    this.rolled.push(segment);
-    this.noteNewFile();
-    this.want(this.fileOffset);
+  onSegmentRolled(segment: Segment): void {
+    this.unsyncedRolledSegments.push(segment);
+    this.markDirectoryDirty();
+    this.requestSync(this.fileEndOffset);
   }
 
-  noteNewFile(): void {
-    this.directoryChanged = true;
+  markDirectoryDirty(): void {
+    this.isDirectoryDirty = true;
   }
 
   /** The segment is deleted and needs no sync. */
-  forget(segment: Segment): void {
-    this.rolled = this.rolled.filter((other) => other !== segment);
+  onSegmentDeleted(segment: Segment): void {
+    this.unsyncedRolledSegments = this.unsyncedRolledSegments.filter((rolledSegment) => rolledSegment !== segment);
   }
 
   flush(): Promise<void> {
     if (this.failure !== undefined) return Promise.reject(this.failure);
     try {
-      this.write();
-      this.advance();
+      this.writeQueuedBatches();
+      this.advanceWrittenOffset();
     } catch (error) {
       return Promise.reject(this.fail(error));
     }
-    const offset = this.fileOffset;
-    if (this.recoveryPoint >= offset && !this.directoryChanged && !this.syncing) return Promise.resolve();
+    const offset = this.fileEndOffset;
+    if (this.recoveryPoint >= offset && !this.isDirectoryDirty && !this.isSyncing) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      this.waiters.push({ offset, resolve, reject });
-      this.want(offset);
+      this.flushWaiters.push({ offset, resolve, reject });
+      this.requestSync(offset);
     });
   }
 
-  private want(offset: number): void {
-    this.wantedOffset = Math.max(this.wantedOffset, offset);
-    if (this.syncing) return;
-    this.syncing = true;
-    this.running = this.syncAll().catch((error: unknown) => {
-      this.syncing = false;
+  private requestSync(offset: number): void {
+    this.syncTargetOffset = Math.max(this.syncTargetOffset, offset);
+    if (this.isSyncing) return;
+    this.isSyncing = true;
+    this.runningSync = this.runSyncLoop().catch((error: unknown) => {
+      this.isSyncing = false;
       this.fail(error);
     });
   }
 
-  private async syncAll(): Promise<void> {
+  private async runSyncLoop(): Promise<void> {
     for (;;) {
       const { generation } = this;
-      const target = this.fileOffset;
-      const active = this.o.segments.active;
-      const ended = [...this.rolled];
+      const targetOffset = this.fileEndOffset;
+      const activeSegment = this.options.segments.active;
+      const rolledSegments = [...this.unsyncedRolledSegments];
       // A clean shutdown may leave the directory of an empty log unsynced. Saving the first leader epoch syncs it.
-      const withDirectory = this.directoryChanged || (this.recoveryPoint === 0 && this.o.leaderEpochs.latest === undefined);
-      this.directoryChanged = false;
+      const shouldSyncDirectory =
+        this.isDirectoryDirty || (this.recoveryPoint === 0 && this.options.leaderEpochs.latestEntry === undefined);
+      this.isDirectoryDirty = false;
       // Skip segments that were deleted meanwhile.
-      for (const segment of ended) if (this.rolled.includes(segment)) await segment.sync(true);
+      for (const segment of rolledSegments) if (this.unsyncedRolledSegments.includes(segment)) await segment.sync(true);
       // When a segment is rolled, only this segment needs a sync, not the new active one.
-      const withActive = this.wantedOffset > active.baseOffset || this.waiters.length > 0;
-      if (withActive && active === this.o.segments.active) await active.sync(false);
+      const shouldSyncActiveSegment = this.syncTargetOffset > activeSegment.baseOffset || this.flushWaiters.length > 0;
+      if (shouldSyncActiveSegment && activeSegment === this.options.segments.active) await activeSegment.sync(false);
       // A roll writes the transaction index without a sync, so the recovery point has to wait for the next round.
-      const isActiveSynced = withActive && active === this.o.segments.active;
-      if (withDirectory) await this.o.files.syncDirectory(this.o.directory());
-      await this.o.leaderEpochs.saved();
+      const isActiveSynced = shouldSyncActiveSegment && activeSegment === this.options.segments.active;
+      if (shouldSyncDirectory) await this.options.files.syncDirectory(this.options.getDirectory());
+      await this.options.leaderEpochs.waitUntilSaved();
       if (this.failure !== undefined) break;
       if (generation === this.generation) {
-        this.rolled = this.rolled.filter((segment) => !ended.includes(segment));
-        this.recoveryPoint = Math.max(this.recoveryPoint, isActiveSynced ? target : Math.min(target, active.baseOffset));
-        this.lastSyncMs = this.o.clock.now();
-        this.advance();
+        this.unsyncedRolledSegments = this.unsyncedRolledSegments.filter((segment) => !rolledSegments.includes(segment));
+        this.recoveryPoint = Math.max(
+          this.recoveryPoint,
+          isActiveSynced ? targetOffset : Math.min(targetOffset, activeSegment.baseOffset),
+        );
+        this.lastSyncMs = this.options.clock.now();
+        this.advanceWrittenOffset();
       }
-      this.release();
-      if (this.recoveryPoint >= this.wantedOffset && this.waiters.length === 0 && this.rolled.length === 0) break;
+      this.resolveFlushWaiters();
+      if (
+        this.recoveryPoint >= this.syncTargetOffset &&
+        this.flushWaiters.length === 0 &&
+        this.unsyncedRolledSegments.length === 0
+      )
+        break;
     }
     // This runs synchronously after the decision to stop, so that a later request starts a new sync.
-    this.syncing = false;
+    this.isSyncing = false;
   }
 
-  private release(): void {
-    const { waiters, recoveryPoint } = this;
-    this.waiters = waiters.filter((waiter) => waiter.offset > recoveryPoint && waiter.offset <= this.fileOffset);
-    for (const waiter of waiters) if (!this.waiters.includes(waiter)) waiter.resolve();
+  private resolveFlushWaiters(): void {
+    const { flushWaiters, recoveryPoint } = this;
+    this.flushWaiters = flushWaiters.filter((waiter) => waiter.offset > recoveryPoint && waiter.offset <= this.fileEndOffset);
+    for (const waiter of flushWaiters) if (!this.flushWaiters.includes(waiter)) waiter.resolve();
   }
 
   /** Stops all writes and rejects pending flushes. Any error other than a StorageFailure is a bug and is thrown again. */
@@ -252,22 +261,22 @@ export class LogWriter {
     if (this.failure !== undefined) return this.failure;
     this.failure = error;
     this.queue = [];
-    for (const waiter of this.waiters) waiter.reject(error);
-    this.waiters = [];
-    this.o.onFailure(error);
+    for (const waiter of this.flushWaiters) waiter.reject(error);
+    this.flushWaiters = [];
+    this.options.onFailure(error);
     return error;
   }
 
-  async settled(): Promise<void> {
-    while (this.syncing) await this.running;
+  async waitForRunningSync(): Promise<void> {
+    while (this.isSyncing) await this.runningSync;
   }
 
   /** Writes nothing more, as if the process had been killed. */
-  abandon(): void {
+  abort(): void {
     this.queue = [];
     this.queuedBytes = 0;
-    this.failure ??= new StorageFailure('use', this.o.directory(), 'closed');
-    for (const waiter of this.waiters) waiter.reject(this.failure);
-    this.waiters = [];
+    this.failure ??= new StorageFailure('use', this.options.getDirectory(), 'closed');
+    for (const waiter of this.flushWaiters) waiter.reject(this.failure);
+    this.flushWaiters = [];
   }
 }

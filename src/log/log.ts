@@ -17,26 +17,26 @@
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { eachRecordOf, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
-import { read, readQueued } from './bounded-read.ts';
+import { readLog, readQueuedBatches } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
-import { readEarlierBatches } from './earlier-batches.ts';
-import { append, prevalidate } from './log-append.ts';
-import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts';
-import { close, type CloseOptions } from './log-close.ts';
+import { loadEarlierProducerBatches } from './earlier-batches.ts';
+import { appendToLog, prevalidateRecords } from './log-append.ts';
+import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
+import { closeLog, type LogCloseOptions } from './log-close.ts';
 import type { LogConfig } from './log-config.ts';
-import { open } from './log-open.ts';
+import { openLogState } from './log-open.ts';
 import type { TimestampedOffset } from './log-reader.ts';
-import type { AppendOptions, AppendResult, LogOptions, LogRead, ReadOptions } from './log-contract.ts';
+import type { AppendOptions, AppendResult, LogOptions, LogReadResult, LogReadOptions } from './log-contract.ts';
 import { copyLog, type LogCopy } from './log-copy.ts';
-import { guarded, guardedLater, lastStableOffset, type LogParts, setHighWatermark } from './log-parts.ts';
+import { guardStorage, guardStorageAsync, computeLastStableOffset, type LogState, setHighWatermark } from './log-parts.ts';
 import { advanceLogStartOffset, deleteOldSegments } from './retention.ts';
-import { restartAt, truncateTo } from './log-truncation.ts';
+import { truncateFullyAndStartAt, truncateLogTo } from './log-truncation.ts';
 import type { ProducerState } from './producer-state.ts';
 import type { Segment } from './segment.ts';
-import { removeLater, replaceSegments, roll } from './segment-keeper.ts';
-import type { TailMemory, TailRead } from './tail-memory.ts';
-import type { Prevalidated } from './validator-contract.ts';
-import type { FirstBatch } from './verification.ts';
+import { scheduleFileRemoval, replaceSegments, rollSegment } from './segment-keeper.ts';
+import type { TailCacheMemory, BatchReadResult } from './tail-memory.ts';
+import type { PrevalidationResult } from './validator-contract.ts';
+import type { TransactionFirstBatch } from './verification.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
 export class Log {
@@ -45,93 +45,93 @@ export class Log {
   readonly topicId: string | null;
   readonly leaderEpochs: LeaderEpochs;
   readonly producerState: ProducerState;
-  readonly compaction: CompactionGate;
-  private readonly parts: LogParts;
+  readonly compactionGate: CompactionGate;
+  private readonly state: LogState;
 
-  private constructor(parts: LogParts) {
-    this.parts = parts;
-    this.topic = parts.o.topic;
-    this.partition = parts.o.partition;
-    this.topicId = parts.topicId;
-    this.leaderEpochs = parts.leaderEpochs;
-    this.producerState = parts.producerState;
-    this.compaction = parts.compaction;
+  private constructor(state: LogState) {
+    this.state = state;
+    this.topic = state.options.topic;
+    this.partition = state.options.partition;
+    this.topicId = state.topicId;
+    this.leaderEpochs = state.leaderEpochs;
+    this.producerState = state.producerState;
+    this.compactionGate = state.compactionGate;
   }
 
   /** Opens the log in the directory, or creates an empty one. Rejects with StorageFailure. */
-  static async open(o: LogOptions): Promise<Log> {
-    return new Log(await open(o));
+  static async open(options: LogOptions): Promise<Log> {
+    return new Log(await openLogState(options));
   }
 
   get directory(): string {
-    return this.parts.directory;
+    return this.state.directory;
   }
 
   get config(): LogConfig {
-    return this.parts.config;
+    return this.state.config;
   }
 
   get failure(): StorageFailure | undefined {
-    return this.parts.failure;
+    return this.state.failure;
   }
 
   get isClosed(): boolean {
-    return this.parts.closed;
+    return this.state.isClosed;
   }
 
   get logStartOffset(): number {
-    return this.parts.startOffset;
+    return this.state.startOffset;
   }
 
   /** One past the last assigned offset, even if its record is not written yet. */
   get logEndOffset(): number {
-    return this.parts.writer.queuedOffset;
+    return this.state.writer.queuedEndOffset;
   }
 
   /** All records below it are written, and synced if flush.messages requires it. Only they are acknowledged and read. */
   get writtenOffset(): number {
-    return this.parts.writer.writtenOffset;
+    return this.state.writer.writtenOffset;
   }
 
   get highWatermark(): number {
-    return this.parts.highWatermark;
+    return this.state.highWatermark;
   }
 
   /** The first offset of the oldest transaction without a replicated marker; the high watermark if there is none. */
   get lastStableOffset(): number {
-    return lastStableOffset(this.parts);
+    return computeLastStableOffset(this.state);
   }
 
   /** Where a power failure may have removed records before later ones. A follower has to fetch them again. */
   get gapOffset(): number | undefined {
-    return this.parts.gapOffset;
+    return this.state.gapOffset;
   }
 
-  forgetGap(): void {
-    this.parts.gapOffset = undefined;
+  clearGapOffset(): void {
+    this.state.gapOffset = undefined;
   }
 
   /** All records below this offset are synced. */
   get recoveryPoint(): number {
-    return this.parts.writer.recoveryPoint;
+    return this.state.writer.recoveryPoint;
   }
 
   /** Time of the last sync; if there was none, the time when the log was opened. */
   get lastFlushMs(): number {
-    return this.parts.writer.lastSyncMs;
+    return this.state.writer.lastSyncMs;
   }
 
   get sizeInBytes(): number {
-    return this.parts.segments.sizeInBytes;
+    return this.state.segments.sizeInBytes;
   }
 
   get segmentCount(): number {
-    return this.parts.segments.count;
+    return this.state.segments.count;
   }
 
   /** For checks and for the modules of this folder. Other code must not change the segments. */
   segmentList(): readonly Segment[] {
-    return this.parts.segments.values();
+    return this.state.segments.values();
   }
 
   /**
@@ -139,41 +139,41 @@ export class Log {
    * acknowledged once `writtenOffset` has passed them. Patches the buffer in place; the caller must not change it until it is
    * written.
    */
-  append(records: Buffer, o: AppendOptions): AppendResult {
-    return append(this.parts, records, o);
+  append(records: Buffer, options: AppendOptions): AppendResult {
+    return appendToLog(this.state, records, options);
   }
 
   /** Call this before the append of a client's records, and again after each promise that it returns. */
-  readEarlierBatches(records: Buffer): Promise<void> | undefined {
-    return readEarlierBatches(this.parts, records);
+  loadEarlierProducerBatches(records: Buffer): Promise<void> | undefined {
+    return loadEarlierProducerBatches(this.state, records);
   }
 
   /** Validates a large batch in a worker thread, without changing the log. Resolves with undefined if the thread has ended. */
-  prevalidate(records: Buffer, o: AppendOptions): Promise<Prevalidated | undefined> {
-    return prevalidate(this.parts, records, o);
+  prevalidate(records: Buffer, options: AppendOptions): Promise<PrevalidationResult | undefined> {
+    return prevalidateRecords(this.state, records, options);
   }
 
-  startVerification(batch: FirstBatch): ReturnType<ProducerState['startVerification']> {
-    return this.producerState.startVerification(batch, this.parts.o.clock.now());
+  startVerification(batch: TransactionFirstBatch): ReturnType<ProducerState['startVerification']> {
+    return this.producerState.startVerification(batch, this.state.options.clock.now());
   }
 
   roll(): void {
-    guarded(this.parts, () => roll(this.parts, this.logEndOffset));
+    guardStorage(this.state, () => rollSegment(this.state, this.logEndOffset));
   }
 
   /** The listener is called after each change of `writtenOffset`, and once with the failure if the disk fails. */
   onWritten(listener: (failure?: StorageFailure) => void): void {
-    this.parts.listeners = [...this.parts.listeners, listener];
+    this.state.writeListeners = [...this.state.writeListeners, listener];
   }
 
   /** Takes the log offline after a disk failure: it no longer appends, acknowledges or reads records. */
   fail(failure: StorageFailure): void {
-    this.parts.writer.fail(failure);
+    this.state.writer.fail(failure);
   }
 
   /** Sets the high watermark within [logStartOffset, logEndOffset]. */
   setHighWatermark(offset: number): void {
-    setHighWatermark(this.parts, offset);
+    setHighWatermark(this.state, offset);
   }
 
   /**
@@ -181,84 +181,90 @@ export class Log {
    * batches are returned synchronously, others as a promise. The returned memory is lent (recycled-memory.ts). Returns no batches
    * if `offset` is at or above the bound. Throws OffsetOutOfRange if `offset` is outside [logStartOffset, logEndOffset].
    */
-  read(offset: number, o: ReadOptions): LogRead | Promise<LogRead> {
-    return read(this.parts, offset, o);
+  read(offset: number, options: LogReadOptions): LogReadResult | Promise<LogReadResult> {
+    return readLog(this.state, offset, options);
   }
 
   /** Writes the queue and syncs up to the current end. Rejects with StorageFailure. */
   flush(): Promise<void> {
-    return this.parts.writer.flush();
+    return this.state.writer.flush();
   }
 
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
-    return guardedLater(this.parts, () => this.parts.reader.offsetForTimestamp(timestamp, this.parts.startOffset));
+    return guardStorageAsync(this.state, () => this.state.reader.findOffsetForTimestamp(timestamp, this.state.startOffset));
   }
 
   /** The first record with the greatest timestamp. */
   async offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return guardedLater(this.parts, () => this.parts.reader.offsetOfMaxTimestamp());
+    return guardStorageAsync(this.state, () => this.state.reader.findOffsetOfMaxTimestamp());
   }
 
   /** The largest epoch at or below `epoch` and its end offset; {-1, -1} if unknown (KIP-101, KIP-279). */
-  endOffsetForEpoch(epoch: number): EpochEnd {
-    return this.leaderEpochs.endOffsetFor(epoch, this.logEndOffset);
+  endOffsetForEpoch(epoch: number): LeaderEpochEndOffset {
+    return this.leaderEpochs.findEpochEndOffset(epoch, this.logEndOffset);
   }
 
   /** DeleteRecords: records before `offset` are no longer served. Throws OffsetOutOfRange above the high watermark. */
   advanceLogStartOffset(offset: number): void {
-    advanceLogStartOffset(this.parts, offset);
+    advanceLogStartOffset(this.state, offset);
   }
 
   /** Deletes old segments according to cleanup.policy, but none during a compaction. Returns their number. */
   deleteOldSegments(): number {
-    if (this.compaction.isCompacting) return 0;
-    return guarded(this.parts, () => deleteOldSegments(this.parts));
+    if (this.compactionGate.isCompacting) return 0;
+    return guardStorage(this.state, () => deleteOldSegments(this.state));
   }
 
   /** Removes all records at or after `offset`. Nothing may be appended during the truncation. */
   truncateTo(offset: number): Promise<void> {
-    return guardedLater(this.parts, () => this.uncleaned(offset, () => truncateTo(this.parts, offset)));
+    return guardStorageAsync(this.state, () =>
+      this.truncateWithCompactionPaused(offset, () => truncateLogTo(this.state, offset)),
+    );
   }
 
   truncateFullyAndStartAt(offset: number): Promise<void> {
-    return guardedLater(this.parts, () => this.uncleaned(offset, async () => restartAt(this.parts, offset)));
+    return guardStorageAsync(this.state, () =>
+      this.truncateWithCompactionPaused(offset, async () => truncateFullyAndStartAt(this.state, offset)),
+    );
   }
 
   /** Runs a truncation to `offset` while no compaction is running. */
-  private async uncleaned(offset: number, run: () => Promise<void>): Promise<void> {
+  private async truncateWithCompactionPaused(offset: number, truncate: () => Promise<void>): Promise<void> {
     try {
-      await this.compaction.pause();
-      await run();
-      this.parts.o.onTruncated?.(this.topic, this.partition, offset);
+      await this.compactionGate.pause();
+      await truncate();
+      this.state.options.onTruncated?.(this.topic, this.partition, offset);
     } finally {
-      this.compaction.resume();
+      this.compactionGate.resume();
     }
   }
 
   /** Whether a compaction may start: no compaction is running, and compaction is not paused. */
   get isCleanable(): boolean {
-    return !this.isClosed && this.failure === undefined && this.compaction.isOpen;
+    return !this.isClosed && this.failure === undefined && this.compactionGate.isOpen;
   }
 
-  /** Replaces the segments in `replaced` with the synced `.cleaned` files that their compaction has written. */
-  replaceSegments(cleaned: { readonly size: number }, replaced: readonly Segment[]): Promise<void> {
-    return guardedLater(this.parts, () => replaceSegments(this.parts, cleaned, replaced));
+  /** Replaces the segments in `oldSegments` with the synced `.cleaned` files that their compaction has written. */
+  replaceSegments(cleanedSegment: { readonly size: number }, oldSegments: readonly Segment[]): Promise<void> {
+    return guardStorageAsync(this.state, () => replaceSegments(this.state, cleanedSegment, oldSegments));
   }
 
-  /** Aborted transactions with records before `to`. The search starts in the segment that contains `from`. */
-  abortedTransactions(from: number, to: number): AbortedTransaction[] {
-    return guarded(this.parts, () => this.parts.reader.abortedTransactions(from, to, this.parts.startOffset));
+  /** Aborted transactions with records before `toOffset`. The search starts in the segment that contains `fromOffset`. */
+  abortedTransactions(fromOffset: number, toOffset: number): AbortedTransaction[] {
+    return guardStorage(this.state, () =>
+      this.state.reader.findAbortedTransactions(fromOffset, toOffset, this.state.startOffset),
+    );
   }
 
   /** Also reads queued batches, for the copy to a future log. Undefined if this needs an asynchronous read. */
-  readQueued(offset: number, maxBytes: number): TailRead | undefined {
-    return readQueued(this.parts, offset, maxBytes);
+  readIncludingQueued(offset: number, maxBytes: number): BatchReadResult | undefined {
+    return readQueuedBatches(this.state, offset, maxBytes);
   }
 
   /** See `copyLog`. Throws StorageFailure. If only the copy cannot be written, the log stays online. */
   copyTo(folder: string): LogCopy {
-    return copyLog(this.parts, folder);
+    return copyLog(this.state, folder);
   }
 
   /**
@@ -269,9 +275,9 @@ export class Log {
   rename(directory: string): void {
     if (this.leaderEpochs.isSaving)
       throw new Error(`${this.directory} cannot be renamed while its leader epochs are being saved`);
-    guarded(this.parts, () => {
-      this.parts.o.files.rename(this.directory, directory);
-      this.parts.directory = directory;
+    guardStorage(this.state, () => {
+      this.state.options.files.rename(this.directory, directory);
+      this.state.directory = directory;
       for (const segment of this.segmentList()) segment.relocate(directory);
       this.leaderEpochs.relocate(directory);
       this.producerState.snapshots.relocate(directory);
@@ -279,40 +285,40 @@ export class Log {
   }
 
   /** Uses another memory budget for the cache of the newest batches, and empties the cache. */
-  keepTailIn(memory: TailMemory): void {
-    this.parts.tail.moveTo(memory);
+  setTailMemory(memory: TailCacheMemory): void {
+    this.state.tailCache.switchMemory(memory);
   }
 
   updateConfig(config: LogConfig): void {
-    const wasCompacted = this.parts.config.cleanupPolicy.includes('compact');
-    if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compaction.abort();
-    this.parts.config = config;
-    this.parts.writer.flushMessages = config.flushMessages;
+    const wasCompacted = this.state.config.cleanupPolicy.includes('compact');
+    if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compactionGate.abort();
+    this.state.config = config;
+    this.state.writer.flushMessages = config.flushMessages;
   }
 
-  /** All written batches in order, starting with the one that contains `from` (default: the log start offset). */
-  batches(from: number = this.parts.startOffset): AsyncIterable<RecordBatch> {
-    return this.parts.reader.batches(from);
+  /** All written batches in order, starting with the one that contains `fromOffset` (default: the log start offset). */
+  readBatches(fromOffset: number = this.state.startOffset): AsyncIterable<RecordBatch> {
+    return this.state.reader.readBatches(fromOffset);
   }
 
   /** The records of a batch of this log. A worker thread decompresses a large batch. Throws or rejects with DecodeError. */
   recordsOf(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>> {
-    return this.parts.o.batchThread?.recordsOf(batch) ?? eachRecordOf(batch);
+    return this.state.options.batchThread?.decodeRecords(batch) ?? eachRecordOf(batch);
   }
 
   removeExpiredProducers(): void {
-    this.producerState.removeExpired(this.parts.o.clock.now());
+    this.producerState.removeExpired(this.state.options.clock.now());
   }
 
   /** Removes a deleted file of the log's directory after file.delete.delay.ms. */
-  removeFileLater(name: string): void {
-    removeLater(this.parts, [], [name]);
+  scheduleFileRemoval(name: string): void {
+    scheduleFileRemoval(this.state, [], [name]);
   }
 
   /** A clean close leaves the same files as in Apache Kafka. An unclean close drops queued batches, as a crash does. */
-  async close(o: CloseOptions): Promise<void> {
-    if (this.parts.closed) return;
-    await this.compaction.pause();
-    await close(this.parts, o);
+  async close(options: LogCloseOptions): Promise<void> {
+    if (this.state.isClosed) return;
+    await this.compactionGate.pause();
+    await closeLog(this.state, options);
   }
 }

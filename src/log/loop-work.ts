@@ -12,15 +12,15 @@ import type { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock } from '../world/clock.ts';
 
 /** Longer work on one batch is left to a worker thread. */
-const LONGEST_NS = 4 * 1024 * 1024;
-const RECORD_NS = 20;
+const MAX_BLOCKING_NS = 4 * 1024 * 1024;
+const COST_PER_RECORD_NS = 20;
 const FAST_LZ4_LEVEL = 9;
 const LAST_FAST_ZSTD_LEVEL = 3;
 const FIRST_SLOW_ZSTD_LEVEL = 10;
 
-const decompressionNsPerByte = (codec: number): number => (codec === GZIP ? 2 : 1);
+const estimateDecompressionNsPerByte = (codec: number): number => (codec === GZIP ? 2 : 1);
 
-function compressionNsPerByte(codec: number, level = 0): number {
+function estimateCompressionNsPerByte(codec: number, level = 0): number {
   if (codec === GZIP) return 64;
   if (codec === SNAPPY) return 4;
   if (codec === LZ4) return level === FAST_LZ4_LEVEL ? 4 : 64;
@@ -30,55 +30,55 @@ function compressionNsPerByte(codec: number, level = 0): number {
 }
 
 /** Few codecs declare the decompressed size, so the event loop begins, and gives up at this size. */
-export const maxBytesOnLoop = (codec: number): number => LONGEST_NS / decompressionNsPerByte(codec);
+export const getMaxInlineDecompressionBytes = (codec: number): number => MAX_BLOCKING_NS / estimateDecompressionNsPerByte(codec);
 
-export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * RECORD_NS > LONGEST_NS;
+export const hasManyRecords = (batch: RecordBatch): boolean => batch.count * COST_PER_RECORD_NS > MAX_BLOCKING_NS;
 
 /** Ends the validation of a batch that a worker thread has to validate. */
 class LargeBatch extends Error {}
 
 /** The work that the batches of one connection have caused in the current turn of the event loop. */
-export class LoopWork {
-  #ns = 0;
-  #isResetPlanned = false;
+export class EventLoopBudget {
+  #spentNs = 0;
+  #isResetScheduled = false;
 
   /** Whether other clients should be served before the next batch. */
-  get isDue(): boolean {
-    return this.#ns >= LONGEST_NS;
+  get isExhausted(): boolean {
+    return this.#spentNs >= MAX_BLOCKING_NS;
   }
 
   reset(): void {
-    this.#ns = 0;
+    this.#spentNs = 0;
   }
 
   /** Other clients are served between two turns anyway, so the work of this turn must not delay later batches. */
   resetAfterTurn(clock: Pick<Clock, 'endOfTurn'>): void {
-    if (this.#ns === 0 || this.#isResetPlanned) return;
-    this.#isResetPlanned = true;
+    if (this.#spentNs === 0 || this.#isResetScheduled) return;
+    this.#isResetScheduled = true;
     clock.endOfTurn(() => {
-      this.#isResetPlanned = false;
+      this.#isResetScheduled = false;
       this.reset();
     });
   }
 
-  decompressed(batch: RecordBatch, bytes: number): void {
-    this.#ns += bytes * decompressionNsPerByte(batch.codec) + batch.count * RECORD_NS;
+  chargeDecompression(batch: RecordBatch, sizeBytes: number): void {
+    this.#spentNs += sizeBytes * estimateDecompressionNsPerByte(batch.codec) + batch.count * COST_PER_RECORD_NS;
   }
 
   /** Throws LargeBatch if the compression would take too long. */
-  compressing(codec: number, level: number | undefined, bytes: number): void {
-    const ns = bytes * compressionNsPerByte(codec, level);
-    if (ns > LONGEST_NS) this.giveUp();
-    this.#ns += ns;
+  chargeCompression(codec: number, level: number | undefined, sizeBytes: number): void {
+    const costNs = sizeBytes * estimateCompressionNsPerByte(codec, level);
+    if (costNs > MAX_BLOCKING_NS) this.throwLargeBatch();
+    this.#spentNs += costNs;
   }
 
   /** The attempt may have taken a whole slice. */
-  giveUp(): never {
-    this.#ns = LONGEST_NS;
+  throwLargeBatch(): never {
+    this.#spentNs = MAX_BLOCKING_NS;
     throw new LargeBatch();
   }
 
-  gaveUpWith(error: unknown): boolean {
+  isLargeBatchError(error: unknown): boolean {
     return error instanceof LargeBatch;
   }
 }

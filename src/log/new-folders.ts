@@ -15,132 +15,132 @@ import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
 import { syncFile } from './opened-file.ts';
 import { PARTITION_METADATA_FILE, writePartitionMetadata } from './partition-metadata.ts';
 
-interface Held {
+interface DeferredReplacement {
   readonly path: string;
   readonly content: Buffer | string;
 }
 
-const NONE: readonly Held[] = [];
+const NO_REPLACEMENTS: readonly DeferredReplacement[] = [];
 
 /** Number of directories that are created before the response. */
-const MADE_AT_ONCE = 50;
+const MAX_EAGERLY_CREATED_FOLDERS = 50;
 
 /** A directory that is not created yet, and the empty files to create in it. */
-interface Coming {
+interface PendingFolder {
   readonly topicId: string | null;
-  readonly files: string[];
+  readonly emptyFilePaths: string[];
 }
 
 const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
-export class NewFolders implements Files {
+export class LazyPartitionFolders implements Files {
   readonly #files: Files;
   readonly #path: string;
   /** New directories before their first sync, each with the replacements of small files that are held back. */
-  readonly #new = new Map<string, readonly Held[]>();
+  readonly #deferredReplacementsByFolder = new Map<string, readonly DeferredReplacement[]>();
   /** Directories whose small files may be unsynced, because the process was killed or because they are copies. */
-  readonly #left = new Map<string, 'killed' | 'received'>();
+  readonly #unsyncedReasonByFolder = new Map<string, 'killed' | 'received'>();
   /** First syncs that are running, by directory. */
-  readonly #syncing = new Map<string, Promise<unknown>>();
-  readonly #coming = new Map<string, Coming>();
-  /** Number of directories that were requested since `#makeRest` began. */
-  #asked = 0;
-  /** Whether a directory was requested since `#makeRest` last gave way. */
-  #isAsked = false;
+  readonly #firstSyncByFolder = new Map<string, Promise<unknown>>();
+  readonly #pendingFolders = new Map<string, PendingFolder>();
+  /** Number of directories that were requested since `#createPendingInBackground` began. */
+  #requestedFolderCount = 0;
+  /** Whether a directory was requested since `#createPendingInBackground` last gave way. */
+  #hasNewRequest = false;
   readonly #clock: SliceClock;
   /** Calls `run` and returns true, unless the log directory is closed. */
-  readonly #unlessClosed: (run: () => void) => boolean;
+  readonly #runUnlessClosed: (run: () => void) => boolean;
 
-  constructor(files: Files, path: string, clock: SliceClock, unlessClosed: (run: () => void) => boolean) {
+  constructor(files: Files, path: string, clock: SliceClock, runUnlessClosed: (run: () => void) => boolean) {
     this.#files = files;
     this.#path = path;
     this.#clock = clock;
-    this.#unlessClosed = unlessClosed;
+    this.#runUnlessClosed = runUnlessClosed;
   }
 
   /** If many directories are requested at once, the rest are created after the last request. */
-  make(folder: string, topicId: string | null): void {
-    this.#new.set(folder, NONE);
-    this.#coming.set(folder, { topicId, files: [] });
-    this.#isAsked = true;
-    if (this.#asked++ === 0) void this.#makeRest();
-    if (this.#asked <= MADE_AT_ONCE) this.#makeNow(folder);
+  requestFolder(folder: string, topicId: string | null): void {
+    this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
+    this.#pendingFolders.set(folder, { topicId, emptyFilePaths: [] });
+    this.#hasNewRequest = true;
+    if (this.#requestedFolderCount++ === 0) void this.#createPendingInBackground();
+    if (this.#requestedFolderCount <= MAX_EAGERLY_CREATED_FOLDERS) this.#createIfPending(folder);
   }
 
-  async #makeRest(): Promise<void> {
-    const pace = new Slices(this.#clock);
-    await this.#restWhileAsked(pace);
-    for (const folder of this.#coming.keys()) {
-      if (!this.#unlessClosed(() => this.#makeNow(folder))) return;
-      if (pace.isDue()) await this.#restWhileAsked(pace);
+  async #createPendingInBackground(): Promise<void> {
+    const timeSlicer = new Slices(this.#clock);
+    await this.#yieldUntilRequestsStop(timeSlicer);
+    for (const folder of this.#pendingFolders.keys()) {
+      if (!this.#runUnlessClosed(() => this.#createIfPending(folder))) return;
+      if (timeSlicer.isDue()) await this.#yieldUntilRequestsStop(timeSlicer);
     }
-    this.#asked = 0;
+    this.#requestedFolderCount = 0;
   }
 
   /** A client waits for the work that requests directories, so that work goes first. */
-  async #restWhileAsked(pace: Pace): Promise<void> {
+  async #yieldUntilRequestsStop(timeSlicer: Pace): Promise<void> {
     do {
-      this.#isAsked = false;
-      await pace.rest();
-    } while (this.#isAsked);
+      this.#hasNewRequest = false;
+      await timeSlicer.rest();
+    } while (this.#hasNewRequest);
   }
 
-  makeAll(): void {
-    for (const folder of this.#coming.keys()) this.#makeNow(folder);
+  createAllPending(): void {
+    for (const folder of this.#pendingFolders.keys()) this.#createIfPending(folder);
   }
 
-  #makeNow(folder: string): void {
-    const coming = this.#coming.get(folder);
-    if (coming === undefined) return;
-    this.#coming.delete(folder);
+  #createIfPending(folder: string): void {
+    const pendingFolder = this.#pendingFolders.get(folder);
+    if (pendingFolder === undefined) return;
+    this.#pendingFolders.delete(folder);
     this.#files.makeDirectory(folder);
-    if (coming.topicId !== null) writePartitionMetadata(this.#files, folder, coming.topicId);
-    for (const path of coming.files) this.#files.open(path, 'create').close();
+    if (pendingFolder.topicId !== null) writePartitionMetadata(this.#files, folder, pendingFolder.topicId);
+    for (const path of pendingFolder.emptyFilePaths) this.#files.open(path, 'create').close();
   }
 
-  isMade(folder: string): boolean {
-    return !this.#coming.has(folder);
+  isCreated(folder: string): boolean {
+    return !this.#pendingFolders.has(folder);
   }
 
   /** Call it when the partition is deleted. If its directory is not created yet, prevents the creation and returns true. */
-  cancel(folder: string): boolean {
-    return this.#coming.delete(folder);
+  cancelCreation(folder: string): boolean {
+    return this.#pendingFolders.delete(folder);
   }
 
   /** If the directory of the file is not created yet, creates the file together with the directory and returns true. */
-  createLater(path: string): boolean {
-    const coming = this.#coming.get(folderOf(path));
-    coming?.files.push(path);
-    return coming !== undefined;
+  deferCreation(path: string): boolean {
+    const pendingFolder = this.#pendingFolders.get(folderOf(path));
+    pendingFolder?.emptyFilePaths.push(path);
+    return pendingFolder !== undefined;
   }
 
   /** Returns the file system, after creating the directory at `path` or around it if necessary. */
-  #with(path: string): Files {
-    if (this.#coming.size > 0) {
-      this.#makeNow(path);
-      this.#makeNow(folderOf(path));
+  #ensureFolderAndGetFiles(path: string): Files {
+    if (this.#pendingFolders.size > 0) {
+      this.#createIfPending(path);
+      this.#createIfPending(folderOf(path));
     }
     return this.#files;
   }
 
   /** Notes a directory that was found after a crash. Its name is already synced, but its small files may not be. */
-  noteLeft(folder: string): void {
-    this.#left.set(folder, 'killed');
+  markUnsyncedAfterCrash(folder: string): void {
+    this.#unsyncedReasonByFolder.set(folder, 'killed');
   }
 
   /** Notes a directory with the copy of a log. Neither its name nor its small files are synced. */
-  noteReceived(folder: string): void {
-    this.#left.set(folder, 'received');
+  markUnsyncedCopy(folder: string): void {
+    this.#unsyncedReasonByFolder.set(folder, 'received');
   }
 
-  forget(folder: string): void {
-    this.#new.delete(folder);
-    this.#left.delete(folder);
+  stopTracking(folder: string): void {
+    this.#deferredReplacementsByFolder.delete(folder);
+    this.#unsyncedReasonByFolder.delete(folder);
   }
 
   /** Whether this process has created the directory, and has neither synced it nor replaced a file in it. */
   isUntouched(folder: string): boolean {
-    return this.#new.get(folder)?.length === 0;
+    return this.#deferredReplacementsByFolder.get(folder)?.length === 0;
   }
 
   /**
@@ -148,40 +148,45 @@ export class NewFolders implements Files {
    * missing files. But Apache Kafka does not start with a torn topic id, and in a cluster a replica without a segment may count
    * as lost.
    */
-  async syncUnused(folder: string, isOnlyBroker: boolean): Promise<void> {
-    const topicId = this.#syncFile(`${folder}/${PARTITION_METADATA_FILE}`);
-    await Promise.all([topicId, isOnlyBroker ? undefined : this.#files.syncDirectory(folder)]);
+  async syncUnusedFolder(folder: string, isOnlyBroker: boolean): Promise<void> {
+    const topicIdSync = this.#syncFile(`${folder}/${PARTITION_METADATA_FILE}`);
+    await Promise.all([topicIdSync, isOnlyBroker ? undefined : this.#files.syncDirectory(folder)]);
   }
 
   async syncDirectory(path: string): Promise<void> {
-    this.#with(path);
-    const held = this.#new.get(path);
-    const left = this.#left.get(path);
+    this.#ensureFolderAndGetFiles(path);
+    const deferredReplacements = this.#deferredReplacementsByFolder.get(path);
+    const unsyncedReason = this.#unsyncedReasonByFolder.get(path);
     // From now on, each replacement of a small file is synced on its own: the first sync may have started without it.
-    this.forget(path);
-    if (held === undefined && left === undefined)
-      return void (await Promise.all([this.#syncing.get(path), this.#files.syncDirectory(path)]));
-    const syncing = held === undefined ? this.#syncLeft(path, left === 'received') : this.#syncNew(path, held);
-    this.#syncing.set(path, syncing);
-    await syncing.finally(() => this.#syncing.delete(path));
+    this.stopTracking(path);
+    if (deferredReplacements === undefined && unsyncedReason === undefined)
+      return void (await Promise.all([this.#firstSyncByFolder.get(path), this.#files.syncDirectory(path)]));
+    const firstSync =
+      deferredReplacements === undefined
+        ? this.#syncExistingFolder(path, unsyncedReason === 'received')
+        : this.#syncNewFolder(path, deferredReplacements);
+    this.#firstSyncByFolder.set(path, firstSync);
+    await firstSync.finally(() => this.#firstSyncByFolder.delete(path));
   }
 
-  async #syncLeft(folder: string, withName: boolean): Promise<void> {
-    const files = [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].map((name) => this.#syncFile(`${folder}/${name}`));
+  async #syncExistingFolder(folder: string, shouldSyncParent: boolean): Promise<void> {
+    const fileSyncs = [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].map((name) => this.#syncFile(`${folder}/${name}`));
     await Promise.all([
-      ...files,
+      ...fileSyncs,
       this.#files.syncDirectory(folder),
-      withName ? this.#files.syncDirectory(this.#path) : undefined,
+      shouldSyncParent ? this.#files.syncDirectory(this.#path) : undefined,
     ]);
   }
 
   /** Syncs the directory once for all files replaced in it. */
-  async #syncNew(folder: string, held: readonly Held[]): Promise<void> {
-    for (const { path, content } of held) this.#files.writeFile(`${path}.tmp`, content);
+  async #syncNewFolder(folder: string, deferredReplacements: readonly DeferredReplacement[]): Promise<void> {
+    for (const { path, content } of deferredReplacements) this.#files.writeFile(`${path}.tmp`, content);
     await Promise.all(
-      [`${folder}/${PARTITION_METADATA_FILE}`, ...held.map(({ path }) => `${path}.tmp`)].map((path) => this.#syncFile(path)),
+      [`${folder}/${PARTITION_METADATA_FILE}`, ...deferredReplacements.map(({ path }) => `${path}.tmp`)].map((path) =>
+        this.#syncFile(path),
+      ),
     );
-    for (const { path } of held) this.#files.rename(`${path}.tmp`, path);
+    for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
     await Promise.all([this.#files.syncDirectory(folder), this.#files.syncDirectory(this.#path)]);
   }
 
@@ -191,64 +196,67 @@ export class NewFolders implements Files {
 
   async replaceFile(path: string, content: Buffer | string): Promise<void> {
     const folder = folderOf(path);
-    const held = this.#new.get(folder);
-    if (held !== undefined)
-      return void this.#new.set(folder, [...held.filter((other) => other.path !== path), { path, content }]);
+    const deferredReplacements = this.#deferredReplacementsByFolder.get(folder);
+    if (deferredReplacements !== undefined)
+      return void this.#deferredReplacementsByFolder.set(folder, [
+        ...deferredReplacements.filter((replacement) => replacement.path !== path),
+        { path, content },
+      ]);
     // Wait for the first sync, which writes older content.
-    await this.#syncing.get(folder);
+    await this.#firstSyncByFolder.get(folder);
     await this.#files.replaceFile(path, content);
   }
 
   open(path: string, mode: OpenMode): OpenFile {
-    return this.#with(path).open(path, mode);
+    return this.#ensureFolderAndGetFiles(path).open(path, mode);
   }
 
   stat(path: string): FileStat | undefined {
-    return this.#with(path).stat(path);
+    return this.#ensureFolderAndGetFiles(path).stat(path);
   }
 
   realPath(path: string): string {
-    return this.#with(path).realPath(path);
+    return this.#ensureFolderAndGetFiles(path).realPath(path);
   }
 
   list(path: string): ReturnType<Files['list']> {
-    return this.#with(path).list(path);
+    return this.#ensureFolderAndGetFiles(path).list(path);
   }
 
   readFile(path: string): Buffer {
-    return this.#with(path).readFile(path);
+    return this.#ensureFolderAndGetFiles(path).readFile(path);
   }
 
   writeFile(path: string, content: Buffer | string): void {
-    this.#with(path).writeFile(path, content);
+    this.#ensureFolderAndGetFiles(path).writeFile(path, content);
   }
 
   makeDirectory(path: string): boolean {
     return this.#files.makeDirectory(path);
   }
 
-  rename(from: string, to: string): void {
-    this.#with(from).rename(from, to);
+  rename(sourcePath: string, targetPath: string): void {
+    this.#ensureFolderAndGetFiles(sourcePath).rename(sourcePath, targetPath);
   }
 
   busy(directory: string): Promise<void> | undefined {
     return this.#files.busy(directory);
   }
 
-  hardLink(from: string, to: string): boolean {
-    return this.#with(from).hardLink(from, to);
+  hardLink(sourcePath: string, targetPath: string): boolean {
+    return this.#ensureFolderAndGetFiles(sourcePath).hardLink(sourcePath, targetPath);
   }
 
   setModified(path: string, modifiedMs: number): void {
-    this.#with(path).setModified(path, modifiedMs);
+    this.#ensureFolderAndGetFiles(path).setModified(path, modifiedMs);
   }
 
   remove(path: string): void {
-    this.#with(path).remove(path);
+    this.#ensureFolderAndGetFiles(path).remove(path);
   }
 
   removeLater(path: string): Promise<void> {
-    return this.#with(path).removeLater(path);
+    return this.#ensureFolderAndGetFiles(path).removeLater(path);
   }
 
   space(path: string): ReturnType<Files['space']> {

@@ -9,7 +9,7 @@ import { IndexEntries } from './index-entries.ts';
 
 export const OFFSET_ENTRY_SIZE = 8;
 
-export interface OffsetEntry {
+export interface OffsetIndexEntry {
   readonly offset: number;
   readonly position: number;
 }
@@ -27,65 +27,65 @@ export class OffsetIndex {
     return this.entries.count;
   }
 
-  entry(index: number): OffsetEntry {
-    const at = index * OFFSET_ENTRY_SIZE;
+  getEntry(index: number): OffsetIndexEntry {
+    const entryPosition = index * OFFSET_ENTRY_SIZE;
     const { buffer } = this.entries;
-    return { offset: this.baseOffset + buffer.readInt32BE(at), position: buffer.readInt32BE(at + 4) };
+    return { offset: this.baseOffset + buffer.readInt32BE(entryPosition), position: buffer.readInt32BE(entryPosition + 4) };
   }
 
   /** The base offset if there is no entry. */
   get lastOffset(): number {
-    return this.count === 0 ? this.baseOffset : this.entry(this.count - 1).offset;
+    return this.count === 0 ? this.baseOffset : this.getEntry(this.count - 1).offset;
   }
 
   append(offset: number, position: number): void {
     if (this.count > 0 && offset <= this.lastOffset) {
       throw new Error(`offset index at ${this.baseOffset}: offset ${offset} after ${this.lastOffset}`);
     }
-    const at = this.entries.add();
-    this.entries.buffer.writeInt32BE(offset - this.baseOffset, at);
-    this.entries.buffer.writeInt32BE(position, at + 4);
+    const entryPosition = this.entries.allocateEntry();
+    this.entries.buffer.writeInt32BE(offset - this.baseOffset, entryPosition);
+    this.entries.buffer.writeInt32BE(position, entryPosition + 4);
   }
 
-  private slot(offset: number): number {
+  private findSlotByOffset(offset: number): number {
     const { buffer } = this.entries;
     return lastAtMost(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE), offset - this.baseOffset);
   }
 
-  private slotOfPosition(position: number): number {
+  private findSlotByPosition(position: number): number {
     const { buffer } = this.entries;
     return lastAtMost(this.count, (index) => buffer.readInt32BE(index * OFFSET_ENTRY_SIZE + 4), position);
   }
 
   /** The last entry at or below `offset`; the start of the segment if there is none. */
-  lookup(offset: number): OffsetEntry {
-    const slot = this.slot(offset);
-    return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(slot);
+  lookup(offset: number): OffsetIndexEntry {
+    const slot = this.findSlotByOffset(offset);
+    return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.getEntry(slot);
   }
 
   /** The last indexed position at or below `position`; 0 if there is none. */
-  positionBefore(position: number): number {
-    const slot = this.slotOfPosition(position);
-    return slot < 0 ? 0 : this.entry(slot).position;
+  findFloorPosition(position: number): number {
+    const slot = this.findSlotByPosition(position);
+    return slot < 0 ? 0 : this.getEntry(slot).position;
   }
 
   /** The offset of the first entry at or after `position`, as in OffsetIndex.fetchUpperBoundOffset of Apache Kafka. */
-  offsetFrom(position: number): number | undefined {
-    const slot = this.slotOfPosition(position - 1) + 1;
-    return slot === this.count ? undefined : this.entry(slot).offset;
+  findUpperBoundOffset(position: number): number | undefined {
+    const slot = this.findSlotByPosition(position - 1) + 1;
+    return slot === this.count ? undefined : this.getEntry(slot).offset;
   }
 
   truncateTo(offset: number): void {
-    this.entries.truncate(this.slot(offset - 1) + 1);
+    this.entries.truncate(this.findSlotByOffset(offset - 1) + 1);
   }
 
-  /** Whether offsets and positions rise and lie within the segment of `size` bytes. */
-  isSane(size: number): boolean {
+  /** Whether offsets and positions rise and lie within the segment of `segmentSize` bytes. */
+  isValid(segmentSize: number): boolean {
     let offset = -1;
     let position = 0;
     for (let i = 0; i < this.count; i++) {
-      const entry = this.entry(i);
-      if (entry.offset - this.baseOffset <= offset || entry.position <= position || entry.position >= size) return false;
+      const entry = this.getEntry(i);
+      if (entry.offset - this.baseOffset <= offset || entry.position <= position || entry.position >= segmentSize) return false;
       offset = entry.offset - this.baseOffset;
       position = entry.position;
     }

@@ -1,7 +1,7 @@
 /** Reads, syncs and copies files that are opened only for this. `FileHandles` keeps other files open. */
 import type { Files, OpenFile, OpenMode } from '../world/files.ts';
 
-const PIECE_BYTES = 1024 * 1024;
+const COPY_CHUNK_BYTES = 1024 * 1024;
 
 export function withFile<T>(files: Files, path: string, mode: OpenMode, use: (file: OpenFile) => T): T {
   const file = files.open(path, mode);
@@ -22,43 +22,49 @@ export async function syncFile(files: Files, path: string): Promise<void> {
 }
 
 /** Copies the first `size` bytes of a small file synchronously. */
-export function copyNow(files: Files, from: string, to: string, size = files.stat(from)?.size ?? 0): void {
-  withFile(files, from, 'read', (source) => {
+export function copyFilePrefixSync(
+  files: Files,
+  sourcePath: string,
+  targetPath: string,
+  size = files.stat(sourcePath)?.size ?? 0,
+): void {
+  withFile(files, sourcePath, 'read', (source) => {
     const bytes = Buffer.alloc(size);
-    files.writeFile(to, bytes.subarray(0, source.read(bytes, 0)));
+    files.writeFile(targetPath, bytes.subarray(0, source.read(bytes, 0)));
   });
 }
 
 /** Links or copies a file that no longer changes. The original may be removed as soon as the promise is returned. */
-export async function share(files: Files, from: string, to: string): Promise<void> {
-  if (files.hardLink(from, to)) return;
-  const source = files.open(from, 'read');
+export async function linkOrCopyFile(files: Files, sourcePath: string, targetPath: string): Promise<void> {
+  if (files.hardLink(sourcePath, targetPath)) return;
+  const source = files.open(sourcePath, 'read');
   try {
-    await copyPart(files, source, 0, source.size(), to);
+    await copyFileRange(files, source, 0, source.size(), targetPath);
   } finally {
     source.close();
   }
 }
 
 /** Copies the bytes in [from, to) to a new file. Opens this file before the function returns its promise. */
-export async function copyPart(
+export async function copyFileRange(
   files: Files,
   source: OpenFile,
-  from: number,
-  to: number,
+  startPosition: number,
+  endPosition: number,
   path: string,
-  isSynced = false,
+  shouldSync = false,
 ): Promise<void> {
   const target = files.open(path, 'create');
   try {
-    const piece = Buffer.alloc(Math.min(PIECE_BYTES, to - from));
-    for (let at = from; at < to; at += piece.length) {
-      const bytes = piece.subarray(0, to - at);
-      const read = await source.readLater(bytes, at);
-      if (read < bytes.length) throw new Error(`${source.path} has become shorter than ${to} bytes while it was copied`);
-      target.write([bytes], at - from);
+    const chunk = Buffer.alloc(Math.min(COPY_CHUNK_BYTES, endPosition - startPosition));
+    for (let position = startPosition; position < endPosition; position += chunk.length) {
+      const bytes = chunk.subarray(0, endPosition - position);
+      const bytesRead = await source.readLater(bytes, position);
+      if (bytesRead < bytes.length)
+        throw new Error(`${source.path} has become shorter than ${endPosition} bytes while it was copied`);
+      target.write([bytes], position - startPosition);
     }
-    if (isSynced) await target.sync();
+    if (shouldSync) await target.sync();
   } finally {
     target.close();
   }

@@ -7,86 +7,94 @@
  */
 import type { RecordCheck } from '../wire/record-cursor.ts';
 
-const SHORTEST_RECORD_BYTES = 7;
-const NOT_ORDINARY = -1;
+const MIN_RECORD_BYTES = 7;
+const NEEDS_FULL_VALIDATION = -1;
 
 /**
- * Reads a varint of up to three bytes. Returns `value << 2 | length`, or 0 if the varint is longer. `value` is the zigzag
+ * Reads a varint of up to three bytes. Returns `value << 2 | length`, or 0 if the varint is longer. `valueLengthVarint` is the zigzag
  * encoding: its lowest bit is set for negative numbers, and the other bits are the magnitude (minus one for negative numbers).
  */
-function numberAt(bytes: Buffer, at: number): number {
-  const first = bytes[at] as number;
-  if (first < 0x80) return (first << 2) | 1;
-  const second = bytes[at + 1] as number;
-  if (second < 0x80) return (((first & 0x7f) | (second << 7)) << 2) | 2;
-  const third = bytes[at + 2] as number;
-  return third < 0x80 ? (((first & 0x7f) | ((second & 0x7f) << 7) | (third << 14)) << 2) | 3 : 0;
+function readPackedVarint(bytes: Buffer, position: number): number {
+  const firstByte = bytes[position] as number;
+  if (firstByte < 0x80) return (firstByte << 2) | 1;
+  const secondByte = bytes[position + 1] as number;
+  if (secondByte < 0x80) return (((firstByte & 0x7f) | (secondByte << 7)) << 2) | 2;
+  const thirdByte = bytes[position + 2] as number;
+  return thirdByte < 0x80 ? (((firstByte & 0x7f) | ((secondByte & 0x7f) << 7) | (thirdByte << 14)) << 2) | 3 : 0;
 }
 
-const lengthOf = (number: number): number => number & 3;
-const isNegative = (number: number): boolean => (number & 4) !== 0;
-const sizeOf = (number: number): number => number >>> 3;
+const encodedLengthOf = (packedVarint: number): number => packedVarint & 3;
+const isNegative = (packedVarint: number): boolean => (packedVarint & 4) !== 0;
+const magnitudeOf = (packedVarint: number): number => packedVarint >>> 3;
 
-const ID_BYTES = 5;
+const SCHEMA_ID_PREFIX_BYTES = 5;
 
 /** The schema id of a key or value: serializers write a zero byte and the positive id before the data. 0 if there is none. */
-const schemaIdAt = (bytes: Buffer, at: number, size: number): number =>
-  size < ID_BYTES || bytes[at] !== 0 || (bytes[at + 1] as number) >= 0x80
+const readSchemaId = (bytes: Buffer, position: number, size: number): number =>
+  size < SCHEMA_ID_PREFIX_BYTES || bytes[position] !== 0 || (bytes[position + 1] as number) >= 0x80
     ? 0
-    : ((bytes[at + 1] as number) << 24) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 8) |
-      (bytes[at + 4] as number);
+    : ((bytes[position + 1] as number) << 24) |
+      ((bytes[position + 2] as number) << 16) |
+      ((bytes[position + 3] as number) << 8) |
+      (bytes[position + 4] as number);
 
-const ALL_PASS = { keyIds: undefined, valueIds: undefined };
+const NO_SCHEMA_CHECK = { keyIds: undefined, valueIds: undefined };
 
 /** The greatest timestamp delta of the `count` records in `bytes[from, to)`; -1 if they are not all ordinary. */
-export function newestOfOrdinary(
+export function fastScanMaxTimestampDelta(
   bytes: Buffer,
-  from: number,
-  to: number,
+  startPosition: number,
+  endPosition: number,
   count: number,
-  needKeys: boolean,
-  { keyIds, valueIds }: Pick<RecordCheck, 'keyIds' | 'valueIds'> = ALL_PASS,
+  requiresKeys: boolean,
+  { keyIds, valueIds }: Pick<RecordCheck, 'keyIds' | 'valueIds'> = NO_SCHEMA_CHECK,
 ): number {
-  let at = from;
-  let newest = 0;
+  let position = startPosition;
+  let maxTimestampDelta = 0;
   /** The schema ids of the previous record, since most records of a batch have the same ones. */
-  let keyId = -1;
-  let valueId = -1;
+  let previousKeySchemaId = -1;
+  let previousValueSchemaId = -1;
   for (let i = 0; i < count; i++) {
-    if (to - at < SHORTEST_RECORD_BYTES) return NOT_ORDINARY;
-    const size = numberAt(bytes, at);
-    at += lengthOf(size);
-    const end = at + sizeOf(size);
-    if (lengthOf(size) === 0 || isNegative(size) || end > to || end - at < SHORTEST_RECORD_BYTES - 1) return NOT_ORDINARY;
-    const timestamp = numberAt(bytes, at + 1);
-    if (lengthOf(timestamp) === 0 || isNegative(timestamp)) return NOT_ORDINARY;
-    if (sizeOf(timestamp) > newest) newest = sizeOf(timestamp);
-    at += 1 + lengthOf(timestamp);
-    const offset = numberAt(bytes, at);
-    if (lengthOf(offset) === 0 || isNegative(offset) || sizeOf(offset) !== i) return NOT_ORDINARY;
-    at += lengthOf(offset);
-    const key = numberAt(bytes, at);
-    if (lengthOf(key) === 0 || (needKeys && isNegative(key))) return NOT_ORDINARY;
-    const keyAt = at + lengthOf(key);
-    at = keyAt + (isNegative(key) ? 0 : sizeOf(key));
-    if (at >= end) return NOT_ORDINARY;
-    if (keyIds !== undefined && !isNegative(key)) {
-      const id = schemaIdAt(bytes, keyAt, sizeOf(key));
-      if (id !== keyId && !keyIds.has(id)) return NOT_ORDINARY;
-      keyId = id;
+    if (endPosition - position < MIN_RECORD_BYTES) return NEEDS_FULL_VALIDATION;
+    const sizeVarint = readPackedVarint(bytes, position);
+    position += encodedLengthOf(sizeVarint);
+    const recordEnd = position + magnitudeOf(sizeVarint);
+    if (
+      encodedLengthOf(sizeVarint) === 0 ||
+      isNegative(sizeVarint) ||
+      recordEnd > endPosition ||
+      recordEnd - position < MIN_RECORD_BYTES - 1
+    )
+      return NEEDS_FULL_VALIDATION;
+    const timestampVarint = readPackedVarint(bytes, position + 1);
+    if (encodedLengthOf(timestampVarint) === 0 || isNegative(timestampVarint)) return NEEDS_FULL_VALIDATION;
+    if (magnitudeOf(timestampVarint) > maxTimestampDelta) maxTimestampDelta = magnitudeOf(timestampVarint);
+    position += 1 + encodedLengthOf(timestampVarint);
+    const offsetVarint = readPackedVarint(bytes, position);
+    if (encodedLengthOf(offsetVarint) === 0 || isNegative(offsetVarint) || magnitudeOf(offsetVarint) !== i)
+      return NEEDS_FULL_VALIDATION;
+    position += encodedLengthOf(offsetVarint);
+    const keyLengthVarint = readPackedVarint(bytes, position);
+    if (encodedLengthOf(keyLengthVarint) === 0 || (requiresKeys && isNegative(keyLengthVarint))) return NEEDS_FULL_VALIDATION;
+    const keyPosition = position + encodedLengthOf(keyLengthVarint);
+    position = keyPosition + (isNegative(keyLengthVarint) ? 0 : magnitudeOf(keyLengthVarint));
+    if (position >= recordEnd) return NEEDS_FULL_VALIDATION;
+    if (keyIds !== undefined && !isNegative(keyLengthVarint)) {
+      const schemaId = readSchemaId(bytes, keyPosition, magnitudeOf(keyLengthVarint));
+      if (schemaId !== previousKeySchemaId && !keyIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
+      previousKeySchemaId = schemaId;
     }
-    const value = numberAt(bytes, at);
-    const valueAt = at + lengthOf(value);
-    at = valueAt + (isNegative(value) ? 0 : sizeOf(value));
-    if (lengthOf(value) === 0 || at !== end - 1 || bytes[at] !== 0) return NOT_ORDINARY;
-    if (valueIds !== undefined && !isNegative(value)) {
-      const id = schemaIdAt(bytes, valueAt, sizeOf(value));
-      if (id !== valueId && !valueIds.has(id)) return NOT_ORDINARY;
-      valueId = id;
+    const valueLengthVarint = readPackedVarint(bytes, position);
+    const valuePosition = position + encodedLengthOf(valueLengthVarint);
+    position = valuePosition + (isNegative(valueLengthVarint) ? 0 : magnitudeOf(valueLengthVarint));
+    if (encodedLengthOf(valueLengthVarint) === 0 || position !== recordEnd - 1 || bytes[position] !== 0)
+      return NEEDS_FULL_VALIDATION;
+    if (valueIds !== undefined && !isNegative(valueLengthVarint)) {
+      const schemaId = readSchemaId(bytes, valuePosition, magnitudeOf(valueLengthVarint));
+      if (schemaId !== previousValueSchemaId && !valueIds.has(schemaId)) return NEEDS_FULL_VALIDATION;
+      previousValueSchemaId = schemaId;
     }
-    at = end;
+    position = recordEnd;
   }
-  return at === to ? newest : NOT_ORDINARY;
+  return position === endPosition ? maxTimestampDelta : NEEDS_FULL_VALIDATION;
 }

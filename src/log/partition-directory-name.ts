@@ -13,7 +13,7 @@ export interface PartitionDirectory {
   readonly state: DirectoryState;
 }
 
-const LONGEST_NAME = 255;
+const MAX_NAME_LENGTH = 255;
 
 /** Undefined if `name` is not the name of a partition directory. */
 export function parseDirectoryName(name: string): PartitionDirectory | undefined {
@@ -23,43 +23,43 @@ export function parseDirectoryName(name: string): PartitionDirectory | undefined
 }
 
 /** The directory of a partition's current log; also its key in the checkpoint files. */
-export const directoryName = partitionName;
+export const formatDirectoryName = partitionName;
 
-/** A unique directory name for a future log. It may be too long: see `futureNameFits`. */
-export function futureName(topic: string, partition: number, random: Random): string {
+/** A unique directory name for a future log. It may be too long: see `isFutureDirectoryNameShortEnough`. */
+export function generateFutureDirectoryName(topic: string, partition: number, random: Random): string {
   return `${partitionName(topic, partition)}.${random.bytes(16).toString('hex')}-future`;
 }
 
 /** Whether the name of a future log is short enough. The name cannot be truncated, since it contains the topic. */
-export function futureNameFits(topic: string, partition: number): boolean {
-  return `${partitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= LONGEST_NAME;
+export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
+  return `${partitionName(topic, partition)}.${'0'.repeat(32)}-future`.length <= MAX_NAME_LENGTH;
 }
 
 /** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */
-export function retiredName(topic: string, partition: number, state: 'delete' | 'stray', random: Random): string {
+export function generateDeletedOrStrayName(topic: string, partition: number, state: 'delete' | 'stray', random: Random): string {
   const suffix = `-${partition}.${random.bytes(16).toString('hex')}-${state}`;
-  return topic.slice(0, LONGEST_NAME - suffix.length) + suffix;
+  return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }
 
 /** A directory of Apache Kafka's tiered storage, not of a partition. */
-const REMOTE_INDEX_CACHE = 'remote-log-index-cache';
+const REMOTE_INDEX_CACHE_DIRECTORY = 'remote-log-index-cache';
 
 export interface PartitionFolder extends PartitionDirectory {
   readonly name: string;
 }
 
 /** Lists all partitions except the metadata log. If a directory does not belong to a partition, throws an Error with its name. */
-export function partitionFolders(files: Files, path: string): PartitionFolder[] {
-  const found: PartitionFolder[] = [];
-  for (const { name, directory } of files.list(path)) {
-    if (!directory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE) continue;
-    const parsed = parseDirectoryName(name);
-    if (parsed === undefined) {
+export function listPartitionFolders(files: Files, path: string): PartitionFolder[] {
+  const folders: PartitionFolder[] = [];
+  for (const { name, directory: isDirectory } of files.list(path)) {
+    if (!isDirectory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE_DIRECTORY) continue;
+    const parsedName = parseDirectoryName(name);
+    if (parsedName === undefined) {
       throw new Error(
         `${path}/${name} is not in the form of topic-partition; a data directory may hold nothing but Kafka's topic data`,
       );
     }
-    found.push({ ...parsed, name });
+    folders.push({ ...parsedName, name });
   }
-  return found;
+  return folders;
 }

@@ -18,16 +18,16 @@ export function readPartitionMetadata(files: Files, directory: string): string |
 }
 
 /** Writes `topicId` if the directory has none. Rejects with an Error if it belongs to another topic. */
-export async function settleTopicId(files: Files, directory: string, topicId: string | null): Promise<string | null> {
-  const stored = readPartitionMetadata(files, directory);
-  if (stored !== undefined && topicId !== null && topicId !== stored) {
+export async function ensureTopicId(files: Files, directory: string, topicId: string | null): Promise<string | null> {
+  const storedTopicId = readPartitionMetadata(files, directory);
+  if (storedTopicId !== undefined && topicId !== null && topicId !== storedTopicId) {
     throw new Error(
-      `${directory} belongs to topic id ${stored}, not ${topicId}: move it away if it belongs to an earlier topic with this name, ` +
+      `${directory} belongs to topic id ${storedTopicId}, not ${topicId}: move it away if it belongs to an earlier topic with this name, ` +
         `or remove its ${PARTITION_METADATA_FILE} if that file is damaged`,
     );
   }
-  if (stored === undefined && topicId !== null) {
+  if (storedTopicId === undefined && topicId !== null) {
     await files.replaceFile(`${directory}/${PARTITION_METADATA_FILE}`, formatPartitionMetadata(topicId));
   }
-  return stored ?? topicId;
+  return storedTopicId ?? topicId;
 }

@@ -7,9 +7,9 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { recordsOf } from '../wire/record.ts';
-import { ProducerEntry, producerBatchOf } from './producer-entry.ts';
+import { ProducerEntry, toProducerBatch } from './producer-entry.ts';
 import type { AppendOrigin } from './validator-contract.ts';
-import type { Verification } from './verification.ts';
+import type { TransactionVerification } from './verification.ts';
 import { MAX_EPOCH } from '../wire/special-values.ts';
 
 export interface StartedTransaction {
@@ -20,10 +20,10 @@ export interface StartedTransaction {
 export interface CompletedTransaction extends StartedTransaction {
   /** Offset of the marker. */
   readonly lastOffset: number;
-  readonly aborted: boolean;
+  readonly isAborted: boolean;
 }
 
-export interface ProducerRefusal {
+export interface ProducerValidationError {
   readonly error: ErrorCode;
   readonly message: string;
 }
@@ -31,22 +31,23 @@ export interface ProducerRefusal {
 const ABORT_MARKER = 0;
 const MAX_SEQUENCE = 0x7fff_ffff;
 
-const followsInSequence = (last: number, next: number): boolean => next === last + 1 || (next === 0 && last === MAX_SEQUENCE);
+const isNextSequence = (lastSequence: number, nextSequence: number): boolean =>
+  nextSequence === lastSequence + 1 || (nextSequence === 0 && lastSequence === MAX_SEQUENCE);
 
 /** Refuses a transactional batch with an older epoch. This is checked before the coordinator verifies the transaction. */
-export function olderEpochRefusal(
+export function checkEpochNotStale(
   { producerId, producerEpoch }: Pick<RecordBatch, 'producerId' | 'producerEpoch'>,
   entry: ProducerEntry | undefined,
-): ProducerRefusal | undefined {
+): ProducerValidationError | undefined {
   if (entry === undefined || producerEpoch >= entry.producerEpoch) return undefined;
   const message = `Epoch of producer ${producerId} is ${producerEpoch}, which is smaller than the last seen epoch ${entry.producerEpoch}`;
   return { error: ErrorCode.INVALID_PRODUCER_EPOCH, message };
 }
 
-type EndMarker = NonNullable<ReturnType<typeof endMarkerOf>>;
+type EndMarker = NonNullable<ReturnType<typeof parseEndMarker>>;
 
 /** Undefined for an empty control batch: compaction has removed the marker. */
-function endMarkerOf(batch: RecordBatch) {
+function parseEndMarker(batch: RecordBatch) {
   const record = recordsOf(batch)[0];
   if (record === undefined || record.key === null || record.value === null) return undefined;
   return {
@@ -56,34 +57,34 @@ function endMarkerOf(batch: RecordBatch) {
   };
 }
 
-export class ProducerAppend {
+export class ProducerAppendInfo {
   readonly producerId: number;
-  readonly updated: ProducerEntry;
-  transactional: RecordBatch | undefined;
-  private readonly current: ProducerEntry;
+  readonly updatedEntry: ProducerEntry;
+  lastTransactionalBatch: RecordBatch | undefined;
+  private readonly currentEntry: ProducerEntry;
   private readonly origin: AppendOrigin;
-  private readonly where: string;
-  private readonly verification: Verification | undefined;
+  private readonly partitionName: string;
+  private readonly verification: TransactionVerification | undefined;
 
   constructor(
     producerId: number,
-    current: ProducerEntry | undefined,
+    currentEntry: ProducerEntry | undefined,
     origin: AppendOrigin,
-    where: string,
-    verification: Verification | undefined,
+    partitionName: string,
+    verification: TransactionVerification | undefined,
   ) {
-    const before = current ?? new ProducerEntry(producerId);
+    const baseEntry = currentEntry ?? new ProducerEntry(producerId);
     this.producerId = producerId;
-    this.current = before;
+    this.currentEntry = baseEntry;
     this.origin = origin;
-    this.where = where;
+    this.partitionName = partitionName;
     this.verification = verification;
-    this.updated = new ProducerEntry(
+    this.updatedEntry = new ProducerEntry(
       producerId,
-      before.producerEpoch,
-      before.coordinatorEpoch,
-      before.lastTimestamp,
-      before.currentTxnFirstOffset,
+      baseEntry.producerEpoch,
+      baseEntry.coordinatorEpoch,
+      baseEntry.lastTimestamp,
+      baseEntry.currentTxnFirstOffset,
     );
   }
 
@@ -91,30 +92,35 @@ export class ProducerAppend {
   add(
     batch: RecordBatch,
     transactionVersion: number,
-    followsGap: boolean,
-  ): StartedTransaction | CompletedTransaction | ProducerRefusal | undefined {
-    if (batch.isTransactional) this.transactional = batch;
-    if (!batch.isControl) return this.addData(batch, followsGap);
-    const marker = endMarkerOf(batch);
+    isAfterSequenceGap: boolean,
+  ): StartedTransaction | CompletedTransaction | ProducerValidationError | undefined {
+    if (batch.isTransactional) this.lastTransactionalBatch = batch;
+    if (!batch.isControl) return this.addDataBatch(batch, isAfterSequenceGap);
+    const marker = parseEndMarker(batch);
     return marker === undefined ? undefined : this.addMarker(batch, marker, transactionVersion);
   }
 
-  private addData(batch: RecordBatch, followsGap: boolean): StartedTransaction | ProducerRefusal | undefined {
+  private addDataBatch(
+    batch: RecordBatch,
+    isAfterSequenceGap: boolean,
+  ): StartedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset, isTransactional } = batch;
-    const refused =
+    const validationError =
       this.checkEpoch(producerEpoch, baseOffset, -1) ??
-      (this.origin === 'client' && !followsGap ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset) : undefined);
-    if (refused !== undefined) return refused;
-    const { updated } = this;
-    updated.addBatch(producerEpoch, producerBatchOf(batch));
-    if (updated.currentTxnFirstOffset >= 0 && !isTransactional) {
+      (this.origin === 'client' && !isAfterSequenceGap
+        ? this.checkSequence(producerEpoch, batch.baseSequence, baseOffset)
+        : undefined);
+    if (validationError !== undefined) return validationError;
+    const { updatedEntry } = this;
+    updatedEntry.addBatch(producerEpoch, toProducerBatch(batch));
+    if (updatedEntry.currentTxnFirstOffset >= 0 && !isTransactional) {
       return {
         error: ErrorCode.INVALID_TXN_STATE,
-        message: `Expected transactional write from producer ${this.producerId} at offset ${baseOffset} in partition ${this.where}`,
+        message: `Expected transactional write from producer ${this.producerId} at offset ${baseOffset} in partition ${this.partitionName}`,
       };
     }
-    if (updated.currentTxnFirstOffset < 0 && isTransactional) {
-      updated.currentTxnFirstOffset = baseOffset;
+    if (updatedEntry.currentTxnFirstOffset < 0 && isTransactional) {
+      updatedEntry.currentTxnFirstOffset = baseOffset;
       return { producerId: this.producerId, firstOffset: baseOffset };
     }
     return undefined;
@@ -124,80 +130,90 @@ export class ProducerAppend {
     batch: RecordBatch,
     marker: EndMarker,
     transactionVersion: number,
-  ): CompletedTransaction | ProducerRefusal | undefined {
+  ): CompletedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset } = batch;
-    const refused = this.checkEpoch(producerEpoch, baseOffset, transactionVersion) ?? this.checkCoordinator(marker, baseOffset);
-    if (refused !== undefined) return refused;
-    const { updated, producerId } = this;
-    const firstOffset = updated.currentTxnFirstOffset;
-    updated.setEpoch(producerEpoch);
-    updated.coordinatorEpoch = marker.coordinatorEpoch;
-    updated.lastTimestamp = marker.timestamp;
-    updated.currentTxnFirstOffset = -1;
-    return firstOffset < 0 ? undefined : { producerId, firstOffset, lastOffset: baseOffset, aborted: marker.aborted };
+    const validationError =
+      this.checkEpoch(producerEpoch, baseOffset, transactionVersion) ?? this.checkCoordinatorEpoch(marker, baseOffset);
+    if (validationError !== undefined) return validationError;
+    const { updatedEntry, producerId } = this;
+    const firstOffset = updatedEntry.currentTxnFirstOffset;
+    updatedEntry.setEpoch(producerEpoch);
+    updatedEntry.coordinatorEpoch = marker.coordinatorEpoch;
+    updatedEntry.lastTimestamp = marker.timestamp;
+    updatedEntry.currentTxnFirstOffset = -1;
+    return firstOffset < 0 ? undefined : { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
   }
 
-  private checkEpoch(epoch: number, offset: number, transactionVersion: number): ProducerRefusal | undefined {
-    const current = this.updated.producerEpoch;
-    const strict = transactionVersion >= 2;
-    if (strict ? epoch > current : epoch >= current) return undefined;
-    if (strict && epoch === current && (this.updated.currentTxnFirstOffset < 0 || epoch === MAX_EPOCH)) return undefined;
+  private checkEpoch(epoch: number, offset: number, transactionVersion: number): ProducerValidationError | undefined {
+    const currentEpoch = this.updatedEntry.producerEpoch;
+    const requiresEpochBump = transactionVersion >= 2;
+    if (requiresEpochBump ? epoch > currentEpoch : epoch >= currentEpoch) return undefined;
+    if (requiresEpochBump && epoch === currentEpoch && (this.updatedEntry.currentTxnFirstOffset < 0 || epoch === MAX_EPOCH))
+      return undefined;
     if (this.origin === 'replication') return undefined;
-    const relation = strict ? '<=' : '<';
+    const comparisonOperator = requiresEpochBump ? '<=' : '<';
     return {
       error: ErrorCode.INVALID_PRODUCER_EPOCH,
       message:
-        `Epoch of producer ${this.producerId} at offset ${offset} in ${this.where} is ${epoch}, ` +
-        `which is ${relation} the last seen epoch ${current} (TV${transactionVersion})`,
+        `Epoch of producer ${this.producerId} at offset ${offset} in ${this.partitionName} is ${epoch}, ` +
+        `which is ${comparisonOperator} the last seen epoch ${currentEpoch} (TV${transactionVersion})`,
     };
   }
 
-  private checkSequence(epoch: number, firstSequence: number, offset: number): ProducerRefusal | undefined {
-    const { updated, current, producerId, where } = this;
-    const refused = this.checkFirstSequence(firstSequence, offset);
-    if (refused !== undefined) return refused;
-    if (epoch !== updated.producerEpoch) {
-      if (firstSequence === 0 || updated.producerEpoch < 0) return undefined;
+  private checkSequence(epoch: number, firstSequence: number, offset: number): ProducerValidationError | undefined {
+    const { updatedEntry, currentEntry, producerId, partitionName } = this;
+    const validationError = this.checkFirstSequence(firstSequence, offset);
+    if (validationError !== undefined) return validationError;
+    if (epoch !== updatedEntry.producerEpoch) {
+      if (firstSequence === 0 || updatedEntry.producerEpoch < 0) return undefined;
       return {
         error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
         message:
-          `Invalid sequence number for new epoch of producer ${producerId}at offset ${offset} in partition ${where}: ` +
-          `${epoch} (request epoch), ${firstSequence} (seq. number), ${updated.producerEpoch} (current producer epoch)`,
+          `Invalid sequence number for new epoch of producer ${producerId}at offset ${offset} in partition ${partitionName}: ` +
+          `${epoch} (request epoch), ${firstSequence} (seq. number), ${updatedEntry.producerEpoch} (current producer epoch)`,
       };
     }
-    const last = updated.batches.length > 0 ? updated.lastSequence : epoch === current.producerEpoch ? current.lastSequence : -1;
-    if (current.producerEpoch < 0 || followsInSequence(last, firstSequence)) return undefined;
+    const lastSequence =
+      updatedEntry.batches.length > 0
+        ? updatedEntry.lastSequence
+        : epoch === currentEntry.producerEpoch
+          ? currentEntry.lastSequence
+          : -1;
+    if (currentEntry.producerEpoch < 0 || isNextSequence(lastSequence, firstSequence)) return undefined;
     return {
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message:
-        `Out of order sequence number for producer ${producerId} at offset ${offset} in partition ${where}: ` +
-        `${firstSequence} (incoming seq. number), ${last} (current end sequence number)`,
+        `Out of order sequence number for producer ${producerId} at offset ${offset} in partition ${partitionName}: ` +
+        `${firstSequence} (incoming seq. number), ${lastSequence} (current end sequence number)`,
     };
   }
 
   /** While a transaction is being verified (KIP-890), no batch may be appended before the first batch of the transaction. */
-  private checkFirstSequence(firstSequence: number, offset: number): ProducerRefusal | undefined {
-    const { verification, current, producerId, where } = this;
+  private checkFirstSequence(firstSequence: number, offset: number): ProducerValidationError | undefined {
+    const { verification, currentEntry, producerId, partitionName } = this;
     if (verification === undefined) return undefined;
-    const refuse = (what: string, why: string): ProducerRefusal => ({
+    const buildSequenceError = (messagePrefix: string, messageSuffix: string): ProducerValidationError => ({
       error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-      message: `${what} sequence number for producer ${producerId} at offset ${offset} in partition ${where}: ${firstSequence} (incoming seq. number)${why}`,
+      message: `${messagePrefix} sequence number for producer ${producerId} at offset ${offset} in partition ${partitionName}: ${firstSequence} (incoming seq. number)${messageSuffix}`,
     });
-    if (verification.bumpsEpochs && firstSequence !== 0 && current.batches.length === 0) {
-      return refuse('Invalid', '. Expected sequence 0 for transactions v2 idempotent producer with no existing state.');
+    if (verification.supportsEpochBump && firstSequence !== 0 && currentEntry.batches.length === 0) {
+      return buildSequenceError(
+        'Invalid',
+        '. Expected sequence 0 for transactions v2 idempotent producer with no existing state.',
+      );
     }
     if (firstSequence <= verification.lowestSequence) return undefined;
-    return refuse('Out of order', `, ${verification.lowestSequence} (earliest seen sequence)`);
+    return buildSequenceError('Out of order', `, ${verification.lowestSequence} (earliest seen sequence)`);
   }
 
-  private checkCoordinator(marker: EndMarker, offset: number): ProducerRefusal | undefined {
-    const known = this.updated.coordinatorEpoch;
-    if (known <= marker.coordinatorEpoch || this.origin === 'replication') return undefined;
+  private checkCoordinatorEpoch(marker: EndMarker, offset: number): ProducerValidationError | undefined {
+    const currentCoordinatorEpoch = this.updatedEntry.coordinatorEpoch;
+    if (currentCoordinatorEpoch <= marker.coordinatorEpoch || this.origin === 'replication') return undefined;
     return {
       error: ErrorCode.TRANSACTION_COORDINATOR_FENCED,
       message:
-        `Invalid coordinator epoch for producerId ${this.producerId} at offset ${offset} in partition ${this.where}: ` +
-        `${marker.coordinatorEpoch} (zombie), ${known} (current)`,
+        `Invalid coordinator epoch for producerId ${this.producerId} at offset ${offset} in partition ${this.partitionName}: ` +
+        `${marker.coordinatorEpoch} (zombie), ${currentCoordinatorEpoch} (current)`,
     };
   }
 }

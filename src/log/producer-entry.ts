@@ -4,8 +4,8 @@
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 
-export const BATCHES_KEPT = 5;
-const SEQUENCES = 0x8000_0000;
+export const MAX_RETAINED_BATCHES = 5;
+const SEQUENCE_MODULUS = 0x8000_0000;
 
 export interface ProducerBatch {
   readonly lastSequence: number;
@@ -14,7 +14,7 @@ export interface ProducerBatch {
   readonly timestamp: number;
 }
 
-export function producerBatchOf({ lastSequence, baseOffset, lastOffset, maxTimestamp }: RecordBatch): ProducerBatch {
+export function toProducerBatch({ lastSequence, baseOffset, lastOffset, maxTimestamp }: RecordBatch): ProducerBatch {
   return { lastSequence, lastOffset, offsetDelta: lastOffset - baseOffset, timestamp: maxTimestamp };
 }
 
@@ -23,22 +23,23 @@ export const firstOffsetOf = (batch: ProducerBatch): number => batch.lastOffset 
 /** Sequences wrap from 2^31-1 to 0. */
 function firstSequenceOf(batch: ProducerBatch): number {
   const sequence = batch.lastSequence - batch.offsetDelta;
-  return sequence < 0 ? sequence + SEQUENCES : sequence;
+  return sequence < 0 ? sequence + SEQUENCE_MODULUS : sequence;
 }
 
 /** Whether the batch has sequence number 0, although the log is too short for its producer to have used all numbers in it. */
-export const beginsSequence = (batch: ProducerBatch): boolean => firstSequenceOf(batch) === 0 && firstOffsetOf(batch) < SEQUENCES;
+export const isFirstBatchOfSequence = (batch: ProducerBatch): boolean =>
+  firstSequenceOf(batch) === 0 && firstOffsetOf(batch) < SEQUENCE_MODULUS;
 
 /** What a range of offsets contains of the producers that lack earlier batches. */
 export interface SearchedRange {
   readonly startOffset: number;
   readonly endOffset: number;
-  readonly producers: Map<number, ProducerEntry>;
+  readonly entriesByProducerId: Map<number, ProducerEntry>;
   /** The ids of the producers that have a batch of an earlier epoch here. */
-  readonly withEarlierEpoch: Set<number>;
+  readonly producerIdsWithEarlierEpoch: Set<number>;
 }
 
-export interface Searches {
+export interface EarlierBatchSearches {
   /** They do not overlap. */
   readonly ranges: SearchedRange[];
   queue: Promise<void>;
@@ -81,33 +82,37 @@ export class ProducerEntry {
 
   addBatch(epoch: number, batch: ProducerBatch): void {
     this.setEpoch(epoch);
-    if (this.batches.length === BATCHES_KEPT) this.batches.shift();
+    if (this.batches.length === MAX_RETAINED_BATCHES) this.batches.shift();
     if (this.batches.length === 0) this.batches = [batch];
     else this.batches.push(batch);
     this.lastTimestamp = batch.timestamp;
   }
 
   /** Whether the batch may be one of the last five in the log, although this entry does not have it. */
-  mayLack(batch: RecordBatch): boolean {
-    const oldest = this.batches[0];
-    if (!this.lacksEarlierBatches || oldest === undefined || this.batches.length === BATCHES_KEPT) return false;
-    const sequencesBefore = (firstSequenceOf(oldest) - batch.baseSequence + SEQUENCES) % SEQUENCES;
-    return batch.producerEpoch === this.producerEpoch && sequencesBefore > 0 && sequencesBefore < SEQUENCES / 2;
+  mayBeMissingBatch(batch: RecordBatch): boolean {
+    const oldestBatch = this.batches[0];
+    if (!this.lacksEarlierBatches || oldestBatch === undefined || this.batches.length === MAX_RETAINED_BATCHES) return false;
+    const sequenceDistance = (firstSequenceOf(oldestBatch) - batch.baseSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS;
+    return batch.producerEpoch === this.producerEpoch && sequenceDistance > 0 && sequenceDistance < SEQUENCE_MODULUS / 2;
   }
 
   /** Skips known batches, since an earlier search may have added some from the same range. */
   addEarlierBatches(batches: readonly ProducerBatch[]): void {
-    const knownFrom = this.batches[0]?.lastOffset ?? 0;
-    this.batches = [...batches.filter(({ lastOffset }) => lastOffset < knownFrom), ...this.batches].slice(-BATCHES_KEPT);
+    const oldestKnownOffset = this.batches[0]?.lastOffset ?? 0;
+    this.batches = [...batches.filter(({ lastOffset }) => lastOffset < oldestKnownOffset), ...this.batches].slice(
+      -MAX_RETAINED_BATCHES,
+    );
   }
 
   /** The batch with the same epoch and sequences, if it is one of the last five batches. */
-  duplicateOf(batch: RecordBatch): ProducerBatch | undefined {
+  findDuplicateBatch(batch: RecordBatch): ProducerBatch | undefined {
     if (batch.producerEpoch !== this.producerEpoch) return undefined;
     const { baseSequence } = batch;
     // The usual case: the batch continues the sequence, so it is new.
     if (baseSequence === this.lastSequence + 1) return undefined;
     const { lastSequence } = batch;
-    return this.batches.find((kept) => kept.lastSequence === lastSequence && firstSequenceOf(kept) === baseSequence);
+    return this.batches.find(
+      (retainedBatch) => retainedBatch.lastSequence === lastSequence && firstSequenceOf(retainedBatch) === baseSequence,
+    );
   }
 }

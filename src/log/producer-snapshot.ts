@@ -11,14 +11,14 @@ import { DecodeError } from '../wire/decode-error.ts';
 import { ProducerEntry } from './producer-entry.ts';
 
 const VERSION = 1;
-const CRC_AT = 2;
-const COVERED_FROM = 6;
+const CRC_POSITION = 2;
+const CRC_COVERAGE_START = 6;
 
 export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buffer {
-  const sorted = [...producers].toSorted((a, b) => a.producerId - b.producerId);
+  const sortedEntries = [...producers].toSorted((a, b) => a.producerId - b.producerId);
   const writer = new Writer();
   writer.int16(VERSION);
-  const producerEntries = sorted.map((entry) => ({
+  const producerEntries = sortedEntries.map((entry) => ({
     producerId: entry.producerId,
     epoch: entry.producerEpoch,
     lastSequence: entry.lastSequence,
@@ -30,27 +30,32 @@ export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buff
   }));
   writeProducerSnapshot(writer, { crc: 0, producerEntries }, VERSION);
   const bytes = writer.concat();
-  bytes.writeUInt32BE(crc32c(bytes, COVERED_FROM), CRC_AT);
+  bytes.writeUInt32BE(crc32c(bytes, CRC_COVERAGE_START), CRC_POSITION);
   return bytes;
 }
 
 /** Undefined if the bytes are corrupt or of an unknown version. */
 export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | undefined {
-  if (bytes.length < COVERED_FROM || bytes.readInt16BE(0) !== VERSION) return undefined;
-  if (bytes.readUInt32BE(CRC_AT) !== crc32c(bytes, COVERED_FROM)) return undefined;
+  if (bytes.length < CRC_COVERAGE_START || bytes.readInt16BE(0) !== VERSION) return undefined;
+  if (bytes.readUInt32BE(CRC_POSITION) !== crc32c(bytes, CRC_COVERAGE_START)) return undefined;
   try {
-    return readProducerSnapshot(new Reader(bytes, CRC_AT), VERSION).producerEntries.map((read) => {
-      const timestamp = Number(read.timestamp);
+    return readProducerSnapshot(new Reader(bytes, CRC_POSITION), VERSION).producerEntries.map((storedEntry) => {
+      const timestamp = Number(storedEntry.timestamp);
       const entry = new ProducerEntry(
-        Number(read.producerId),
-        read.epoch,
-        read.coordinatorEpoch,
+        Number(storedEntry.producerId),
+        storedEntry.epoch,
+        storedEntry.coordinatorEpoch,
         timestamp,
-        Math.max(-1, Number(read.currentTxnFirstOffset)),
+        Math.max(-1, Number(storedEntry.currentTxnFirstOffset)),
       );
-      const lastOffset = Number(read.lastOffset);
+      const lastOffset = Number(storedEntry.lastOffset);
       if (lastOffset >= 0) {
-        entry.addBatch(read.epoch, { lastSequence: read.lastSequence, lastOffset, offsetDelta: read.offsetDelta, timestamp });
+        entry.addBatch(storedEntry.epoch, {
+          lastSequence: storedEntry.lastSequence,
+          lastOffset,
+          offsetDelta: storedEntry.offsetDelta,
+          timestamp,
+        });
         entry.lacksEarlierBatches = true;
       }
       return entry;

@@ -8,10 +8,12 @@ import type { Files } from '../world/files.ts';
 import { syncFile } from './opened-file.ts';
 import type { ProducerEntry } from './producer-entry.ts';
 import { formatProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts';
-import { offsetOfName, paddedOffset, SNAPSHOT_SUFFIX } from './segment-names.ts';
+import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from './segment-names.ts';
 
-const offsetsOf = (names: readonly string[]): number[] =>
-  names.flatMap((name) => (name.endsWith(SNAPSHOT_SUFFIX) ? (offsetOfName(name) ?? []) : [])).toSorted((a, b) => a - b);
+const parseSnapshotOffsets = (fileNames: readonly string[]): number[] =>
+  fileNames
+    .flatMap((name) => (name.endsWith(SNAPSHOT_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : []))
+    .toSorted((a, b) => a - b);
 
 const NO_OFFSETS: readonly number[] = [];
 
@@ -24,15 +26,15 @@ export class ProducerSnapshots {
   private readonly files: Files;
   private directory: string;
   private offsets: readonly number[];
-  /** Offsets of files that still exist but are treated as removed: see `doubtBehind`. */
-  private doubted = NO_OFFSETS;
-  private held: Snapshot | undefined;
+  /** Offsets of files that still exist but are treated as removed: see `invalidateAfter`. */
+  private invalidatedOffsets = NO_OFFSETS;
+  private inMemorySnapshot: Snapshot | undefined;
 
-  /** `names`: the files of the directory. */
-  constructor(files: Files, directory: string, names: readonly string[]) {
+  /** `fileNames`: the files of the directory. */
+  constructor(files: Files, directory: string, fileNames: readonly string[]) {
     this.files = files;
     this.directory = directory;
-    this.offsets = offsetsOf(names);
+    this.offsets = parseSnapshotOffsets(fileNames);
   }
 
   relocate(directory: string): void {
@@ -44,38 +46,38 @@ export class ProducerSnapshots {
   }
 
   private pathOf(offset: number): string {
-    return `${this.directory}/${paddedOffset(offset)}${SNAPSHOT_SUFFIX}`;
+    return `${this.directory}/${formatOffsetPrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
   /** Writes the snapshot without a sync, and returns its path. */
   write(offset: number, entries: Iterable<ProducerEntry>): string {
     const path = this.pathOf(offset);
     const content = formatProducerSnapshot(entries);
-    const isThere = this.doubted.includes(offset) && this.files.readFile(path).equals(content);
-    if (!isThere) this.files.writeFile(path, content);
-    this.doubtNoMore(offset);
-    this.know(offset);
+    const isFileUpToDate = this.invalidatedOffsets.includes(offset) && this.files.readFile(path).equals(content);
+    if (!isFileUpToDate) this.files.writeFile(path, content);
+    this.clearInvalidation(offset);
+    this.registerOffset(offset);
     return path;
   }
 
-  /** Keeps a snapshot in memory until `dropHeld`, for a caller that reads it again soon. */
-  hold(offset: number, entries: Iterable<ProducerEntry>): void {
-    this.dropHeld();
-    this.held = { offset, entries: [...entries] };
-    this.know(offset);
+  /** Keeps a snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon. */
+  keepInMemory(offset: number, entries: Iterable<ProducerEntry>): void {
+    this.dropInMemorySnapshot();
+    this.inMemorySnapshot = { offset, entries: [...entries] };
+    this.registerOffset(offset);
   }
 
-  dropHeld(): void {
-    if (this.held !== undefined) this.forget(this.held.offset);
+  dropInMemorySnapshot(): void {
+    if (this.inMemorySnapshot !== undefined) this.unregisterOffset(this.inMemorySnapshot.offset);
   }
 
-  private know(offset: number): void {
+  private registerOffset(offset: number): void {
     if (!this.offsets.includes(offset)) this.offsets = [...this.offsets, offset].toSorted((a, b) => a - b);
   }
 
   /** Undefined if there is no valid snapshot at this offset. */
   read(offset: number): readonly ProducerEntry[] | undefined {
-    if (this.held?.offset === offset) return this.held.entries;
+    if (this.inMemorySnapshot?.offset === offset) return this.inMemorySnapshot.entries;
     return this.offsets.includes(offset) ? parseProducerSnapshot(this.files.readFile(this.pathOf(offset))) : undefined;
   }
 
@@ -90,53 +92,54 @@ export class ProducerSnapshots {
     }
   }
 
-  private forget(offset: number): void {
-    this.offsets = this.offsets.filter((known) => known !== offset);
-    if (this.held?.offset === offset) this.held = undefined;
+  private unregisterOffset(offset: number): void {
+    this.offsets = this.offsets.filter((snapshotOffset) => snapshotOffset !== offset);
+    if (this.inMemorySnapshot?.offset === offset) this.inMemorySnapshot = undefined;
   }
 
-  private doubtNoMore(offset: number): void {
-    if (this.doubted.includes(offset)) this.doubted = this.doubted.filter((doubted) => doubted !== offset);
+  private clearInvalidation(offset: number): void {
+    if (this.invalidatedOffsets.includes(offset))
+      this.invalidatedOffsets = this.invalidatedOffsets.filter((invalidatedOffset) => invalidatedOffset !== offset);
   }
 
   remove(offset: number): void {
-    this.forget(offset);
-    this.doubtNoMore(offset);
+    this.unregisterOffset(offset);
+    this.clearInvalidation(offset);
     this.files.remove(this.pathOf(offset));
   }
 
   removeAll(): void {
-    for (const offset of [...this.offsets, ...this.doubted]) this.remove(offset);
+    for (const offset of [...this.offsets, ...this.invalidatedOffsets]) this.remove(offset);
   }
 
   /** Removes the snapshots outside (logStartOffset, logEndOffset]. */
-  removeOutside(logStartOffset: number, logEndOffset: number): void {
+  removeOutsideRange(logStartOffset: number, logEndOffset: number): void {
     for (const offset of this.offsets) if (offset > logEndOffset || offset <= logStartOffset) this.remove(offset);
   }
 
   /** Keeps the newest snapshot if it is newer than every segment, since a clean shutdown has written it. */
-  removeStrays(segmentBaseOffsets: readonly number[]): void {
-    const bases = new Set(segmentBaseOffsets);
-    const newestBase = Math.max(...segmentBaseOffsets);
-    const strays = this.offsets.filter((offset) => !bases.has(offset));
-    const newest = strays[strays.length - 1];
-    for (const offset of strays) if (offset !== newest || offset < newestBase) this.remove(offset);
+  removeStraySnapshots(segmentBaseOffsets: readonly number[]): void {
+    const baseOffsets = new Set(segmentBaseOffsets);
+    const maxBaseOffset = Math.max(...segmentBaseOffsets);
+    const strayOffsets = this.offsets.filter((offset) => !baseOffsets.has(offset));
+    const newestStrayOffset = strayOffsets[strayOffsets.length - 1];
+    for (const offset of strayOffsets) if (offset !== newestStrayOffset || offset < maxBaseOffset) this.remove(offset);
   }
 
   /**
-   * Treats snapshots above `offset` as removed, since the log is replayed from there. Their files stay until `removeDoubted`:
+   * Treats snapshots above `offset` as removed, since the log is replayed from there. Their files stay until `removeInvalidatedFiles`:
    * most would be written again with the same content, which would delay the startup of thousands of logs.
    */
-  doubtBehind(offset: number): void {
-    const behind = this.offsets.filter((known) => known > offset);
-    if (behind.length === 0) return;
-    this.doubted = [...this.doubted, ...behind];
-    for (const doubted of behind) this.forget(doubted);
+  invalidateAfter(offset: number): void {
+    const laterOffsets = this.offsets.filter((snapshotOffset) => snapshotOffset > offset);
+    if (laterOffsets.length === 0) return;
+    this.invalidatedOffsets = [...this.invalidatedOffsets, ...laterOffsets];
+    for (const invalidatedOffset of laterOffsets) this.unregisterOffset(invalidatedOffset);
   }
 
   /** Whether there are snapshots above `offset`, including those that are treated as removed. */
-  reachBehind(offset: number): boolean {
-    return [...this.offsets, ...this.doubted].some((known) => known > offset);
+  hasSnapshotsAfter(offset: number): boolean {
+    return [...this.offsets, ...this.invalidatedOffsets].some((snapshotOffset) => snapshotOffset > offset);
   }
 
   /** Makes the files and their removals durable. */
@@ -146,17 +149,17 @@ export class ProducerSnapshots {
   }
 
   /** Removes the files of snapshots that are treated as removed. Returns whether there were any. */
-  removeDoubted(): boolean {
-    const gone = this.doubted;
-    this.doubted = NO_OFFSETS;
-    for (const offset of gone) this.files.remove(this.pathOf(offset));
-    return gone.length > 0;
+  removeInvalidatedFiles(): boolean {
+    const removedOffsets = this.invalidatedOffsets;
+    this.invalidatedOffsets = NO_OFFSETS;
+    for (const offset of removedOffsets) this.files.remove(this.pathOf(offset));
+    return removedOffsets.length > 0;
   }
 
   /** Forgets the snapshot and returns its path, for the caller to rename and delete. Undefined if there is none. */
-  release(offset: number): string | undefined {
+  detachSnapshotFile(offset: number): string | undefined {
     if (!this.offsets.includes(offset)) return undefined;
-    this.forget(offset);
+    this.unregisterOffset(offset);
     return this.pathOf(offset);
   }
 }

@@ -9,23 +9,23 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordBatch } from '../wire/record-batch.ts';
 import type { Files } from '../world/files.ts';
 import {
-  ProducerAppend,
+  ProducerAppendInfo,
   type CompletedTransaction,
-  olderEpochRefusal,
-  type ProducerRefusal,
+  checkEpochNotStale,
+  type ProducerValidationError,
   type StartedTransaction,
 } from './producer-append.ts';
-import type { ProducerBatch, ProducerEntry, Searches } from './producer-entry.ts';
+import type { ProducerBatch, ProducerEntry, EarlierBatchSearches } from './producer-entry.ts';
 import { ProducerSnapshots } from './producer-snapshots.ts';
 import type { AppendOrigin } from './validator-contract.ts';
 import { UnstableTransactions } from './unstable-transactions.ts';
-import { type FirstBatch, type VerificationGuard, Verifications } from './verification.ts';
+import { type TransactionFirstBatch, type VerificationGuard, TransactionVerifications } from './verification.ts';
 
 export interface ProducerStateOptions {
   readonly files: Files;
   readonly directory: string;
   /** `topic-partition`, for messages. */
-  readonly where: string;
+  readonly partitionName: string;
   readonly expirationMs: number;
   /** The snapshots in the directory, if the caller has listed it. */
   readonly snapshots?: ProducerSnapshots;
@@ -35,58 +35,59 @@ export interface ProducerStateOptions {
 
 /** Applied once the append is queued. */
 export interface StagedAppend {
-  readonly producers: readonly ProducerAppend[];
+  readonly producers: readonly ProducerAppendInfo[];
   /** In the order of the log. A follower may append the markers and first batches of several transactions at once. */
   readonly transactions: readonly (StartedTransaction | CompletedTransaction)[];
 }
 
-export type ProducerCheck =
-  | { readonly kind: 'sound'; readonly staged: StagedAppend | undefined }
+export type ProducerCheckResult =
+  | { readonly kind: 'sound'; readonly stagedAppend: StagedAppend | undefined }
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 
-/** See `allowGap`. */
-interface Gap {
+/** See `allowSequenceGap`. */
+interface AllowedSequenceGap {
   readonly offset: number;
-  readonly epochs: ReadonlyMap<number, number>;
+  readonly epochByProducerId: ReadonlyMap<number, number>;
 }
 
 /** Shared by all logs without producers; stays empty. */
-const NONE = new Map<number, never>();
+const NO_PRODUCERS = new Map<number, never>();
 
 const NO_TRANSACTIONS: StagedAppend['transactions'] = [];
 
-const SOUND: ProducerCheck = { kind: 'sound', staged: undefined };
+const VALID_WITHOUT_PRODUCERS: ProducerCheckResult = { kind: 'sound', stagedAppend: undefined };
 
-const isRefusal = (result: StartedTransaction | ProducerRefusal): result is ProducerRefusal => 'error' in result;
+const isValidationError = (result: StartedTransaction | ProducerValidationError): result is ProducerValidationError =>
+  'error' in result;
 
-const namesIn = ({ files, directory }: ProducerStateOptions): string[] => files.list(directory).map(({ name }) => name);
+const listFileNames = ({ files, directory }: ProducerStateOptions): string[] => files.list(directory).map(({ name }) => name);
 
 export class ProducerState {
   readonly snapshots: ProducerSnapshots;
   /** `topic-partition`, for messages. */
-  readonly where: string;
+  readonly partitionName: string;
   /** producer.id.expiration.ms; may change at any time. */
   expirationMs: number;
   verifiesTransactions: boolean;
   // Each of these fields is created with its first entry, since most logs have no producers.
-  private verifications: Verifications | undefined;
+  private verifications: TransactionVerifications | undefined;
   private transactions: UnstableTransactions | undefined;
-  private producers: Map<number, ProducerEntry> = NONE;
-  private gap: Gap | undefined;
-  /** See `forgetSequences`. */
-  private forgotten: Map<number, ProducerEntry> = NONE;
+  private producers: Map<number, ProducerEntry> = NO_PRODUCERS;
+  private allowedSequenceGap: AllowedSequenceGap | undefined;
+  /** See `resetSequences`. */
+  private deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
   /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
   isFromSnapshot = false;
-  searches: Searches | undefined;
+  earlierBatchSearches: EarlierBatchSearches | undefined;
   endOffset = 0;
   private lastSnapshotOffset = 0;
 
-  constructor(o: ProducerStateOptions) {
-    this.snapshots = o.snapshots ?? new ProducerSnapshots(o.files, o.directory, namesIn(o));
-    this.where = o.where;
-    this.expirationMs = o.expirationMs;
-    this.verifiesTransactions = o.verifiesTransactions ?? true;
+  constructor(options: ProducerStateOptions) {
+    this.snapshots = options.snapshots ?? new ProducerSnapshots(options.files, options.directory, listFileNames(options));
+    this.partitionName = options.partitionName;
+    this.expirationMs = options.expirationMs;
+    this.verifiesTransactions = options.verifiesTransactions ?? true;
   }
 
   entries(): Iterable<ProducerEntry> {
@@ -102,8 +103,8 @@ export class ProducerState {
   }
 
   /** The entry that recognises the repeated batches of a producer. */
-  historyOf(producerId: number): ProducerEntry | undefined {
-    return this.producers.get(producerId) ?? this.forgotten.get(producerId);
+  getDeduplicationEntry(producerId: number): ProducerEntry | undefined {
+    return this.producers.get(producerId) ?? this.deduplicationOnlyEntries.get(producerId);
   }
 
   get isEmpty(): boolean {
@@ -125,134 +126,152 @@ export class ProducerState {
    * Otherwise the coordinator has to confirm the transaction, and the append has to present the guard. A batch of an older epoch
    * is refused.
    */
-  startVerification(batch: FirstBatch, nowMs: number): { readonly guard: VerificationGuard | undefined } | ProducerRefusal {
-    const refused = olderEpochRefusal(batch, this.producers.get(batch.producerId));
-    if (refused !== undefined) return refused;
+  startVerification(
+    batch: TransactionFirstBatch,
+    nowMs: number,
+  ): { readonly guard: VerificationGuard | undefined } | ProducerValidationError {
+    const validationError = checkEpochNotStale(batch, this.producers.get(batch.producerId));
+    if (validationError !== undefined) return validationError;
     if (this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return { guard: undefined };
-    this.verifications ??= new Verifications();
+    this.verifications ??= new TransactionVerifications();
     return { guard: this.verifications.start(batch, nowMs) };
   }
 
   /**
    * For a log that a reset or a restore has replaced: it lacks the latest batches of the producers. The next batch may have any
-   * sequence number if the log has earlier batches of its producer, or if `epochs` has its epoch for the producer id.
+   * sequence number if the log has earlier batches of its producer, or if `epochByProducerId` has its epoch for the producer id.
    */
-  allowGap(epochs: ReadonlyMap<number, number>): void {
-    if (this.producers.size > 0 || epochs.size > 0) this.gap = { offset: this.endOffset, epochs };
+  allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
+    if (this.producers.size > 0 || epochByProducerId.size > 0)
+      this.allowedSequenceGap = { offset: this.endOffset, epochByProducerId };
   }
 
   /**
    * For an older copy of a log. Its producers may have written more since then, so those without an open transaction count as
    * new. Until they write again, they may still repeat a batch that was unanswered when the copy was made.
    */
-  forgetSequences(): void {
-    const all = [...this.producers];
+  resetSequences(): void {
+    const previousEntries = [...this.producers];
     this.removeExpired(Number.POSITIVE_INFINITY);
-    if (all.length > 0) this.forgotten = new Map(all.filter(([producerId]) => !this.producers.has(producerId)));
+    if (previousEntries.length > 0)
+      this.deduplicationOnlyEntries = new Map(previousEntries.filter(([producerId]) => !this.producers.has(producerId)));
   }
 
-  private followsGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
-    if (this.gap === undefined) return false;
-    const last = entry?.lastBatch;
-    return last === undefined ? this.gap.epochs.get(producerId) === producerEpoch : last.lastOffset < this.gap.offset;
+  private isAfterSequenceGap({ producerId, producerEpoch }: RecordBatch, entry: ProducerEntry | undefined): boolean {
+    if (this.allowedSequenceGap === undefined) return false;
+    const lastBatch = entry?.lastBatch;
+    return lastBatch === undefined
+      ? this.allowedSequenceGap.epochByProducerId.get(producerId) === producerEpoch
+      : lastBatch.lastOffset < this.allowedSequenceGap.offset;
   }
 
   /** Validates the batches without changing the state. */
-  check(
+  validateBatches(
     batches: readonly RecordBatch[],
-    o: {
+    options: {
       readonly origin: AppendOrigin;
       readonly transactionVersion: number;
       readonly verificationGuard: VerificationGuard | undefined;
     },
-  ): ProducerCheck {
+  ): ProducerCheckResult {
     // These lists have a single entry almost always. An array that `push` creates takes ten times as much memory as a literal.
-    let appends: ProducerAppend[] | undefined;
+    let appends: ProducerAppendInfo[] | undefined;
     let transactions: (StartedTransaction | CompletedTransaction)[] | undefined;
     for (const batch of batches) {
       const { producerId } = batch;
       if (producerId < 0) continue;
       const entry = this.producers.get(producerId);
-      const followsGap = this.followsGap(batch, entry);
-      if (o.origin === 'client') {
-        const duplicate = (entry ?? this.historyOf(producerId))?.duplicateOf(batch);
+      const isAfterSequenceGap = this.isAfterSequenceGap(batch, entry);
+      if (options.origin === 'client') {
+        const duplicateBatch = (entry ?? this.getDeduplicationEntry(producerId))?.findDuplicateBatch(batch);
         // In the snapshot of another cluster, the producer id belongs to another producer.
-        const isSameProducer = entry !== undefined && !followsGap;
-        if (duplicate !== undefined && (isSameProducer || duplicate.timestamp === batch.maxTimestamp))
-          return { kind: 'duplicate', batch: duplicate };
+        const isSameProducer = entry !== undefined && !isAfterSequenceGap;
+        if (duplicateBatch !== undefined && (isSameProducer || duplicateBatch.timestamp === batch.maxTimestamp))
+          return { kind: 'duplicate', batch: duplicateBatch };
       }
-      if (o.origin === 'client' || o.origin === 'coordinator') {
-        const refused = this.checkMembership(batch, entry, o.verificationGuard);
-        if (refused !== undefined) return refused;
+      if (options.origin === 'client' || options.origin === 'coordinator') {
+        const validationError = this.checkTransactionVerified(batch, entry, options.verificationGuard);
+        if (validationError !== undefined) return validationError;
       }
-      let append = appends?.find((known) => known.producerId === producerId);
+      let append = appends?.find((existingAppend) => existingAppend.producerId === producerId);
       if (append === undefined) {
-        append = new ProducerAppend(producerId, entry, o.origin, this.where, this.verifications?.get(producerId));
+        append = new ProducerAppendInfo(
+          producerId,
+          entry,
+          options.origin,
+          this.partitionName,
+          this.verifications?.get(producerId),
+        );
         if (appends === undefined) appends = [append];
         else appends.push(append);
       }
-      const result = append.add(batch, o.transactionVersion, followsGap);
+      const result = append.add(batch, options.transactionVersion, isAfterSequenceGap);
       if (result === undefined) continue;
-      if (isRefusal(result)) return { kind: 'refused', ...result };
+      if (isValidationError(result)) return { kind: 'refused', ...result };
       if (transactions === undefined) transactions = [result];
       else transactions.push(result);
     }
     return appends === undefined
-      ? SOUND
-      : { kind: 'sound', staged: { producers: appends, transactions: transactions ?? NO_TRANSACTIONS } };
+      ? VALID_WITHOUT_PRODUCERS
+      : { kind: 'sound', stagedAppend: { producers: appends, transactions: transactions ?? NO_TRANSACTIONS } };
   }
 
   /**
    * A transactional batch needs a transaction that is already open in this log or that its coordinator has confirmed (KIP-890).
    */
-  private checkMembership(
+  private checkTransactionVerified(
     batch: RecordBatch,
     entry: ProducerEntry | undefined,
     guard: VerificationGuard | undefined,
-  ): ProducerCheck | undefined {
+  ): ProducerCheckResult | undefined {
     if (!batch.isTransactional || this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return undefined;
-    const refused = olderEpochRefusal(batch, entry);
-    if (refused !== undefined) return { kind: 'refused', ...refused };
+    const validationError = checkEpochNotStale(batch, entry);
+    if (validationError !== undefined) return { kind: 'refused', ...validationError };
     if (!this.verifiesTransactions || batch.isControl) return undefined;
     if (guard !== undefined && guard === this.verifications?.get(batch.producerId)) return undefined;
     return { kind: 'refused', error: ErrorCode.INVALID_TXN_STATE, message: 'Record was not part of an ongoing transaction' };
   }
 
   /** `onCompleted` is called for each transaction that ends, with the last stable offset right after it. */
-  apply(staged: StagedAppend, onCompleted: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
-    for (const append of staged.producers) {
-      const { updated } = append;
-      const known = this.producers.get(append.producerId);
-      if (known === undefined) {
-        this.add(updated);
+  apply(stagedAppend: StagedAppend, onCompleted: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
+    for (const append of stagedAppend.producers) {
+      const { updatedEntry } = append;
+      const existingEntry = this.producers.get(append.producerId);
+      if (existingEntry === undefined) {
+        this.add(updatedEntry);
       } else {
-        known.setEpoch(updated.producerEpoch);
-        for (const batch of updated.batches) known.addBatch(updated.producerEpoch, batch);
-        known.coordinatorEpoch = updated.coordinatorEpoch;
-        known.lastTimestamp = updated.lastTimestamp;
-        known.currentTxnFirstOffset = updated.currentTxnFirstOffset;
+        existingEntry.setEpoch(updatedEntry.producerEpoch);
+        for (const batch of updatedEntry.batches) existingEntry.addBatch(updatedEntry.producerEpoch, batch);
+        existingEntry.coordinatorEpoch = updatedEntry.coordinatorEpoch;
+        existingEntry.lastTimestamp = updatedEntry.lastTimestamp;
+        existingEntry.currentTxnFirstOffset = updatedEntry.currentTxnFirstOffset;
       }
-      if (append.transactional !== undefined) this.verifications?.onAppended(append.transactional);
+      if (append.lastTransactionalBatch !== undefined) this.verifications?.onAppended(append.lastTransactionalBatch);
     }
-    for (const transaction of staged.transactions) {
+    for (const transaction of stagedAppend.transactions) {
       this.transactions ??= new UnstableTransactions();
       if ('lastOffset' in transaction) {
-        onCompleted(transaction, this.transactions.lastStableOffsetAfter(transaction));
+        onCompleted(transaction, this.transactions.computeLastStableOffsetAfter(transaction));
         this.transactions.end(transaction);
       } else this.transactions.begin(transaction);
     }
   }
 
   private add(entry: ProducerEntry): void {
-    if (this.producers === NONE) this.producers = new Map();
+    if (this.producers === NO_PRODUCERS) this.producers = new Map();
     this.producers.set(entry.producerId, entry);
   }
 
   /** Replays a batch without checks. It may be corrupt: impossible numbers do not change its producer. */
   replay(batch: RecordBatch, onCompleted?: (transaction: CompletedTransaction, lastStableOffset: number) => void): void {
-    if (batch.producerId >= 0 && isExact(batch)) {
-      const result = this.check([batch], { origin: 'replication', transactionVersion: 0, verificationGuard: undefined });
-      if (result.kind === 'sound' && result.staged !== undefined) this.apply(result.staged, onCompleted ?? (() => undefined));
+    if (batch.producerId >= 0 && hasSafeIntegerFields(batch)) {
+      const result = this.validateBatches([batch], {
+        origin: 'replication',
+        transactionVersion: 0,
+        verificationGuard: undefined,
+      });
+      if (result.kind === 'sound' && result.stagedAppend !== undefined)
+        this.apply(result.stagedAppend, onCompleted ?? (() => undefined));
     }
     this.endOffset = batch.lastOffset + 1;
   }
@@ -272,7 +291,7 @@ export class ProducerState {
   }
 
   removeExpired(nowMs: number): void {
-    for (const producers of [this.producers, this.forgotten])
+    for (const producers of [this.producers, this.deduplicationOnlyEntries])
       for (const [producerId, entry] of producers) if (this.isExpired(entry, nowMs)) producers.delete(producerId);
     this.verifications?.removeExpired(nowMs, this.expirationMs);
   }
@@ -285,22 +304,22 @@ export class ProducerState {
     return path;
   }
 
-  /** Like `takeSnapshot`, but keeps the snapshot in memory until `dropHeldSnapshot`, for a caller that reads it again soon. */
-  holdSnapshot(): void {
+  /** Like `takeSnapshot`, but keeps the snapshot in memory until `dropInMemorySnapshot`, for a caller that reads it again soon. */
+  takeInMemorySnapshot(): void {
     if (this.endOffset <= this.lastSnapshotOffset) return;
-    this.snapshots.hold(this.endOffset, this.producers.values());
+    this.snapshots.keepInMemory(this.endOffset, this.producers.values());
     this.lastSnapshotOffset = this.endOffset;
   }
 
   /** Drops the snapshot in memory. It was not written to a file, so the next `takeSnapshot` writes one. */
-  dropHeldSnapshot(logStartOffset: number): void {
-    this.snapshots.dropHeld();
+  dropInMemorySnapshot(logStartOffset: number): void {
+    this.snapshots.dropInMemorySnapshot();
     this.lastSnapshotOffset = this.snapshots.latestOffset ?? logStartOffset;
   }
 
   /** Restores the newest snapshot in (logStartOffset, logEndOffset]; the caller replays from `endOffset`. */
   truncateAndReload(logStartOffset: number, logEndOffset: number, nowMs: number): void {
-    this.snapshots.removeOutside(logStartOffset, logEndOffset);
+    this.snapshots.removeOutsideRange(logStartOffset, logEndOffset);
     if (logEndOffset === this.endOffset) {
       this.onLogStartOffset(logStartOffset);
       return;
@@ -310,9 +329,9 @@ export class ProducerState {
   }
 
   private clear(): void {
-    this.producers = NONE;
-    this.forgotten = NONE;
-    this.searches = undefined;
+    this.producers = NO_PRODUCERS;
+    this.deduplicationOnlyEntries = NO_PRODUCERS;
+    this.earlierBatchSearches = undefined;
     this.transactions = undefined;
   }
 
@@ -322,8 +341,8 @@ export class ProducerState {
     this.endOffset = this.lastSnapshotOffset;
     for (const entry of snapshot?.entries ?? []) if (!this.isExpired(entry, nowMs)) this.add(entry);
     this.isFromSnapshot = this.producers.size > 0;
-    const open = [...this.producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
-    for (const { producerId, currentTxnFirstOffset } of open.toSorted(
+    const entriesWithOpenTransaction = [...this.producers.values()].filter((entry) => entry.currentTxnFirstOffset >= 0);
+    for (const { producerId, currentTxnFirstOffset } of entriesWithOpenTransaction.toSorted(
       (a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset,
     )) {
       this.transactions ??= new UnstableTransactions();
@@ -339,6 +358,6 @@ export class ProducerState {
   }
 }
 
-function isExact({ producerId, baseOffset, maxTimestamp }: RecordBatch): boolean {
+function hasSafeIntegerFields({ producerId, baseOffset, maxTimestamp }: RecordBatch): boolean {
   return Number.isSafeInteger(producerId) && Number.isSafeInteger(baseOffset) && Number.isSafeInteger(maxTimestamp);
 }

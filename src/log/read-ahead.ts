@@ -6,169 +6,184 @@
  * reader and a limit for each log directory. A failure only ends the read-ahead: the reader reports it when it arrives there.
  */
 import { type OpenFile, StorageFailure } from '../world/files.ts';
-import type { FileHandles } from './file-handles.ts';
+import type { FileHandleCache } from './file-handles.ts';
 import type { Segment } from './segment.ts';
-import type { Place } from './segment-read.ts';
+import type { SegmentPosition } from './segment-read.ts';
 
 const MIB = 1024 * 1024;
-const SMALLEST_WINDOW_BYTES = MIB / 4;
+const MIN_WINDOW_BYTES = MIB / 4;
 /** Two of the largest reads. */
-export const LARGEST_WINDOW_BYTES = 16 * MIB;
+export const MAX_WINDOW_BYTES = 16 * MIB;
 /** The readers of a log directory share this, so that they do not push each other's bytes out of the page cache. */
-export const ALL_WINDOWS_BYTES = 256 * MIB;
-const PIECE_BYTES = 2 * MIB;
+export const MAX_TOTAL_WINDOW_BYTES = 256 * MIB;
+const CHUNK_BYTES = 2 * MIB;
 /** Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client waits for. */
-export const LOADS_AT_ONCE = 2;
-const READERS_KEPT = 32;
+export const MAX_CONCURRENT_LOADS = 2;
+const MAX_TRACKED_READERS = 32;
 /** A reader that has needed the disk counts for this period and the next one. */
-const PERIOD_MS = 10_000;
+const READER_COUNT_PERIOD_MS = 10_000;
 
-export interface ReadLog {
+export interface ReadAheadSource {
   /** The written bytes of the segment. */
-  sizeOf(segment: Segment): number;
-  after(segment: Segment): Segment | undefined;
+  getWrittenSize(segment: Segment): number;
+  getNextSegment(segment: Segment): Segment | undefined;
 }
 
-interface Piece extends Place {
+interface PrefetchChunk extends SegmentPosition {
   readonly size: number;
 }
 
-interface Reader {
+interface SequentialReader {
   /** The latest read is [from, to) of this segment. */
   segment: Segment;
-  from: number;
-  to: number;
-  readBytes: number;
-  /** Where the next piece begins: `aheadBytes` after the latest read. */
-  next: Place;
-  aheadBytes: number;
+  startPosition: number;
+  endPosition: number;
+  totalBytesRead: number;
+  /** Where the next piece begins: `prefetchedBytes` after the latest read. */
+  nextChunkStart: SegmentPosition;
+  prefetchedBytes: number;
   /** Whether a piece is being loaded, or waits for the disk. */
   isBusy: boolean;
-  countedInPeriod: number;
+  lastCountedPeriod: number;
 }
 
 /** The read-ahead of all logs of a directory. */
-class Disk {
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+class PrefetchScheduler {
+  #runningLoadCount = 0;
+  readonly #waitingLoads: (() => void)[] = [];
   #period = 0;
-  #readers = 0;
-  #readersBefore = 0;
+  #readerCount = 0;
+  #previousPeriodReaderCount = 0;
 
   /** The largest window of each reader. */
-  shareBytes(nowMs: number): number {
-    const period = Math.floor(nowMs / PERIOD_MS);
+  computeWindowLimitBytes(nowMs: number): number {
+    const period = Math.floor(nowMs / READER_COUNT_PERIOD_MS);
     if (period !== this.#period) {
-      this.#readersBefore = period === this.#period + 1 ? this.#readers : 0;
-      this.#readers = 0;
+      this.#previousPeriodReaderCount = period === this.#period + 1 ? this.#readerCount : 0;
+      this.#readerCount = 0;
       this.#period = period;
     }
-    return Math.floor(ALL_WINDOWS_BYTES / Math.max(1, this.#readers, this.#readersBefore));
+    return Math.floor(MAX_TOTAL_WINDOW_BYTES / Math.max(1, this.#readerCount, this.#previousPeriodReaderCount));
   }
 
   /** Runs `load` when it is the turn of `reader`. */
-  async inTurn(reader: Reader, load: () => Promise<void>): Promise<void> {
-    if (reader.countedInPeriod !== this.#period) this.#readers++;
-    reader.countedInPeriod = this.#period;
-    if (this.#running < LOADS_AT_ONCE) this.#running++;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  async enqueueLoad(reader: SequentialReader, load: () => Promise<void>): Promise<void> {
+    if (reader.lastCountedPeriod !== this.#period) this.#readerCount++;
+    reader.lastCountedPeriod = this.#period;
+    if (this.#runningLoadCount < MAX_CONCURRENT_LOADS) this.#runningLoadCount++;
+    else await new Promise<void>((resolve) => this.#waitingLoads.push(resolve));
     try {
       await load();
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
+      const resumeNextLoad = this.#waitingLoads.shift();
+      if (resumeNextLoad === undefined) this.#runningLoadCount--;
+      else resumeNextLoad();
     }
   }
 }
 
 /** Each log directory has its own file handles. */
-const disks = new WeakMap<FileHandles, Disk>();
+const schedulerByHandles = new WeakMap<FileHandleCache, PrefetchScheduler>();
 
-function diskOf({ handles }: Segment): Disk {
-  const disk = disks.get(handles) ?? new Disk();
-  disks.set(handles, disk);
-  return disk;
+function getOrCreateScheduler({ handles }: Segment): PrefetchScheduler {
+  const scheduler = schedulerByHandles.get(handles) ?? new PrefetchScheduler();
+  schedulerByHandles.set(handles, scheduler);
+  return scheduler;
 }
 
 export class ReadAhead {
-  readonly #log: ReadLog;
+  readonly #log: ReadAheadSource;
   /** The reader with the oldest read comes first. */
-  readonly #readers = new Set<Reader>();
-  readonly #loading = new Map<Piece, Promise<unknown>>();
+  readonly #readers = new Set<SequentialReader>();
+  readonly #loadByChunk = new Map<PrefetchChunk, Promise<unknown>>();
 
-  constructor(log: ReadLog) {
+  constructor(log: ReadAheadSource) {
     this.#log = log;
   }
 
   /** Notes that the complete batches in [from, to) were read. */
-  note(segment: Segment, from: number, to: number): void {
-    const reader = this.#readerAt(segment, from);
-    if (reader === undefined) return this.#add(segment, from, to);
-    const newBytes = segment === reader.segment ? to - reader.to : to;
+  recordRead(segment: Segment, startPosition: number, endPosition: number): void {
+    const reader = this.#findReader(segment, startPosition);
+    if (reader === undefined) return this.#addReader(segment, startPosition, endPosition);
+    const newBytes = segment === reader.segment ? endPosition - reader.endPosition : endPosition;
     // A fetch that has waited reads the same bytes again, and so does a second reader at the same offset.
     if (newBytes <= 0) return;
     this.#readers.delete(reader);
     this.#readers.add(reader);
     reader.segment = segment;
-    reader.from = from;
-    reader.to = to;
-    reader.readBytes += newBytes;
-    reader.aheadBytes = Math.max(0, reader.aheadBytes - newBytes);
-    if (reader.aheadBytes === 0) reader.next = { segment, position: to };
-    if (!reader.isBusy) void this.#keepAhead(reader);
+    reader.startPosition = startPosition;
+    reader.endPosition = endPosition;
+    reader.totalBytesRead += newBytes;
+    reader.prefetchedBytes = Math.max(0, reader.prefetchedBytes - newBytes);
+    if (reader.prefetchedBytes === 0) reader.nextChunkStart = { segment, position: endPosition };
+    if (!reader.isBusy) void this.#fillWindow(reader);
   }
 
   /** Call it when written bytes are changed or removed, and when the log is closed. */
-  forget(): void {
+  clearReaders(): void {
     this.#readers.clear();
   }
 
   /** Resolves when none of these bytes is being loaded. Two threads that load the same bytes disturb the system's read-ahead. */
-  async passed({ segment, position }: Place, size: number): Promise<void> {
+  async waitForOverlappingLoads({ segment, position }: SegmentPosition, size: number): Promise<void> {
     // The iteration includes pieces that are added meanwhile.
-    for (const [piece, loaded] of this.#loading) {
-      if (piece.segment === segment && piece.position < position + size && position < piece.position + piece.size) await loaded;
+    for (const [chunk, pendingLoad] of this.#loadByChunk) {
+      if (chunk.segment === segment && chunk.position < position + size && position < chunk.position + chunk.size)
+        await pendingLoad;
     }
   }
 
   /** Resolves when the running loads have ended. */
-  async settled(): Promise<void> {
-    await Promise.all(this.#loading.values());
+  async waitForLoads(): Promise<void> {
+    await Promise.all(this.#loadByChunk.values());
   }
 
-  #readerAt(segment: Segment, position: number): Reader | undefined {
+  #findReader(segment: Segment, position: number): SequentialReader | undefined {
     for (const reader of this.#readers) {
-      const continues =
+      const isContinuation =
         reader.segment === segment
-          ? reader.from <= position && position <= reader.to
-          : position === 0 && this.#skipEnd({ segment: reader.segment, position: reader.to }).segment === segment;
-      if (continues) return reader;
+          ? reader.startPosition <= position && position <= reader.endPosition
+          : position === 0 &&
+            this.#advancePastSegmentEnd({ segment: reader.segment, position: reader.endPosition }).segment === segment;
+      if (isContinuation) return reader;
     }
     return undefined;
   }
 
-  #add(segment: Segment, from: number, to: number): void {
-    const next = { segment, position: to };
-    this.#readers.add({ segment, from, to, readBytes: to - from, next, aheadBytes: 0, isBusy: false, countedInPeriod: -1 });
-    const [oldest] = this.#readers;
-    if (oldest !== undefined && this.#readers.size > READERS_KEPT) this.#readers.delete(oldest);
+  #addReader(segment: Segment, startPosition: number, endPosition: number): void {
+    const nextChunkStart = { segment, position: endPosition };
+    this.#readers.add({
+      segment,
+      startPosition,
+      endPosition,
+      totalBytesRead: endPosition - startPosition,
+      nextChunkStart,
+      prefetchedBytes: 0,
+      isBusy: false,
+      lastCountedPeriod: -1,
+    });
+    const [oldestReader] = this.#readers;
+    if (oldestReader !== undefined && this.#readers.size > MAX_TRACKED_READERS) this.#readers.delete(oldestReader);
   }
 
-  /** The start of the next segment, if `place` is the end of its segment. */
-  #skipEnd(place: Place): Place {
-    if (place.position < this.#log.sizeOf(place.segment)) return place;
-    const segment = this.#log.after(place.segment);
-    return segment === undefined ? place : this.#skipEnd({ segment, position: 0 });
+  /** The start of the next segment, if `location` is the end of its segment. */
+  #advancePastSegmentEnd(location: SegmentPosition): SegmentPosition {
+    if (location.position < this.#log.getWrittenSize(location.segment)) return location;
+    const segment = this.#log.getNextSegment(location.segment);
+    return segment === undefined ? location : this.#advancePastSegmentEnd({ segment, position: 0 });
   }
 
-  async #keepAhead(reader: Reader): Promise<void> {
-    const disk = diskOf(reader.segment);
+  async #fillWindow(reader: SequentialReader): Promise<void> {
+    const scheduler = getOrCreateScheduler(reader.segment);
     reader.isBusy = true;
     try {
-      for (let piece = this.#nextPiece(reader, disk); piece !== undefined; piece = this.#nextPiece(reader, disk)) {
-        if (isCached(piece)) advance(reader, piece);
-        else await disk.inTurn(reader, () => this.#loadNext(reader, disk));
+      for (
+        let chunk = this.#selectNextChunk(reader, scheduler);
+        chunk !== undefined;
+        chunk = this.#selectNextChunk(reader, scheduler)
+      ) {
+        if (isCached(chunk)) markPrefetched(reader, chunk);
+        else await scheduler.enqueueLoad(reader, () => this.#loadNextChunk(reader, scheduler));
       }
       reader.isBusy = false;
     } catch (error) {
@@ -178,45 +193,50 @@ export class ReadAhead {
   }
 
   /** Undefined if the window is full, or at the end of the log. */
-  #nextPiece(reader: Reader, disk: Disk): Piece | undefined {
+  #selectNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): PrefetchChunk | undefined {
     if (!this.#readers.has(reader)) return undefined;
-    const earnedBytes = Math.max(SMALLEST_WINDOW_BYTES, 2 * reader.readBytes);
-    const windowBytes = Math.min(earnedBytes, LARGEST_WINDOW_BYTES, disk.shareBytes(reader.segment.clock.now()));
-    const pieceBytes = Math.min(PIECE_BYTES, Math.floor(windowBytes / 2));
-    if (reader.aheadBytes + pieceBytes > windowBytes) return undefined;
-    const { segment, position } = this.#skipEnd(reader.next);
-    const size = Math.min(pieceBytes, this.#log.sizeOf(segment) - position);
+    const desiredWindowBytes = Math.max(MIN_WINDOW_BYTES, 2 * reader.totalBytesRead);
+    const windowBytes = Math.min(
+      desiredWindowBytes,
+      MAX_WINDOW_BYTES,
+      scheduler.computeWindowLimitBytes(reader.segment.clock.now()),
+    );
+    const chunkBytes = Math.min(CHUNK_BYTES, Math.floor(windowBytes / 2));
+    if (reader.prefetchedBytes + chunkBytes > windowBytes) return undefined;
+    const { segment, position } = this.#advancePastSegmentEnd(reader.nextChunkStart);
+    const size = Math.min(chunkBytes, this.#log.getWrittenSize(segment) - position);
     return size > 0 ? { segment, position, size } : undefined;
   }
 
   /** Chooses the piece only now, since the reader may have moved on while it waited for the disk. */
-  async #loadNext(reader: Reader, disk: Disk): Promise<void> {
-    const piece = this.#nextPiece(reader, disk);
-    if (piece === undefined) return;
-    advance(reader, piece);
-    const { segment, position, size } = piece;
-    const loaded = segment.handles.borrow(segment.path, (file) => load(file, position, size));
-    this.#loading.set(piece, Promise.allSettled([loaded]));
+  async #loadNextChunk(reader: SequentialReader, scheduler: PrefetchScheduler): Promise<void> {
+    const chunk = this.#selectNextChunk(reader, scheduler);
+    if (chunk === undefined) return;
+    markPrefetched(reader, chunk);
+    const { segment, position, size } = chunk;
+    const pendingLoad = segment.handles.withFile(segment.path, (file) => loadIntoPageCache(file, position, size));
+    this.#loadByChunk.set(chunk, Promise.allSettled([pendingLoad]));
     try {
-      await loaded;
+      await pendingLoad;
     } finally {
-      this.#loading.delete(piece);
+      this.#loadByChunk.delete(chunk);
     }
   }
 }
 
-function advance(reader: Reader, { segment, position, size }: Piece): void {
-  reader.next = { segment, position: position + size };
-  reader.aheadBytes += size;
+function markPrefetched(reader: SequentialReader, { segment, position, size }: PrefetchChunk): void {
+  reader.nextChunkStart = { segment, position: position + size };
+  reader.prefetchedBytes += size;
 }
 
-const isCached = ({ segment, position, size }: Piece): boolean => segment.handles.file(segment.path).isInMemory(position, size);
+const isCached = ({ segment, position, size }: PrefetchChunk): boolean =>
+  segment.handles.getFile(segment.path).isInMemory(position, size);
 
 /** All reads that only fill the page cache write to this memory, at the same time. Nothing reads it. */
-let unused: Buffer | undefined;
+let discardBuffer: Buffer | undefined;
 
-async function load(file: OpenFile, position: number, size: number): Promise<void> {
+async function loadIntoPageCache(file: OpenFile, position: number, size: number): Promise<void> {
   if (await file.cacheLater(position, size)) return;
-  unused ??= Buffer.allocUnsafeSlow(PIECE_BYTES);
-  await file.readLater(unused.subarray(0, size), position);
+  discardBuffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+  await file.readLater(discardBuffer.subarray(0, size), position);
 }

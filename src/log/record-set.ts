@@ -12,12 +12,12 @@ import { NO_TIMESTAMP, RecordBatch, sizeOfBatchAt } from '../wire/record-batch.t
 import { type AppendOrigin, Rejected, type ValidationOptions } from './validator-contract.ts';
 
 /** The log assigns offsets to batches of clients and coordinators. Batches of other origins already have their offsets. */
-const assignsOffsets = (origin: AppendOrigin): boolean => origin === 'client' || origin === 'coordinator';
+const shouldAssignOffsets = (origin: AppendOrigin): boolean => origin === 'client' || origin === 'coordinator';
 
 export type RecordSet = ReturnType<typeof readRecordSet>;
 
-export function readRecordSet(records: Buffer, o: ValidationOptions) {
-  let first: RecordBatch | undefined;
+export function readRecordSet(records: Buffer, options: ValidationOptions) {
+  let firstBatch: RecordBatch | undefined;
   let position = 0;
   /** Size of the batches to append: all complete batches before the first one with a later leader epoch. */
   let validBytes = 0;
@@ -27,61 +27,61 @@ export function readRecordSet(records: Buffer, o: ValidationOptions) {
   /** Codec of the last compressed batch; it is used only if the set has one batch. */
   let sourceCodec = 0;
   for (;;) {
-    const size = batchSize(records, position);
+    const size = readBatchSizeOrReject(records, position);
     if (size === undefined) break;
     const batch = new RecordBatch(records, position);
     position += size;
-    if (o.origin === 'replication' && batch.partitionLeaderEpoch > o.partitionLeaderEpoch) break;
-    checkHeader(batch, size, o);
+    if (options.origin === 'replication' && batch.partitionLeaderEpoch > options.partitionLeaderEpoch) break;
+    checkHeader(batch, size, options);
     const batchLastOffset = batch.lastOffset;
-    if (!assignsOffsets(o.origin) && batchLastOffset <= lastOffset) {
+    if (!shouldAssignOffsets(options.origin) && batchLastOffset <= lastOffset) {
       throw new Rejected(
         ErrorCode.UNKNOWN_SERVER_ERROR,
-        `Out of order offsets found in append to ${o.topicPartition}: ${batchLastOffset} after ${lastOffset}`,
+        `Out of order offsets found in append to ${options.topicPartition}: ${batchLastOffset} after ${lastOffset}`,
       );
     }
-    first ??= batch;
+    firstBatch ??= batch;
     lastOffset = batchLastOffset;
     validBytes += size;
     batchCount++;
     if (batch.codec !== 0) sourceCodec = batch.codec;
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
   }
-  return { first, batchCount, validBytes, lastOffset, maxTimestamp, sourceCodec };
+  return { first: firstBatch, batchCount, validBytes, lastOffset, maxTimestamp, sourceCodec };
 }
 
-function batchSize(records: Buffer, position: number): number | undefined {
+function readBatchSizeOrReject(records: Buffer, position: number): number | undefined {
   try {
     return sizeOfBatchAt(records, position);
-  } catch (e) {
-    if (e instanceof DecodeError) throw new Rejected(ErrorCode.CORRUPT_MESSAGE, e.message);
-    throw e;
+  } catch (error) {
+    if (error instanceof DecodeError) throw new Rejected(ErrorCode.CORRUPT_MESSAGE, error.message);
+    throw error;
   }
 }
 
-function checkHeader(batch: RecordBatch, size: number, o: ValidationOptions): void {
-  if (o.origin === 'raft' && batch.partitionLeaderEpoch !== o.partitionLeaderEpoch) {
+function checkHeader(batch: RecordBatch, size: number, options: ValidationOptions): void {
+  if (options.origin === 'raft' && batch.partitionLeaderEpoch !== options.partitionLeaderEpoch) {
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `Append from Raft leader did not set the batch epoch correctly, expected ${o.partitionLeaderEpoch} but the batch has ${batch.partitionLeaderEpoch}`,
+      `Append from Raft leader did not set the batch epoch correctly, expected ${options.partitionLeaderEpoch} but the batch has ${batch.partitionLeaderEpoch}`,
     );
   }
-  if (batch.magic >= 2 && o.origin === 'client' && batch.baseOffset !== 0) {
+  if (batch.magic >= 2 && options.origin === 'client' && batch.baseOffset !== 0) {
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `The baseOffset of the record batch in the append to ${o.topicPartition} should be 0, but it is ${batch.buffer.readBigInt64BE(batch.position)}`,
+      `The baseOffset of the record batch in the append to ${options.topicPartition} should be 0, but it is ${batch.buffer.readBigInt64BE(batch.position)}`,
     );
   }
-  if (o.origin !== 'replication' && size > o.config.maxMessageBytes) {
+  if (options.origin !== 'replication' && size > options.config.maxMessageBytes) {
     throw new Rejected(
       ErrorCode.MESSAGE_TOO_LARGE,
-      `The record batch size in the append to ${o.topicPartition} is ${size} bytes which exceeds the maximum configured value of ${o.config.maxMessageBytes}).`,
+      `The record batch size in the append to ${options.topicPartition} is ${size} bytes which exceeds the maximum configured value of ${options.config.maxMessageBytes}).`,
     );
   }
   if (!batch.isValid) {
     throw new Rejected(
       ErrorCode.CORRUPT_MESSAGE,
-      `Record is corrupt (stored crc = ${batch.crc}) in topic partition ${o.topicPartition}.`,
+      `Record is corrupt (stored crc = ${batch.crc}) in topic partition ${options.topicPartition}.`,
     );
   }
   if (batch.codec > ZSTD) throw new Rejected(ErrorCode.UNKNOWN_SERVER_ERROR, `Unknown compression type id: ${batch.codec}`);

@@ -14,145 +14,178 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { BASE_TIMESTAMP_AT, NO_TIMESTAMP, PRODUCER_ID_AT, RecordBatch, RECORDS_AT } from '../wire/record-batch.ts';
 import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
 import { recordsOfPlain } from '../wire/record.ts';
-import { type CheckedRecords, checkRecords, rejectedRecords } from './record-check.ts';
+import { type CheckedRecords, checkRecords, buildRecordsRejection } from './record-check.ts';
 import { readRecordSet, type RecordSet } from './record-set.ts';
-import { type Invalid, OverOwnLimit, Rejected, type Validated, type ValidationOptions } from './validator-contract.ts';
+import {
+  type RecordValidationFailure,
+  OverOwnLimit,
+  Rejected,
+  type ValidatedRecords,
+  type ValidationOptions,
+} from './validator-contract.ts';
 
-const int64At = (batch: RecordBatch, at: number): bigint => batch.buffer.readBigInt64BE(batch.position + at);
+const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
+  batch.buffer.readBigInt64BE(batch.position + fieldPosition);
 
 /** Changes the bytes in place; pass a copy to keep them. */
-export function validateRecords(records: Buffer, o: ValidationOptions): Validated | Invalid {
+export function validateRecords(records: Buffer, options: ValidationOptions): ValidatedRecords | RecordValidationFailure {
   try {
-    const set = readRecordSet(records, o);
-    if (set.first === undefined) return nothingToAppend(o);
-    if (o.origin === 'raft' || o.origin === 'replication') return withGivenOffsets(records, set, o);
-    return withAssignedOffsets(records, set, set.first, o);
-  } catch (e) {
-    return invalidBecause(e);
+    const recordSet = readRecordSet(records, options);
+    if (recordSet.first === undefined) return buildEmptyResult(options);
+    if (options.origin === 'raft' || options.origin === 'replication')
+      return validateWithExistingOffsets(records, recordSet, options);
+    return validateAndAssignOffsets(records, recordSet, recordSet.first, options);
+  } catch (error) {
+    return toValidationFailure(error);
   }
 }
 
-function invalidBecause(e: unknown): Invalid {
-  if (!(e instanceof Rejected)) throw e;
-  if (e instanceof OverOwnLimit)
-    return { ok: false, error: e.error, message: e.message, recordErrors: [], reason: e.message, isOverOwnLimit: true };
-  const told = e.recordErrors.length > 0 ? e.message : null;
-  return { ok: false, error: e.error, message: told, recordErrors: e.recordErrors, reason: e.message };
+function toValidationFailure(error: unknown): RecordValidationFailure {
+  if (!(error instanceof Rejected)) throw error;
+  if (error instanceof OverOwnLimit)
+    return {
+      ok: false,
+      error: error.error,
+      message: error.message,
+      recordErrors: [],
+      reason: error.message,
+      exceedsNonKafkaLimit: true,
+    };
+  const clientMessage = error.recordErrors.length > 0 ? error.message : null;
+  return { ok: false, error: error.error, message: clientMessage, recordErrors: error.recordErrors, reason: error.message };
 }
 
 /** Repeats the checks of the records with `recordCheck`, for a batch that a worker thread has validated without it. */
-export function refusalByCheck(records: Buffer, o: ValidationOptions): Invalid | undefined {
+export function runRecordCheck(records: Buffer, options: ValidationOptions): RecordValidationFailure | undefined {
   const batch = new RecordBatch(records);
   try {
-    const checked = checkRecords(batch, batch.codec === targetCodecOf(o.config, batch.codec), o);
-    return checked.errorCount > 0 ? invalidBecause(rejectedRecords(checked)) : undefined;
-  } catch (e) {
-    return invalidBecause(e);
+    const checkResult = checkRecords(batch, batch.codec === targetCodecOf(options.config, batch.codec), options);
+    return checkResult.errorCount > 0 ? toValidationFailure(buildRecordsRejection(checkResult)) : undefined;
+  } catch (error) {
+    return toValidationFailure(error);
   }
 }
 
 /** Gives a batch that a worker thread has validated the offsets, the leader epoch and the append time of this moment. */
-export function placed(outcome: Validated | Invalid, o: ValidationOptions): Validated | Invalid {
+export function finalizePrevalidatedBatch(
+  outcome: ValidatedRecords | RecordValidationFailure,
+  options: ValidationOptions,
+): ValidatedRecords | RecordValidationFailure {
   if (!outcome.ok) return outcome;
   const batch = new RecordBatch(outcome.records);
-  settle(batch, batch.maxTimestamp, o);
-  return validatedAs(outcome.records, batch, outcome.maxTimestamp, o);
+  patchBatchHeader(batch, batch.maxTimestamp, options);
+  return buildValidatedResult(outcome.records, batch, outcome.maxTimestamp, options);
 }
 
-function nothingToAppend(o: ValidationOptions): Validated {
+function buildEmptyResult(options: ValidationOptions): ValidatedRecords {
   return {
     ok: true,
     records: Buffer.alloc(0),
-    firstOffset: o.firstOffset,
-    lastOffset: o.firstOffset - 1,
+    firstOffset: options.firstOffset,
+    lastOffset: options.firstOffset - 1,
     maxTimestamp: NO_TIMESTAMP,
     logAppendTimeMs: NO_TIMESTAMP,
   };
 }
 
-function withGivenOffsets(records: Buffer, set: RecordSet, o: ValidationOptions): Validated {
-  const first = set.first as RecordBatch;
-  const firstOffset = first.magic >= 2 ? first.baseOffset : first.lastOffset;
-  if (firstOffset < o.firstOffset) {
+function validateWithExistingOffsets(records: Buffer, recordSet: RecordSet, options: ValidationOptions): ValidatedRecords {
+  const firstBatch = recordSet.first as RecordBatch;
+  const firstOffset = firstBatch.magic >= 2 ? firstBatch.baseOffset : firstBatch.lastOffset;
+  if (firstOffset < options.firstOffset) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
-      `Unexpected offset in append to ${o.topicPartition}. First offset ${firstOffset} is less than the next offset ${o.firstOffset}.`,
+      `Unexpected offset in append to ${options.topicPartition}. First offset ${firstOffset} is less than the next offset ${options.firstOffset}.`,
     );
   }
-  const { lastOffset, maxTimestamp, validBytes } = set;
-  const whole = trimmed(records, validBytes);
-  checkFitsSegment(validBytes, o);
-  return { ok: true, records: whole, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs: NO_TIMESTAMP };
+  const { lastOffset, maxTimestamp, validBytes } = recordSet;
+  const validRecords = trimToValidBytes(records, validBytes);
+  checkFitsSegment(validBytes, options);
+  return { ok: true, records: validRecords, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs: NO_TIMESTAMP };
 }
 
-function checkFitsSegment(size: number, o: ValidationOptions): void {
-  const { segmentBytes } = o.config;
+function checkFitsSegment(size: number, options: ValidationOptions): void {
+  const { segmentBytes } = options.config;
   if (size <= segmentBytes) return;
   throw new Rejected(
     ErrorCode.RECORD_LIST_TOO_LARGE,
-    `Message batch size is ${size} bytes in append to partition ${o.topicPartition}, which exceeds the maximum configured segment size of ${segmentBytes}.`,
+    `Message batch size is ${size} bytes in append to partition ${options.topicPartition}, which exceeds the maximum configured segment size of ${segmentBytes}.`,
   );
 }
 
-const trimmed = (records: Buffer, validBytes: number): Buffer =>
+const trimToValidBytes = (records: Buffer, validBytes: number): Buffer =>
   validBytes === records.length ? records : records.subarray(0, validBytes);
 
-function withAssignedOffsets(records: Buffer, set: RecordSet, batch: RecordBatch, o: ValidationOptions): Validated {
+function validateAndAssignOffsets(
+  records: Buffer,
+  recordSet: RecordSet,
+  batch: RecordBatch,
+  options: ValidationOptions,
+): ValidatedRecords {
   if (batch.magic < 2)
-    throw new Rejected(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, `Record batch of magic ${batch.magic} in ${o.topicPartition}`);
-  if (set.batchCount > 1) throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
-  checkBatch(batch, o);
-  const targetCodec = targetCodecOf(o.config, set.sourceCodec);
-  const inPlace = set.sourceCodec === targetCodec || (set.sourceCodec === 0 && batch.isControl);
-  const checked = checkRecords(batch, inPlace, o);
-  if (checked.errorCount > 0) throw rejectedRecords(checked);
-  if (inPlace && set.sourceCodec !== 0 && !checked.contiguous) {
+    throw new Rejected(
+      ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+      `Record batch of magic ${batch.magic} in ${options.topicPartition}`,
+    );
+  if (recordSet.batchCount > 1) throw new Rejected(ErrorCode.INVALID_RECORD, 'Compressed outer record has more than one batch');
+  checkBatch(batch, options);
+  const targetCodec = targetCodecOf(options.config, recordSet.sourceCodec);
+  const isInPlace = recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
+  const checkResult = checkRecords(batch, isInPlace, options);
+  if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
+  if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.contiguous) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
-      `Offsets of the compressed records for ${o.topicPartition} are not 0, 1, 2 and so on`,
+      `Offsets of the compressed records for ${options.topicPartition} are not 0, 1, 2 and so on`,
     );
   }
-  if (!inPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
+  if (!isInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
     throw new Rejected(
       ErrorCode.INVALID_TIMESTAMP,
-      `Base timestamp ${int64At(batch, BASE_TIMESTAMP_AT)} in ${o.topicPartition} is beyond 2^53`,
+      `Base timestamp ${readHeaderInt64(batch, BASE_TIMESTAMP_AT)} in ${options.topicPartition} is beyond 2^53`,
     );
   }
-  if (inPlace) checkFitsSegment(set.validBytes, o);
-  const settled = inPlace ? settle(batch, checked.maxTimestamp, o) : rebuild(batch, checked, targetCodec as CompressionCodec, o);
-  const whole = settled === batch ? trimmed(records, set.validBytes) : settled.buffer;
-  return validatedAs(whole, settled, checked.maxTimestamp, o);
+  if (isInPlace) checkFitsSegment(recordSet.validBytes, options);
+  const finalBatch = isInPlace
+    ? patchBatchHeader(batch, checkResult.maxTimestamp, options)
+    : recompressBatch(batch, checkResult, targetCodec as CompressionCodec, options);
+  const validRecords = finalBatch === batch ? trimToValidBytes(records, recordSet.validBytes) : finalBatch.buffer;
+  return buildValidatedResult(validRecords, finalBatch, checkResult.maxTimestamp, options);
 }
 
-function validatedAs(records: Buffer, batch: RecordBatch, maxTimestamp: number, o: ValidationOptions): Validated {
-  const appendTime = o.config.messageTimestampType === 'LogAppendTime';
+function buildValidatedResult(
+  records: Buffer,
+  batch: RecordBatch,
+  maxTimestamp: number,
+  options: ValidationOptions,
+): ValidatedRecords {
+  const isLogAppendTime = options.config.messageTimestampType === 'LogAppendTime';
   return {
     ok: true,
     records,
-    firstOffset: o.firstOffset,
+    firstOffset: options.firstOffset,
     lastOffset: batch.lastOffset,
-    maxTimestamp: appendTime ? o.nowMs : maxTimestamp,
-    logAppendTimeMs: appendTime ? o.nowMs : NO_TIMESTAMP,
+    maxTimestamp: isLogAppendTime ? options.nowMs : maxTimestamp,
+    logAppendTimeMs: isLogAppendTime ? options.nowMs : NO_TIMESTAMP,
   };
 }
 
 /** Validates the batch header. For batches of this broker's coordinators, checks only the fields that later steps rely on. */
-function checkBatch(batch: RecordBatch, o: ValidationOptions): void {
+function checkBatch(batch: RecordBatch, options: ValidationOptions): void {
   if (!Number.isSafeInteger(batch.producerId)) {
     throw new Rejected(
       ErrorCode.INVALID_RECORD,
-      `Producer id ${int64At(batch, PRODUCER_ID_AT)} in ${o.topicPartition} is beyond 2^53`,
+      `Producer id ${readHeaderInt64(batch, PRODUCER_ID_AT)} in ${options.topicPartition} is beyond 2^53`,
     );
   }
   const reject = (message: string): never => {
-    throw new Rejected(ErrorCode.INVALID_RECORD, `${message} topic partition ${o.topicPartition}`);
+    throw new Rejected(ErrorCode.INVALID_RECORD, `${message} topic partition ${options.topicPartition}`);
   };
   const { baseOffset, lastOffset, count } = batch;
   const countFromOffsets = lastOffset - baseOffset + 1;
-  if (o.origin === 'client' && countFromOffsets <= 0)
+  if (options.origin === 'client' && countFromOffsets <= 0)
     reject(`Batch has an invalid offset range: [${baseOffset}, ${lastOffset}] in`);
   if (count <= 0) reject(`Invalid reported count for record batch: ${count} in`);
-  if (o.origin !== 'client') return;
+  if (options.origin !== 'client') return;
   if (countFromOffsets !== count)
     reject(`Inconsistent batch offset range [${baseOffset}, ${lastOffset}] and count of records ${count} in`);
   if (batch.isControl) reject('Clients are not allowed to write control records in');
@@ -162,10 +195,10 @@ function checkBatch(batch: RecordBatch, o: ValidationOptions): void {
 }
 
 /** Patches the batch in place; recomputes the checksum only if the timestamp fields change. */
-function settle(batch: RecordBatch, maxTimestamp: number, o: ValidationOptions): RecordBatch {
-  const { config, nowMs } = o;
-  batch.setBaseOffset(o.firstOffset + batch.count - 1 - batch.lastOffsetDelta);
-  batch.setPartitionLeaderEpoch(o.partitionLeaderEpoch);
+function patchBatchHeader(batch: RecordBatch, maxTimestamp: number, options: ValidationOptions): RecordBatch {
+  const { config, nowMs } = options;
+  batch.setBaseOffset(options.firstOffset + batch.count - 1 - batch.lastOffsetDelta);
+  batch.setPartitionLeaderEpoch(options.partitionLeaderEpoch);
   batch.setMaxTimestamp(config.messageTimestampType, config.messageTimestampType === 'LogAppendTime' ? nowMs : maxTimestamp);
   return batch;
 }
@@ -175,16 +208,24 @@ function settle(batch: RecordBatch, maxTimestamp: number, o: ValidationOptions):
  *
  * Offsets and timestamps of records are relative to the header, so the record section can usually be reused byte for byte.
  */
-function rebuild(batch: RecordBatch, checked: CheckedRecords, codec: CompressionCodec, o: ValidationOptions): RecordBatch {
-  const { messageTimestampType, maxMessageBytes } = o.config;
-  const { plain, contiguous } = checked;
-  const level = compressionLevelOf(o.config);
-  const appendTime = messageTimestampType === 'LogAppendTime' ? o.nowMs : undefined;
-  const section = batch.codec === NONE ? plain.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes) : plain;
-  o.loopWork?.compressing(codec, level, section.length);
+function recompressBatch(
+  batch: RecordBatch,
+  checkResult: CheckedRecords,
+  codec: CompressionCodec,
+  options: ValidationOptions,
+): RecordBatch {
+  const { messageTimestampType, maxMessageBytes } = options.config;
+  const { plain: uncompressedBytes, contiguous: hasContiguousOffsets } = checkResult;
+  const level = compressionLevelOf(options.config);
+  const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
+  const recordBytes =
+    batch.codec === NONE
+      ? uncompressedBytes.subarray(batch.position + RECORDS_AT, batch.position + batch.sizeInBytes)
+      : uncompressedBytes;
+  options.eventLoopBudget?.chargeCompression(codec, level, recordBytes.length);
   const header = {
-    baseOffset: o.firstOffset,
-    partitionLeaderEpoch: o.partitionLeaderEpoch,
+    baseOffset: options.firstOffset,
+    partitionLeaderEpoch: options.partitionLeaderEpoch,
     codec,
     producerId: batch.producerId,
     producerEpoch: batch.producerEpoch,
@@ -193,29 +234,29 @@ function rebuild(batch: RecordBatch, checked: CheckedRecords, codec: Compression
     timestampType: messageTimestampType,
   };
   const bytes =
-    contiguous && batch.timestampType === 'CreateTime'
-      ? assembleBatch(compress(codec, section, level), {
+    hasContiguousOffsets && batch.timestampType === 'CreateTime'
+      ? assembleBatch(compress(codec, recordBytes, level), {
           ...header,
           lastOffsetDelta: batch.count - 1,
           count: batch.count,
           baseTimestamp: batch.baseTimestamp,
-          maxTimestamp: appendTime ?? checked.maxTimestamp,
+          maxTimestamp: appendTime ?? checkResult.maxTimestamp,
         })
       : buildBatch({
           ...header,
           ...(level !== undefined && { level }),
           ...(appendTime !== undefined && { maxTimestamp: appendTime }),
           // A timestamp beyond 2^53 occurs only if the topic uses LogAppendTime, and is then ignored.
-          records: recordsOfPlain(batch, section).map((record) =>
+          records: recordsOfPlain(batch, recordBytes).map((record) =>
             Number.isSafeInteger(record.timestamp) ? record : { ...record, timestamp: appendTime ?? NO_TIMESTAMP },
           ),
         });
   if (bytes.length > maxMessageBytes) {
     throw new Rejected(
       ErrorCode.MESSAGE_TOO_LARGE,
-      `Message batch size is ${bytes.length} bytes in append to partition ${o.topicPartition} which exceeds the maximum configured size of ${maxMessageBytes}.`,
+      `Message batch size is ${bytes.length} bytes in append to partition ${options.topicPartition} which exceeds the maximum configured size of ${maxMessageBytes}.`,
     );
   }
-  checkFitsSegment(bytes.length, o);
+  checkFitsSegment(bytes.length, options);
   return new RecordBatch(bytes);
 }

@@ -17,38 +17,38 @@ import type { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Files } from '../world/files.ts';
 import { removeFileUnlessInUse } from '../world/files-in-use.ts';
-import { BatchPlacement } from './batch-placement.ts';
-import { batchRuns } from './batch-scanner.ts';
-import { endOfFile } from './batch-search.ts';
-import type { FileHandles } from './file-handles.ts';
+import { BatchPlacementChecker } from './batch-placement.ts';
+import { scanBatchChunks } from './batch-scanner.ts';
+import { findSegmentFileEnd } from './batch-search.ts';
+import type { FileHandleCache } from './file-handles.ts';
 import type { LeaderEpochs } from './leader-epochs.ts';
 import type { LogConfig } from './log-config.ts';
 import { withFile } from './opened-file.ts';
 import { ProducerSnapshots } from './producer-snapshots.ts';
 import { ProducerState, type ProducerStateOptions } from './producer-state.ts';
-import { Segment, type SegmentPlace } from './segment.ts';
+import { Segment, type SegmentContext } from './segment.ts';
 import {
   CLEANED_SUFFIX,
   COPY_SUFFIX,
   DELETED_SUFFIX,
-  isDeletedName,
-  isIndexName,
+  isDeletedFileName,
+  isIndexFileName,
   LOG_SUFFIX,
-  offsetOfName,
-  paddedOffset,
+  parseOffsetFromFileName,
+  formatOffsetPrefix,
   SWAP_SUFFIX,
 } from './segment-names.ts';
-import { splitOverflowed } from './segment-split.ts';
+import { splitOverflowedSegments } from './segment-split.ts';
 import { Segments } from './segments.ts';
 
 export interface RecoveryOptions {
   readonly files: Files;
-  readonly handles: FileHandles;
+  readonly handles: FileHandleCache;
   readonly clock: Clock;
   readonly directory: string;
-  readonly names: readonly string[];
+  readonly fileNames: readonly string[];
   readonly config: LogConfig;
-  readonly producers: ProducerStateOptions;
+  readonly producerStateOptions: ProducerStateOptions;
   readonly leaderEpochs: LeaderEpochs;
   readonly recoveryPoint: number;
   readonly logStartOffset: number;
@@ -56,14 +56,14 @@ export interface RecoveryOptions {
 }
 
 /** The options, and the parts of the log that are already recovered. */
-interface Recovery extends RecoveryOptions {
+interface RecoveryContext extends RecoveryOptions {
   readonly segments: Segments;
   readonly snapshots: ProducerSnapshots;
   /** True if all later segments are scanned, too. Only then can the records correct leader-epoch-checkpoint. */
-  readonly isToTheEnd: boolean;
+  readonly isScanningToLogEnd: boolean;
 }
 
-export interface Recovered {
+export interface RecoveredLog {
   readonly segments: Segments;
   readonly producerState: ProducerState;
   readonly logStartOffset: number;
@@ -74,166 +74,192 @@ export interface Recovered {
 
 const BASE_OFFSET_BYTES = 8;
 /** Suffix of deleted metadata snapshots. The metadata log removes these files itself. */
-const METADATA_SNAPSHOT_DELETED = '.checkpoint.deleted';
+const DELETED_METADATA_SNAPSHOT_SUFFIX = '.checkpoint.deleted';
 
-export async function recoverLog(o: RecoveryOptions): Promise<Recovered> {
-  const place: SegmentPlace = { files: o.files, handles: o.handles, clock: o.clock, directory: o.directory };
-  const names = finishReplacements(o) ? fileNamesIn(o.files, o.directory) : o.names;
+export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog> {
+  const segmentContext: SegmentContext = {
+    files: options.files,
+    handles: options.handles,
+    clock: options.clock,
+    directory: options.directory,
+  };
+  const fileNames = finishReplacements(options) ? listFileNames(options.files, options.directory) : options.fileNames;
   const segments = new Segments();
-  const suspects = loadSegments(o, names, place, segments);
-  const isCompacted = o.config.cleanupPolicy.includes('compact');
-  const again = (): Promise<Recovered> => recoverLog({ ...o, names: fileNamesIn(o.files, o.directory) });
-  const isLastRead = !o.cleanShutdown || suspects.at(-1) === segments.values().at(-1);
-  if (await splitOverflowed(place, segments.values(), { withLast: isLastRead, isCompacted })) return again();
-  for (const segment of suspects) await recoverSuspect(o, segments, segment);
+  const segmentsWithInvalidIndexes = loadSegments(options, fileNames, segmentContext, segments);
+  const isCompacted = options.config.cleanupPolicy.includes('compact');
+  const restartRecovery = (): Promise<RecoveredLog> =>
+    recoverLog({ ...options, fileNames: listFileNames(options.files, options.directory) });
+  const willScanLastSegment = !options.cleanShutdown || segmentsWithInvalidIndexes.at(-1) === segments.values().at(-1);
+  if (
+    await splitOverflowedSegments(segmentContext, segments.values(), { shouldCheckLastSegment: willScanLastSegment, isCompacted })
+  )
+    return restartRecovery();
+  for (const segment of segmentsWithInvalidIndexes) await rebuildInvalidIndexes(options, segments, segment);
   const snapshots = new ProducerSnapshots(
-    o.files,
-    o.directory,
-    suspects.length === 0 ? names : fileNamesIn(o.files, o.directory),
+    options.files,
+    options.directory,
+    segmentsWithInvalidIndexes.length === 0 ? fileNames : listFileNames(options.files, options.directory),
   );
   // A power failure may have restored producer snapshots from before the first segment. They are useless, since the records after
   // them are deleted.
-  if (segments.count > 0) snapshots.removeOutside(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
-  const recovery: Recovery = { ...o, segments, snapshots, isToTheEnd: true };
-  const isMissing = !o.cleanShutdown && (await recoverUnflushed(recovery));
-  const end = segments.count === 0 ? undefined : segments.active.end();
-  if (end !== undefined && segments.active.passes(end)) {
-    if (o.cleanShutdown && (await splitOverflowed(place, segments.values(), { withLast: true, isCompacted }))) return again();
+  if (segments.count > 0) snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
+  const context: RecoveryContext = { ...options, segments, snapshots, isScanningToLogEnd: true };
+  const hasMissingRecords = !options.cleanShutdown && (await recoverUnflushedSegments(context));
+  const fileEnd = segments.count === 0 ? undefined : segments.active.findEnd();
+  if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
+    if (
+      options.cleanShutdown &&
+      (await splitOverflowedSegments(segmentContext, segments.values(), { shouldCheckLastSegment: true, isCompacted }))
+    )
+      return restartRecovery();
     // Truncate even after a clean shutdown, because batches that are appended after invalid bytes could not be found again.
     // (Apache Kafka does not truncate here.)
-    segments.active.cutAt(end);
+    segments.active.truncateAtPosition(fileEnd);
   }
-  let logEndOffset = end?.nextOffset;
-  if (logEndOffset !== undefined && logEndOffset < o.logStartOffset) {
+  let logEndOffset = fileEnd?.nextOffset;
+  if (logEndOffset !== undefined && logEndOffset < options.logStartOffset) {
     // The log ends below its log start offset: it is older than the checkpoint.
-    removeSegments(recovery, segments.values());
-    o.leaderEpochs.clear();
+    removeSegments(context, segments.values());
+    options.leaderEpochs.clear();
     snapshots.removeAll();
     logEndOffset = undefined;
   }
-  if (logEndOffset === undefined) segments.add(newSegment(place, o.logStartOffset));
-  const endOffset = logEndOffset ?? o.logStartOffset;
-  o.leaderEpochs.truncateFromEnd(endOffset);
-  o.leaderEpochs.truncateFromStart(o.logStartOffset);
-  const logStartOffset = Math.max(o.logStartOffset, segments.first.baseOffset);
-  const isLost = isMissing || (!o.cleanShutdown && snapshots.reachBehind(endOffset));
-  const isSettled = o.cleanShutdown || isLost;
-  if (isSettled) snapshots.removeDoubted();
-  snapshots.removeStrays(segments.values().map((segment) => segment.baseOffset));
-  const producerState = new ProducerState({ ...o.producers, snapshots });
+  if (logEndOffset === undefined) segments.add(createEmptySegment(segmentContext, options.logStartOffset));
+  const endOffset = logEndOffset ?? options.logStartOffset;
+  options.leaderEpochs.truncateFromEnd(endOffset);
+  options.leaderEpochs.truncateFromStart(options.logStartOffset);
+  const logStartOffset = Math.max(options.logStartOffset, segments.first.baseOffset);
+  const hasLostRecords = hasMissingRecords || (!options.cleanShutdown && snapshots.hasSnapshotsAfter(endOffset));
+  const shouldFinalizeSnapshots = options.cleanShutdown || hasLostRecords;
+  if (shouldFinalizeSnapshots) snapshots.removeInvalidatedFiles();
+  snapshots.removeStraySnapshots(segments.values().map((segment) => segment.baseOffset));
+  const producerState = new ProducerState({ ...options.producerStateOptions, snapshots });
   await rebuildProducerState(producerState, segments, {
     logStartOffset,
     logEndOffset: endOffset,
-    nowMs: o.clock.now(),
+    nowMs: options.clock.now(),
   });
-  producerState.dropHeldSnapshot(logStartOffset);
-  if (isSettled) producerState.takeSnapshot();
+  producerState.dropInMemorySnapshot(logStartOffset);
+  if (shouldFinalizeSnapshots) producerState.takeSnapshot();
   // A snapshot of lost records must not reappear after the next power failure, because new records may have the same offsets by
   // then.
-  if (isLost) await snapshots.sync();
-  const recoveryPoint = o.cleanShutdown && logEndOffset !== undefined ? endOffset : Math.min(o.recoveryPoint, endOffset);
-  const gapOffset = isMissing ? firstGap(segments, Math.max(o.recoveryPoint, logStartOffset)) : undefined;
+  if (hasLostRecords) await snapshots.sync();
+  const recoveryPoint =
+    options.cleanShutdown && logEndOffset !== undefined ? endOffset : Math.min(options.recoveryPoint, endOffset);
+  const gapOffset = hasMissingRecords ? findFirstGapOffset(segments, Math.max(options.recoveryPoint, logStartOffset)) : undefined;
   return { segments, producerState, logStartOffset, recoveryPoint, logEndOffset: endOffset, gapOffset };
 }
 
 /** The first missing offset between two segments, at or above `fromOffset`. */
-function firstGap(segments: Segments, fromOffset: number): number | undefined {
-  const later = segments.from(fromOffset);
-  const endOf = (segment: Segment): number => Math.max(fromOffset, segment.nextOffset());
-  const short = later.find((segment, index) => endOf(segment) < (later[index + 1]?.baseOffset ?? -1));
-  return short && endOf(short);
+function findFirstGapOffset(segments: Segments, fromOffset: number): number | undefined {
+  const laterSegments = segments.listFromOffset(fromOffset);
+  const getEndOffset = (segment: Segment): number => Math.max(fromOffset, segment.readNextOffset());
+  const segmentBeforeGap = laterSegments.find(
+    (segment, index) => getEndOffset(segment) < (laterSegments[index + 1]?.baseOffset ?? -1),
+  );
+  return segmentBeforeGap && getEndOffset(segmentBeforeGap);
 }
 
-export function newSegment(place: SegmentPlace, offset: number): Segment {
-  const segment = new Segment(place, offset, 0);
-  for (const path of segment.paths()) {
-    place.handles.release(path);
-    place.files.remove(path);
+export function createEmptySegment(segmentContext: SegmentContext, offset: number): Segment {
+  const segment = new Segment(segmentContext, offset, 0);
+  for (const path of segment.listFilePaths()) {
+    segmentContext.handles.closeFile(path);
+    segmentContext.files.remove(path);
   }
-  place.handles.create(segment.path);
-  segment.indexes.begin();
+  segmentContext.handles.create(segment.path);
+  segment.indexes.initializeEmpty();
   return segment;
 }
 
-export const fileNamesIn = (files: Files, directory: string): string[] =>
+export const listFileNames = (files: Files, directory: string): string[] =>
   files.list(directory).flatMap((entry) => (entry.directory ? [] : [entry.name]));
 
 /** Completes deletions and finished compactions, and undoes others. Returns whether there were any such files. */
-function finishReplacements(o: RecoveryOptions): boolean {
-  const { names } = o;
-  if (!names.some((name) => name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX))) {
+function finishReplacements(options: RecoveryOptions): boolean {
+  const { fileNames } = options;
+  if (!fileNames.some((name) => name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX))) {
     return false;
   }
-  const pathOf = (name: string): string => `${o.directory}/${name}`;
-  const offsets = (suffix: string): number[] =>
-    names.flatMap((name) => (name.endsWith(suffix) ? [offsetOfName(name) ?? Number.MAX_SAFE_INTEGER] : []));
-  const firstCleaned = Math.min(...offsets(CLEANED_SUFFIX), Number.MAX_SAFE_INTEGER);
-  const swaps: string[] = [];
-  for (const name of names) {
+  const pathOf = (name: string): string => `${options.directory}/${name}`;
+  const listOffsetsWithSuffix = (suffix: string): number[] =>
+    fileNames.flatMap((name) => (name.endsWith(suffix) ? [parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER] : []));
+  const minCleanedOffset = Math.min(...listOffsetsWithSuffix(CLEANED_SUFFIX), Number.MAX_SAFE_INTEGER);
+  const swapFileNames: string[] = [];
+  for (const name of fileNames) {
     if (!name.endsWith(SWAP_SUFFIX)) continue;
     // A `.swap` file at or above the offset of a `.cleaned` file belongs to an unfinished split.
-    if ((offsetOfName(name) ?? 0) >= firstCleaned) o.files.remove(pathOf(name));
-    else swaps.push(name);
+    if ((parseOffsetFromFileName(name) ?? 0) >= minCleanedOffset) options.files.remove(pathOf(name));
+    else swapFileNames.push(name);
   }
   // Remove the `.cleaned` files after the `.swap` files. In the other order, a crash in between would leave only `.swap` files,
   // which look like a finished split.
-  for (const name of names) {
-    if (name.endsWith(CLEANED_SUFFIX) || name.endsWith(COPY_SUFFIX)) o.files.remove(pathOf(name));
-    if (isDeletedName(name) && !name.endsWith(METADATA_SNAPSHOT_DELETED)) removeFileUnlessInUse(o.files, pathOf(name));
+  for (const name of fileNames) {
+    if (name.endsWith(CLEANED_SUFFIX) || name.endsWith(COPY_SUFFIX)) options.files.remove(pathOf(name));
+    if (isDeletedFileName(name) && !name.endsWith(DELETED_METADATA_SNAPSHOT_SUFFIX))
+      removeFileUnlessInUse(options.files, pathOf(name));
   }
-  let from = Number.MAX_SAFE_INTEGER;
-  let to = -1;
-  for (const name of swaps) {
-    const base = offsetOfName(name);
-    if (base === undefined || !name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) continue;
-    from = Math.min(from, base);
-    const end = withFile(o.files, pathOf(name), 'read', (file) => endOfFile(file, 0, file.size(), base));
-    to = Math.max(to, end.nextOffset);
+  let swapStartOffset = Number.MAX_SAFE_INTEGER;
+  let swapEndOffset = -1;
+  for (const name of swapFileNames) {
+    const baseOffset = parseOffsetFromFileName(name);
+    if (baseOffset === undefined || !name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) continue;
+    swapStartOffset = Math.min(swapStartOffset, baseOffset);
+    const fileEnd = withFile(options.files, pathOf(name), 'read', (file) => findSegmentFileEnd(file, 0, file.size(), baseOffset));
+    swapEndOffset = Math.max(swapEndOffset, fileEnd.nextOffset);
   }
-  for (const name of fileNamesIn(o.files, o.directory)) {
-    const offset = offsetOfName(name);
-    const replaced = !name.endsWith(SWAP_SUFFIX) && offset !== undefined && offset >= from && offset < to;
-    if (replaced && !isDeletedName(name)) o.files.remove(pathOf(name));
+  for (const name of listFileNames(options.files, options.directory)) {
+    const offset = parseOffsetFromFileName(name);
+    const isReplaced = !name.endsWith(SWAP_SUFFIX) && offset !== undefined && offset >= swapStartOffset && offset < swapEndOffset;
+    if (isReplaced && !isDeletedFileName(name)) options.files.remove(pathOf(name));
   }
   // Rename the files in ascending order. If a crash leaves some `.swap` files, they must not replace segments that are already in
   // place.
-  for (const name of swaps.toSorted()) o.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
+  for (const name of swapFileNames.toSorted()) options.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
   return true;
 }
 
 /** Adds a segment for each log file. Returns the segments whose indexes have to be rebuilt. */
-function loadSegments(o: RecoveryOptions, names: readonly string[], place: SegmentPlace, segments: Segments): Segment[] {
-  const logs = new Set(names.flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (offsetOfName(name) ?? []) : [])));
-  for (const name of names) {
-    const offset = isIndexName(name) ? offsetOfName(name) : undefined;
-    if (offset !== undefined && !logs.has(offset)) o.files.remove(`${o.directory}/${name}`);
+function loadSegments(
+  options: RecoveryOptions,
+  fileNames: readonly string[],
+  segmentContext: SegmentContext,
+  segments: Segments,
+): Segment[] {
+  const baseOffsets = new Set(
+    fileNames.flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (parseOffsetFromFileName(name) ?? []) : [])),
+  );
+  for (const name of fileNames) {
+    const offset = isIndexFileName(name) ? parseOffsetFromFileName(name) : undefined;
+    if (offset !== undefined && !baseOffsets.has(offset)) options.files.remove(`${options.directory}/${name}`);
   }
-  for (const offset of [...logs].toSorted((a, b) => a - b)) {
-    const path = `${o.directory}/${paddedOffset(offset)}${LOG_SUFFIX}`;
-    segments.add(new Segment(place, offset, o.files.stat(path)?.size ?? 0));
+  for (const offset of [...baseOffsets].toSorted((a, b) => a - b)) {
+    const path = `${options.directory}/${formatOffsetPrefix(offset)}${LOG_SUFFIX}`;
+    segments.add(new Segment(segmentContext, offset, options.files.stat(path)?.size ?? 0));
   }
-  const unflushed = o.cleanShutdown ? [] : segments.from(o.recoveryPoint);
-  return segments.values().filter((segment) => !unflushed.includes(segment) && !segment.indexes.areSane(segment.size));
+  const unflushedSegments = options.cleanShutdown ? [] : segments.listFromOffset(options.recoveryPoint);
+  return segments
+    .values()
+    .filter((segment) => !unflushedSegments.includes(segment) && !segment.indexes.areFilesValid(segment.size));
 }
 
 /**
  * If a segment is truncated, deletes all later segments; if it only ends early, keeps them, as Apache Kafka does. Returns whether
  * records are missing.
  */
-async function recoverUnflushed(o: Recovery): Promise<boolean> {
-  const unflushed = o.segments.from(o.recoveryPoint);
-  let isMissing = false;
-  for (const [index, segment] of unflushed.entries()) {
-    const truncated = await recoverSegment(o, segment);
-    const next = unflushed[index + 1];
-    if (truncated || (next !== undefined && segment.nextOffset() < next.baseOffset)) isMissing = true;
-    if (!truncated || next === undefined) continue;
-    removeSegments(o, unflushed.slice(index + 1));
+async function recoverUnflushedSegments(context: RecoveryContext): Promise<boolean> {
+  const unflushedSegments = context.segments.listFromOffset(context.recoveryPoint);
+  let hasMissingRecords = false;
+  for (const [index, segment] of unflushedSegments.entries()) {
+    const isTruncated = await recoverSegment(context, segment);
+    const nextSegment = unflushedSegments[index + 1];
+    if (isTruncated || (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset)) hasMissingRecords = true;
+    if (!isTruncated || nextSegment === undefined) continue;
+    removeSegments(context, unflushedSegments.slice(index + 1));
     // Sync the deletion before any append. Otherwise a deleted segment with outdated records could reappear after the next crash.
-    await o.files.syncDirectory(o.directory);
+    await context.files.syncDirectory(context.directory);
     break;
   }
-  return isMissing;
+  return hasMissingRecords;
 }
 
 /**
@@ -241,81 +267,97 @@ async function recoverUnflushed(o: Recovery): Promise<boolean> {
  * segment are lost: later snapshots have their producers, and the old transaction index has the aborted transactions whose
  * markers are lost. (Apache Kafka removes the later snapshots and scans the rest of the log.)
  */
-async function recoverSuspect(o: RecoveryOptions, segments: Segments, segment: Segment): Promise<void> {
+async function rebuildInvalidIndexes(options: RecoveryOptions, segments: Segments, segment: Segment): Promise<void> {
   const { baseOffset, indexes } = segment;
-  const aborted = indexes.abortedTransactions();
-  const names = fileNamesIn(o.files, o.directory).filter((name) => (offsetOfName(name) ?? 0) <= baseOffset);
-  const snapshots = new ProducerSnapshots(o.files, o.directory, names);
-  await recoverSegment({ ...o, segments, snapshots, isToTheEnd: false }, segment);
+  const abortedTransactions = indexes.getAbortedTransactions();
+  const fileNames = listFileNames(options.files, options.directory).filter(
+    (name) => (parseOffsetFromFileName(name) ?? 0) <= baseOffset,
+  );
+  const snapshots = new ProducerSnapshots(options.files, options.directory, fileNames);
+  await recoverSegment({ ...options, segments, snapshots, isScanningToLogEnd: false }, segment);
   if (segment === segments.active) return;
-  const endOffset = segment.nextOffset();
-  const lost = aborted.filter(({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= endOffset);
-  if (lost.length === 0) return;
-  for (const transaction of lost) indexes.noteAborted(transaction);
+  const endOffset = segment.readNextOffset();
+  const transactionsWithLostMarkers = abortedTransactions.filter(
+    ({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= endOffset,
+  );
+  if (transactionsWithLostMarkers.length === 0) return;
+  for (const transaction of transactionsWithLostMarkers) indexes.addAbortedTransaction(transaction);
   indexes.deactivate();
 }
 
 /** Returns whether anything was truncated. The indexes of the last segment stay in memory. */
-async function recoverSegment(o: Recovery, segment: Segment): Promise<boolean> {
-  if (segment === o.segments.active && segment.isEmptyThroughout()) return false;
-  o.snapshots.doubtBehind(segment.baseOffset);
-  const producerState = new ProducerState({ ...o.producers, snapshots: o.snapshots });
-  await rebuildProducerState(producerState, o.segments, {
-    logStartOffset: o.logStartOffset,
+async function recoverSegment(context: RecoveryContext, segment: Segment): Promise<boolean> {
+  if (segment === context.segments.active && segment.areAllFilesEmpty()) return false;
+  context.snapshots.invalidateAfter(segment.baseOffset);
+  const producerState = new ProducerState({ ...context.producerStateOptions, snapshots: context.snapshots });
+  await rebuildProducerState(producerState, context.segments, {
+    logStartOffset: context.logStartOffset,
     logEndOffset: segment.baseOffset,
-    nowMs: o.clock.now(),
+    nowMs: context.clock.now(),
   });
   producerState.takeSnapshot();
   segment.indexes.reset();
-  const below = o.segments.higher(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
-  const noted = { ...o, producerState };
-  const placement = new BatchPlacement(segment.baseOffset, below, {
-    inPlace(batch, start) {
-      segment.noteBatch(batch.lastOffset, batch.maxTimestamp, start, batch.sizeInBytes, o.config.indexIntervalBytes);
-      noteProducer(noted, segment, batch);
+  const nextSegmentBaseOffset = context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
+  const replayContext = { ...context, producerState };
+  const placementChecker = new BatchPlacementChecker(segment.baseOffset, nextSegmentBaseOffset, {
+    onValidBatch(batch, batchPosition) {
+      segment.indexBatch(
+        batch.lastOffset,
+        batch.maxTimestamp,
+        batchPosition,
+        batch.sizeInBytes,
+        context.config.indexIntervalBytes,
+      );
+      replayEpochAndProducer(replayContext, segment, batch);
     },
-    repaired: (batch, start) => segment.handles.file(segment.path).write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], start),
-    misplaced: (batch) => noteProducer(noted, segment, batch),
+    onRepairedBatch: (batch, batchPosition) =>
+      segment.handles.getFile(segment.path).write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition),
+    onMisplacedBatch: (batch) => replayEpochAndProducer(replayContext, segment, batch),
   });
-  scan: for await (const { position, batches } of batchRuns(segment, 0, segment.size)) {
+  scan: for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
     for (const batch of batches) {
       if (!batch.isValid) break scan;
-      placement.add(batch, position + batch.position);
+      placementChecker.add(batch, position + batch.position);
     }
   }
-  const validBytes = placement.end();
-  const truncated = validBytes < segment.size;
-  if (truncated && segment.isShared) await segment.unshare();
-  if (truncated) segment.handles.file(segment.path).truncate(validBytes);
+  const validBytes = placementChecker.finish();
+  const isTruncated = validBytes < segment.size;
+  if (isTruncated && segment.isHardLinked) await segment.breakHardLink();
+  if (isTruncated) segment.handles.getFile(segment.path).truncate(validBytes);
   segment.size = validBytes;
-  const isActive = segment === o.segments.active;
-  if (isActive) segment.indexes.noteEnd();
+  const isActive = segment === context.segments.active;
+  if (isActive) segment.indexes.appendFinalTimeEntry();
   else segment.indexes.deactivate();
-  if (isActive && !o.cleanShutdown) producerState.holdSnapshot();
+  if (isActive && !context.cleanShutdown) producerState.takeInMemorySnapshot();
   else producerState.takeSnapshot();
-  return truncated;
+  return isTruncated;
 }
 
-function noteProducer(o: Recovery & { readonly producerState: ProducerState }, segment: Segment, batch: RecordBatch): void {
+function replayEpochAndProducer(
+  context: RecoveryContext & { readonly producerState: ProducerState },
+  segment: Segment,
+  batch: RecordBatch,
+): void {
   const { baseOffset, magic, partitionLeaderEpoch: epoch } = batch;
   if (magic < 2) return;
-  const { leaderEpochs } = o;
+  const { leaderEpochs } = context;
   // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are lost.
-  const isWrong = o.isToTheEnd && baseOffset >= o.logStartOffset && leaderEpochs.epochOf(baseOffset) !== epoch;
-  if (epoch > leaderEpochs.latestEpoch || isWrong) leaderEpochs.assign(epoch, baseOffset);
-  o.producerState.replay(batch, (transaction, lastStableOffset) => {
-    if (transaction.aborted) segment.indexes.noteAborted({ ...transaction, lastStableOffset });
+  const isEpochMismatch =
+    context.isScanningToLogEnd && baseOffset >= context.logStartOffset && leaderEpochs.findEpochForOffset(baseOffset) !== epoch;
+  if (epoch > leaderEpochs.latestEpoch || isEpochMismatch) leaderEpochs.assign(epoch, baseOffset);
+  context.producerState.replay(batch, (transaction, lastStableOffset) => {
+    if (transaction.isAborted) segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
   });
 }
 
-function removeSegments(o: Recovery, doomed: readonly Segment[]): void {
-  for (const segment of doomed) {
-    o.segments.remove(segment);
-    for (const path of segment.paths()) {
-      o.handles.release(path);
-      o.files.remove(path);
+function removeSegments(context: RecoveryContext, segmentsToRemove: readonly Segment[]): void {
+  for (const segment of segmentsToRemove) {
+    context.segments.remove(segment);
+    for (const path of segment.listFilePaths()) {
+      context.handles.closeFile(path);
+      context.files.remove(path);
     }
-    o.snapshots.remove(segment.baseOffset);
+    context.snapshots.remove(segment.baseOffset);
   }
 }
 
@@ -329,32 +371,32 @@ function removeSegments(o: Recovery, doomed: readonly Segment[]): void {
 export async function rebuildProducerState(
   state: ProducerState,
   segments: Segments,
-  o: { readonly logStartOffset: number; readonly logEndOffset: number; readonly nowMs: number },
+  options: { readonly logStartOffset: number; readonly logEndOffset: number; readonly nowMs: number },
 ): Promise<void> {
-  const { logStartOffset, logEndOffset } = o;
-  const lastTwo = segments
+  const { logStartOffset, logEndOffset } = options;
+  const lastTwoBaseOffsets = segments
     .values()
     .slice(-2)
     .map((segment) => segment.baseOffset);
   const wasEmpty = state.isEmpty && state.endOffset >= logEndOffset;
-  state.truncateAndReload(logStartOffset, logEndOffset, o.nowMs);
+  state.truncateAndReload(logStartOffset, logEndOffset, options.nowMs);
   if (logEndOffset > state.endOffset && !wasEmpty) {
-    const replayed = segments.from(state.endOffset).filter((segment) => segment.baseOffset < logEndOffset);
-    for (const segment of replayed) {
+    const segmentsToReplay = segments.listFromOffset(state.endOffset).filter((segment) => segment.baseOffset < logEndOffset);
+    for (const segment of segmentsToReplay) {
       const startOffset = Math.max(segment.baseOffset, state.endOffset, logStartOffset);
       state.endOffset = startOffset;
-      if (lastTwo.includes(segment.baseOffset)) state.takeSnapshot();
+      if (lastTwoBaseOffsets.includes(segment.baseOffset)) state.takeSnapshot();
       await replaySegment(state, segment, startOffset, logEndOffset);
     }
   }
   state.endOffset = logEndOffset;
 }
 
-async function replaySegment(state: ProducerState, segment: Segment, from: number, to: number): Promise<void> {
-  for await (const { batches } of batchRuns(segment, segment.startBefore(from), segment.size)) {
+async function replaySegment(state: ProducerState, segment: Segment, startOffset: number, endOffset: number): Promise<void> {
+  for await (const { batches } of scanBatchChunks(segment, segment.findScanStartPosition(startOffset), segment.size)) {
     for (const batch of batches) {
-      if (batch.lastOffset >= to) return;
-      if (batch.lastOffset < from) continue;
+      if (batch.lastOffset >= endOffset) return;
+      if (batch.lastOffset < startOffset) continue;
       if (batch.magic >= 2) state.replay(batch);
     }
   }

@@ -6,16 +6,16 @@
  */
 import type { OpenFile } from '../world/files.ts';
 
-const STEP_BYTES = 8 * 1024 * 1024;
-const FROM_POSITION = 8 * STEP_BYTES;
+const PREALLOCATION_STEP_BYTES = 8 * 1024 * 1024;
+const MIN_PREALLOCATION_POSITION = 8 * PREALLOCATION_STEP_BYTES;
 /** Smaller writes spend most of their time elsewhere. */
 const LARGE_WRITE_BYTES = 64 * 1024;
 
-const endOfStep = (position: number): number => Math.ceil(position / STEP_BYTES) * STEP_BYTES;
+const roundUpToStep = (position: number): number => Math.ceil(position / PREALLOCATION_STEP_BYTES) * PREALLOCATION_STEP_BYTES;
 
 /** Call it before `size` bytes are appended at `position`. The write that enters a step reserves all of it. */
-export function reserveAhead(file: Pick<OpenFile, 'reserve'>, position: number, size: number): void {
-  if (size < LARGE_WRITE_BYTES || position < FROM_POSITION) return;
-  const end = endOfStep(position + size);
-  if (end > endOfStep(position)) file.reserve?.(position, end - position);
+export function preallocateSpace(file: Pick<OpenFile, 'reserve'>, position: number, size: number): void {
+  if (size < LARGE_WRITE_BYTES || position < MIN_PREALLOCATION_POSITION) return;
+  const reservedEnd = roundUpToStep(position + size);
+  if (reservedEnd > roundUpToStep(position)) file.reserve?.(position, reservedEnd - position);
 }

@@ -1,15 +1,15 @@
 /** Advances the log start offset, and deletes the oldest segments. Source: Apache Kafka's UnifiedLog. */
 import type { LogConfig } from './log-config.ts';
-import type { LogParts } from './log-parts.ts';
+import type { LogState } from './log-parts.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { Segment } from './segment.ts';
-import { discard, roll } from './segment-keeper.ts';
+import { discardSegments, rollSegment } from './segment-keeper.ts';
 import { partitionName } from '../wire/topic-name.ts';
 
-export function advanceLogStartOffset(log: LogParts, offset: number): void {
+export function advanceLogStartOffset(log: LogState, offset: number): void {
   if (offset > log.highWatermark) {
     throw new OffsetOutOfRange(
-      `Cannot increment the log start offset to ${offset} of partition ${partitionName(log.o.topic, log.o.partition)} ` +
+      `Cannot increment the log start offset to ${offset} of partition ${partitionName(log.options.topic, log.options.partition)} ` +
         `since it is larger than the high watermark ${log.highWatermark}`,
     );
   }
@@ -20,33 +20,33 @@ export function advanceLogStartOffset(log: LogParts, offset: number): void {
   log.producerState.onLogStartOffset(offset);
 }
 
-export function deleteOldSegments(log: LogParts): number {
-  let count = deleteSegments(log, segmentsBeforeLogStart(retentionView(log)));
-  if (!log.config.cleanupPolicy.includes('delete')) return count;
-  count += deleteSegments(log, segmentsBeyondSize(retentionView(log)));
-  return count + deleteSegments(log, segmentsBeyondTime(retentionView(log)));
+export function deleteOldSegments(log: LogState): number {
+  let deletedCount = deleteSegments(log, findSegmentsBeforeLogStart(buildRetentionView(log)));
+  if (!log.config.cleanupPolicy.includes('delete')) return deletedCount;
+  deletedCount += deleteSegments(log, findSegmentsOverRetentionSize(buildRetentionView(log)));
+  return deletedCount + deleteSegments(log, findSegmentsOverRetentionTime(buildRetentionView(log)));
 }
 
-function retentionView({ segments, config, startOffset, highWatermark, writer, o }: LogParts): RetentionView {
+function buildRetentionView({ segments, config, startOffset, highWatermark, writer, options }: LogState): RetentionView {
   return {
     segments: segments.values(),
     config,
     logStartOffset: startOffset,
-    logEndOffset: writer.queuedOffset,
+    logEndOffset: writer.queuedEndOffset,
     highWatermark,
-    nowMs: o.clock.now(),
+    nowMs: options.clock.now(),
   };
 }
 
-function deleteSegments(log: LogParts, doomed: readonly Segment[]): number {
+function deleteSegments(log: LogState, segmentsToDelete: readonly Segment[]): number {
   const { segments, reader, writer } = log;
-  const last = doomed[doomed.length - 1];
-  if (last === undefined) return 0;
-  if (last === segments.active) roll(log, writer.queuedOffset);
-  advanceLogStartOffset(log, segments.higher(last.baseOffset)?.baseOffset ?? log.startOffset);
-  discard(log, doomed);
-  reader.forgetPlaces();
-  return doomed.length;
+  const lastSegment = segmentsToDelete[segmentsToDelete.length - 1];
+  if (lastSegment === undefined) return 0;
+  if (lastSegment === segments.active) rollSegment(log, writer.queuedEndOffset);
+  advanceLogStartOffset(log, segments.higherSegment(lastSegment.baseOffset)?.baseOffset ?? log.startOffset);
+  discardSegments(log, segmentsToDelete);
+  reader.invalidateCachedPositions();
+  return segmentsToDelete.length;
 }
 
 export interface RetentionView {
@@ -58,38 +58,43 @@ export interface RetentionView {
   readonly nowMs: number;
 }
 
-type Rule = (segment: Segment, next: Segment | undefined) => boolean;
+type SegmentPredicate = (segment: Segment, nextSegment: Segment | undefined) => boolean;
 
 /** Never includes a segment with records above the high watermark, or an empty active segment. */
-function oldestWhile(view: RetentionView, rule: Rule): Segment[] {
-  const found: Segment[] = [];
+function takeOldestSegmentsWhile(view: RetentionView, shouldDelete: SegmentPredicate): Segment[] {
+  const deletableSegments: Segment[] = [];
   for (const [index, segment] of view.segments.entries()) {
-    const next = view.segments[index + 1];
-    const endOffset = next?.baseOffset ?? view.logEndOffset;
-    if (view.highWatermark < endOffset || (next === undefined && segment.size === 0) || !rule(segment, next)) break;
-    found.push(segment);
+    const nextSegment = view.segments[index + 1];
+    const endOffset = nextSegment?.baseOffset ?? view.logEndOffset;
+    if (
+      view.highWatermark < endOffset ||
+      (nextSegment === undefined && segment.size === 0) ||
+      !shouldDelete(segment, nextSegment)
+    )
+      break;
+    deletableSegments.push(segment);
   }
-  return found;
+  return deletableSegments;
 }
 
-export const segmentsBeforeLogStart = (view: RetentionView): Segment[] =>
-  oldestWhile(view, (_, next) => next !== undefined && next.baseOffset <= view.logStartOffset);
+export const findSegmentsBeforeLogStart = (view: RetentionView): Segment[] =>
+  takeOldestSegmentsWhile(view, (_, nextSegment) => nextSegment !== undefined && nextSegment.baseOffset <= view.logStartOffset);
 
 /** The oldest segments that can be deleted while the log keeps at least retention.bytes. */
-export function segmentsBeyondSize(view: RetentionView): Segment[] {
+export function findSegmentsOverRetentionSize(view: RetentionView): Segment[] {
   const { retentionBytes } = view.config;
-  let excess = -retentionBytes;
-  for (const segment of view.segments) excess += segment.size;
-  if (retentionBytes < 0 || excess < 0) return [];
-  return oldestWhile(view, (segment) => {
-    if (excess < segment.size) return false;
-    excess -= segment.size;
+  let excessBytes = -retentionBytes;
+  for (const segment of view.segments) excessBytes += segment.size;
+  if (retentionBytes < 0 || excessBytes < 0) return [];
+  return takeOldestSegmentsWhile(view, (segment) => {
+    if (excessBytes < segment.size) return false;
+    excessBytes -= segment.size;
     return true;
   });
 }
 
-export function segmentsBeyondTime(view: RetentionView): Segment[] {
+export function findSegmentsOverRetentionTime(view: RetentionView): Segment[] {
   const { retentionMs } = view.config;
   if (retentionMs < 0) return [];
-  return oldestWhile(view, (segment) => view.nowMs - segment.largestTimestamp() > retentionMs);
+  return takeOldestSegmentsWhile(view, (segment) => view.nowMs - segment.getLargestTimestamp() > retentionMs);
 }

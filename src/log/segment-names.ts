@@ -15,16 +15,16 @@ export const CLEANED_SUFFIX = '.cleaned';
 export const SWAP_SUFFIX = '.swap';
 
 /** `offset` padded to twenty digits. */
-export const paddedOffset = (offset: number): string => String(offset).padStart(20, '0');
+export const formatOffsetPrefix = (offset: number): string => String(offset).padStart(20, '0');
 
 /** The offset before the first dot of a file name; undefined if there is none. */
-export function offsetOfName(name: string): number | undefined {
+export function parseOffsetFromFileName(name: string): number | undefined {
   const digits = /^(\d+)\./.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
 /** Such a file does no harm if it stays for a while. The name of a copy, however, is needed for the next copy. */
-export const isDeletedName = (name: string): boolean => name.endsWith(DELETED_SUFFIX) && !name.endsWith(COPY_SUFFIX);
+export const isDeletedFileName = (name: string): boolean => name.endsWith(DELETED_SUFFIX) && !name.endsWith(COPY_SUFFIX);
 
-export const isIndexName = (name: string): boolean =>
+export const isIndexFileName = (name: string): boolean =>
   name.endsWith(OFFSET_INDEX_SUFFIX) || name.endsWith(TIME_INDEX_SUFFIX) || name.endsWith(TRANSACTION_INDEX_SUFFIX);

@@ -1,79 +1,102 @@
 /** Reads batches of one segment file into memory, which is lent (wire/recycled-memory.ts). */
 import { lend, release, takeMemory } from '../wire/recycled-memory.ts';
 import type { OpenFile } from '../world/files.ts';
-import { batchSizeAt, SHORTEST_BATCH } from './batch-header.ts';
-import { endOfRisingBatches, isBatchFor } from './batch-search.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from './batch-header.ts';
+import { findEndOfAscendingBatches, isBatchInOffsetRange } from './batch-search.ts';
 import type { Segment } from './segment.ts';
-import { nextOffsetAfter, type TailRead } from './tail-memory.ts';
+import { findNextOffset, type BatchReadResult } from './tail-memory.ts';
 
 /** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
-export const LARGEST_READ_BYTES = 8 * 1024 * 1024;
+export const MAX_READ_BYTES = 8 * 1024 * 1024;
 
-export interface Place {
+export interface SegmentPosition {
   readonly segment: Segment;
   readonly position: number;
 }
 
-export interface Wanted extends Place {
+export interface SegmentReadRequest extends SegmentPosition {
   readonly offset: number;
   readonly maxBytes: number;
   readonly minOneBatch: boolean;
-  readonly cutsLast: boolean;
+  readonly allowsPartialLastBatch: boolean;
   /** Reads of at least this size return only the file range. */
-  readonly unreadFromBytes: number;
-  readonly bound: number;
+  readonly minFileRangeBytes: number;
+  readonly upperBoundOffset: number;
   /** Written bytes of the segment from `position` on. */
-  readonly available: number;
+  readonly availableBytes: number;
 }
 
 /** Called with the range of complete batches and the next offset. */
-type Seen = (segment: Segment, from: number, to: number, nextOffset: number) => void;
+type RangeVerifiedCallback = (segment: Segment, startPosition: number, endPosition: number, nextOffset: number) => void;
 
-export const sizeToRead = ({ available, maxBytes }: Wanted): number =>
-  Math.min(available, Math.max(SHORTEST_BATCH, Math.min(maxBytes, LARGEST_READ_BYTES)));
+export const computeReadSize = ({ availableBytes, maxBytes }: SegmentReadRequest): number =>
+  Math.min(availableBytes, Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES)));
 
-export function readNow(wanted: Wanted, seen: Seen): TailRead {
-  const { segment, position } = wanted;
-  const file = segment.handles.file(segment.path);
-  for (let size = sizeToRead(wanted); ; ) {
-    const memory = takeMemory(size);
-    const found = cut(memory.subarray(0, file.read(memory, position)), size, wanted, file, seen);
-    release(memory);
-    if (typeof found !== 'number') return found;
-    size = found;
+export function readSegmentSync(request: SegmentReadRequest, onRangeVerified: RangeVerifiedCallback): BatchReadResult {
+  const { segment, position } = request;
+  const file = segment.handles.getFile(segment.path);
+  for (let size = computeReadSize(request); ; ) {
+    const buffer = takeMemory(size);
+    const readOrRequiredSize = sliceBatches(
+      buffer.subarray(0, file.read(buffer, position)),
+      size,
+      request,
+      file,
+      onRangeVerified,
+    );
+    release(buffer);
+    if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
+    size = readOrRequiredSize;
   }
 }
 
-/** Undefined if the first batch has at least `unreadFromBytes`: then the caller returns a file range. */
-export function readLater(wanted: Wanted, seen: Seen): Promise<TailRead | undefined> {
-  const { segment, position } = wanted;
+/** Undefined if the first batch has at least `minFileRangeBytes`: then the caller returns a file range. */
+export function readSegmentAsync(
+  request: SegmentReadRequest,
+  onRangeVerified: RangeVerifiedCallback,
+): Promise<BatchReadResult | undefined> {
+  const { segment, position } = request;
   // Keep the file open, because the path may belong to another file by the second read.
-  return segment.handles.borrow(segment.path, async (file) => {
-    for (let size = sizeToRead(wanted); ; ) {
-      const memory = takeMemory(size);
-      const found = cut(memory.subarray(0, await file.readLater(memory, position)), size, wanted, file, seen);
-      release(memory);
-      if (typeof found !== 'number') return found;
-      if (found >= wanted.unreadFromBytes) return undefined;
-      size = found;
+  return segment.handles.withFile(segment.path, async (file) => {
+    for (let size = computeReadSize(request); ; ) {
+      const buffer = takeMemory(size);
+      const readOrRequiredSize = sliceBatches(
+        buffer.subarray(0, await file.readLater(buffer, position)),
+        size,
+        request,
+        file,
+        onRangeVerified,
+      );
+      release(buffer);
+      if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
+      if (readOrRequiredSize >= request.minFileRangeBytes) return undefined;
+      size = readOrRequiredSize;
     }
   });
 }
 
 /** The batches in `bytes`, the result of a read of `size` bytes; or the number of bytes to read for a larger first batch. */
-function cut(bytes: Buffer, size: number, wanted: Wanted, file: OpenFile, seen: Seen): TailRead | number {
-  const { segment, position, offset, maxBytes, minOneBatch, bound, available } = wanted;
-  const nothing: TailRead = { chunks: [], sizeInBytes: 0, nextOffset: offset };
-  if (bytes.length < SHORTEST_BATCH) return nothing;
-  const firstSize = batchSizeAt(bytes, 0);
-  if (firstSize < 0 || firstSize > available || (firstSize > maxBytes && !minOneBatch)) return nothing;
-  if (firstSize > bytes.length) return bytes.length < size ? nothing : firstSize;
-  const end = endOfRisingBatches(bytes, bound);
-  if (end === 0) return nothing;
-  const nextOffset = nextOffsetAfter(bytes, 0, end);
-  seen(segment, position, position + end, nextOffset);
-  const isCut =
-    wanted.cutsLast && end < bytes.length && isBatchFor(file, position + end, position + available, nextOffset, bound);
-  const sizeInBytes = isCut ? bytes.length : end;
+function sliceBatches(
+  bytes: Buffer,
+  size: number,
+  request: SegmentReadRequest,
+  file: OpenFile,
+  onRangeVerified: RangeVerifiedCallback,
+): BatchReadResult | number {
+  const { segment, position, offset, maxBytes, minOneBatch, upperBoundOffset, availableBytes } = request;
+  const emptyRead: BatchReadResult = { chunks: [], sizeInBytes: 0, nextOffset: offset };
+  if (bytes.length < MIN_BATCH_BYTES) return emptyRead;
+  const firstBatchSize = readBatchSize(bytes, 0);
+  if (firstBatchSize < 0 || firstBatchSize > availableBytes || (firstBatchSize > maxBytes && !minOneBatch)) return emptyRead;
+  if (firstBatchSize > bytes.length) return bytes.length < size ? emptyRead : firstBatchSize;
+  const completeBytes = findEndOfAscendingBatches(bytes, upperBoundOffset);
+  if (completeBytes === 0) return emptyRead;
+  const nextOffset = findNextOffset(bytes, 0, completeBytes);
+  onRangeVerified(segment, position, position + completeBytes, nextOffset);
+  const endsWithPartialBatch =
+    request.allowsPartialLastBatch &&
+    completeBytes < bytes.length &&
+    isBatchInOffsetRange(file, position + completeBytes, position + availableBytes, nextOffset, upperBoundOffset);
+  const sizeInBytes = endsWithPartialBatch ? bytes.length : completeBytes;
   return { chunks: [lend(bytes.subarray(0, sizeInBytes))], sizeInBytes, nextOffset };
 }

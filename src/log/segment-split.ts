@@ -14,67 +14,74 @@
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { recordsOf } from '../wire/record.ts';
-import { batchRuns } from './batch-scanner.ts';
-import { holdsOffset } from './batch-search.ts';
-import { copyPart } from './opened-file.ts';
-import type { Segment, SegmentPlace } from './segment.ts';
-import { CLEANED_SUFFIX, LOG_SUFFIX, paddedOffset, SWAP_SUFFIX } from './segment-names.ts';
+import { scanBatchChunks } from './batch-scanner.ts';
+import { canSegmentHoldOffset } from './batch-search.ts';
+import { copyFileRange } from './opened-file.ts';
+import type { Segment, SegmentContext } from './segment.ts';
+import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetPrefix, SWAP_SUFFIX } from './segment-names.ts';
 
-/** A part of the segment. `from` and `to` are positions in its file. */
-interface Part {
+/** A part of the segment. `startPosition` and `endPosition` are positions in its file. */
+interface SegmentPart {
   readonly baseOffset: number;
-  readonly from: number;
-  readonly to: number;
+  readonly startPosition: number;
+  readonly endPosition: number;
 }
 
 /**
- * `segments`: all segments of a log, in order. `withLast`: whether to check the last segment, too, which requires reading its
+ * `segments`: all segments of a log, in order. `shouldCheckLastSegment`: whether to check the last segment, too, which requires reading its
  * files. Returns whether files were changed and have to be listed again. Rejects with StorageFailure.
  */
-export async function splitOverflowed(
-  place: SegmentPlace,
+export async function splitOverflowedSegments(
+  segmentContext: SegmentContext,
   segments: readonly Segment[],
-  o: { readonly withLast: boolean; readonly isCompacted: boolean },
+  options: { readonly shouldCheckLastSegment: boolean; readonly isCompacted: boolean },
 ): Promise<boolean> {
-  let some = false;
+  let hasSplitAny = false;
   for (const [index, segment] of segments.entries()) {
-    const next = segments[index + 1]?.baseOffset;
-    const mayOverflow = next === undefined ? o.withLast : !segment.holdsOffset(next - 1);
-    if (!mayOverflow || segment.end().position === segment.size) continue;
-    const parts = await partsOf(segment, next, o.isCompacted);
+    const nextSegmentBaseOffset = segments[index + 1]?.baseOffset;
+    const mayOverflow =
+      nextSegmentBaseOffset === undefined ? options.shouldCheckLastSegment : !segment.canHoldOffset(nextSegmentBaseOffset - 1);
+    if (!mayOverflow || segment.findEnd().position === segment.size) continue;
+    const parts = await planSplit(segment, nextSegmentBaseOffset, options.isCompacted);
     if (parts.length < 2) continue;
-    await split(place, segment, parts);
-    some = true;
+    await splitSegment(segmentContext, segment, parts);
+    hasSplitAny = true;
   }
-  return some;
+  return hasSplitAny;
 }
 
 /** Returns no parts if offsets do not rise or reach into the next segment: some are wrong, but it is unknown which ones. */
-async function partsOf(segment: Segment, next: number | undefined, isCompacted: boolean): Promise<readonly Part[]> {
-  const starts: { readonly baseOffset: number; readonly from: number }[] = [{ baseOffset: segment.baseOffset, from: 0 }];
-  let part = segment.baseOffset;
-  let nextOffset = part;
-  let batchesBeyond = 0;
-  for await (const { position, batches } of batchRuns(segment, 0, segment.size)) {
+async function planSplit(
+  segment: Segment,
+  nextSegmentBaseOffset: number | undefined,
+  isCompacted: boolean,
+): Promise<readonly SegmentPart[]> {
+  const partStarts: { readonly baseOffset: number; readonly startPosition: number }[] = [
+    { baseOffset: segment.baseOffset, startPosition: 0 },
+  ];
+  let partBaseOffset = segment.baseOffset;
+  let nextOffset = partBaseOffset;
+  let overflowBatchCount = 0;
+  for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
     for (const batch of batches) {
       if (!batch.isValid) continue;
       const { lastOffset } = batch;
-      if (lastOffset < nextOffset || lastOffset >= (next ?? Number.MAX_SAFE_INTEGER)) return [];
-      if (!holdsOffset(part, lastOffset)) {
-        part = firstOffsetOf(batch);
-        if (part < nextOffset || !holdsOffset(part, lastOffset)) return [];
-        starts.push({ baseOffset: part, from: position + batch.position });
+      if (lastOffset < nextOffset || lastOffset >= (nextSegmentBaseOffset ?? Number.MAX_SAFE_INTEGER)) return [];
+      if (!canSegmentHoldOffset(partBaseOffset, lastOffset)) {
+        partBaseOffset = readFirstOffset(batch);
+        if (partBaseOffset < nextOffset || !canSegmentHoldOffset(partBaseOffset, lastOffset)) return [];
+        partStarts.push({ baseOffset: partBaseOffset, startPosition: position + batch.position });
       }
-      if (starts.length > 1) batchesBeyond++;
+      if (partStarts.length > 1) overflowBatchCount++;
       nextOffset = lastOffset + 1;
     }
   }
-  if (next === undefined && batchesBeyond < 2 && !isCompacted) return [];
-  return starts.map((start, index) => ({ ...start, to: starts[index + 1]?.from ?? segment.size }));
+  if (nextSegmentBaseOffset === undefined && overflowBatchCount < 2 && !isCompacted) return [];
+  return partStarts.map((start, index) => ({ ...start, endPosition: partStarts[index + 1]?.startPosition ?? segment.size }));
 }
 
 /** -1 if unknown: the header of a compressed message set of magic 0 or 1 has only the last offset. */
-function firstOffsetOf(batch: RecordBatch): number {
+function readFirstOffset(batch: RecordBatch): number {
   if (batch.magic >= 2 || batch.codec === 0) return batch.baseOffset;
   try {
     return recordsOf(batch)[0]?.offset ?? -1;
@@ -83,16 +90,16 @@ function firstOffsetOf(batch: RecordBatch): number {
   }
 }
 
-async function split(place: SegmentPlace, segment: Segment, parts: readonly Part[]): Promise<void> {
-  const { files, handles, directory } = place;
-  const pathOf = ({ baseOffset }: Part): string => `${directory}/${paddedOffset(baseOffset)}${LOG_SUFFIX}`;
-  const modifiedMs = segment.modifiedMs();
+async function splitSegment(segmentContext: SegmentContext, segment: Segment, parts: readonly SegmentPart[]): Promise<void> {
+  const { files, handles, directory } = segmentContext;
+  const pathOf = ({ baseOffset }: SegmentPart): string => `${directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}`;
+  const modifiedMs = segment.getLastModifiedMs();
   const source = files.open(segment.path, 'read');
   try {
     for (const part of parts) {
       const path = pathOf(part) + CLEANED_SUFFIX;
       files.remove(path);
-      await copyPart(files, source, part.from, part.to, path, true);
+      await copyFileRange(files, source, part.startPosition, part.endPosition, path, true);
       files.setModified(path, modifiedMs);
     }
   } finally {
@@ -103,8 +110,8 @@ async function split(place: SegmentPlace, segment: Segment, parts: readonly Part
     files.rename(pathOf(part) + CLEANED_SUFFIX, pathOf(part) + SWAP_SUFFIX);
     await files.syncDirectory(directory);
   }
-  for (const path of segment.paths()) handles.release(path);
-  for (const path of segment.paths().slice(1)) files.remove(path);
+  for (const path of segment.listFilePaths()) handles.closeFile(path);
+  for (const path of segment.listFilePaths().slice(1)) files.remove(path);
   await files.syncDirectory(directory);
   for (const part of parts) files.rename(pathOf(part) + SWAP_SUFFIX, pathOf(part));
   await files.syncDirectory(directory);

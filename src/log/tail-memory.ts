@@ -7,29 +7,29 @@
  * gives readers few chunks. Large batches are not cached: reading them again from the page cache costs no more than the copy.
  */
 import { lend, release, retain, takeMemory } from '../wire/recycled-memory.ts';
-import { batchSizeAt, endOfWholeBatches, lastOffsetAt, positionOfOffset } from './batch-header.ts';
+import { readBatchSize, findEndOfCompleteBatches, readLastOffset, findPositionOfOffset } from './batch-header.ts';
 
 const DEFAULT_BUDGET_BYTES = 16 * 1024 * 1024;
 /** Record sets of this size or more are not cached. */
-const HELD_BELOW_BYTES = 64 * 1024;
-const FIRST_BLOCK_BYTES = 1024;
-const LARGEST_BLOCK_BYTES = 128 * 1024;
+const CACHE_BYPASS_THRESHOLD_BYTES = 64 * 1024;
+const INITIAL_BLOCK_BYTES = 1024;
+const MAX_BLOCK_BYTES = 128 * 1024;
 /** Blocks of this size or more use recycled memory. */
-const RECYCLED_FROM_BYTES = 8 * 1024;
+const MIN_POOLED_BLOCK_BYTES = 8 * 1024;
 /** A search in a block reads the headers of at most this many bytes, or of one record set if that is larger. */
-const MARK_EVERY_BYTES = 1024;
+const INDEX_INTERVAL_BYTES = 1024;
 
-interface Block {
-  readonly tail: LogTail;
+interface CacheBlock {
+  readonly tail: LogTailCache;
   readonly bytes: Buffer;
   /** In ascending order. All offsets before `position` are less than `offset`. */
-  readonly marks: { readonly offset: number; readonly position: number }[];
-  used: number;
+  readonly sparseIndex: { readonly offset: number; readonly position: number }[];
+  usedBytes: number;
   readonly firstOffset: number;
   endOffset: number;
 }
 
-export interface TailRead {
+export interface BatchReadResult {
   readonly chunks: readonly Buffer[];
   readonly sizeInBytes: number;
   /** One past the last offset of the complete batches; the requested offset if there are none. */
@@ -37,45 +37,45 @@ export interface TailRead {
 }
 
 /** The memory budget, and the order of the blocks by age. */
-export class TailMemory {
+export class TailCacheMemory {
   readonly budgetBytes: number;
   usedBytes = 0;
   /** The oldest blocks come first. */
-  private readonly blocks = new Set<Block>();
+  private readonly blocks = new Set<CacheBlock>();
 
   constructor(budgetBytes: number = DEFAULT_BUDGET_BYTES) {
     this.budgetBytes = budgetBytes;
   }
 
   /** Called only by LogTail. */
-  add(block: Block): void {
+  add(block: CacheBlock): void {
     this.blocks.add(block);
     this.usedBytes += block.bytes.length;
     if (this.usedBytes <= this.budgetBytes) return;
-    for (const oldest of this.blocks) {
-      oldest.tail.dropFirst();
+    for (const oldestBlock of this.blocks) {
+      oldestBlock.tail.evictOldestBlock();
       if (this.usedBytes <= this.budgetBytes) return;
     }
   }
 
   /** Called only by LogTail. */
-  remove(block: Block): void {
+  remove(block: CacheBlock): void {
     this.blocks.delete(block);
     this.usedBytes -= block.bytes.length;
     release(block.bytes);
   }
 }
 
-export class LogTail {
-  private memory: TailMemory;
-  private blocks: Block[] = [];
-  private nextBlockBytes = FIRST_BLOCK_BYTES;
+export class LogTailCache {
+  private memory: TailCacheMemory;
+  private blocks: CacheBlock[] = [];
+  private nextBlockBytes = INITIAL_BLOCK_BYTES;
 
-  constructor(memory: TailMemory) {
+  constructor(memory: TailCacheMemory) {
     this.memory = memory;
   }
 
-  moveTo(memory: TailMemory): void {
+  switchMemory(memory: TailCacheMemory): void {
     this.clear();
     this.memory = memory;
   }
@@ -86,17 +86,17 @@ export class LogTail {
 
   /** Caches the batches just appended to the log. Returns bytes that do not change until the caller releases them. */
   append(records: Buffer, firstOffset: number, endOffset: number): Buffer {
-    if (records.length >= HELD_BELOW_BYTES || this.memory.budgetBytes === 0) {
-      this.drop();
+    if (records.length >= CACHE_BYPASS_THRESHOLD_BYTES || this.memory.budgetBytes === 0) {
+      this.evictAllBlocks();
       retain(records);
       return records;
     }
     let block = this.blocks[this.blocks.length - 1];
-    if (block === undefined || block.bytes.length - block.used < records.length) {
+    if (block === undefined || block.bytes.length - block.usedBytes < records.length) {
       const size = Math.max(this.nextBlockBytes, records.length);
-      const bytes = size < RECYCLED_FROM_BYTES ? Buffer.allocUnsafeSlow(size) : takeMemory(size);
-      this.nextBlockBytes = Math.min(LARGEST_BLOCK_BYTES, this.nextBlockBytes * 2);
-      block = { tail: this, bytes, marks: [], used: 0, firstOffset, endOffset };
+      const bytes = size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : takeMemory(size);
+      this.nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.nextBlockBytes * 2);
+      block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
       retain(bytes);
       this.blocks.push(block);
       // If the budget is small, this may drop the new block immediately.
@@ -104,87 +104,101 @@ export class LogTail {
     } else {
       retain(block.bytes);
     }
-    const at = block.used;
-    records.copy(block.bytes, at);
-    if (at - (block.marks.at(-1)?.position ?? 0) >= MARK_EVERY_BYTES) block.marks.push({ offset: firstOffset, position: at });
-    block.used += records.length;
+    const position = block.usedBytes;
+    records.copy(block.bytes, position);
+    if (position - (block.sparseIndex.at(-1)?.position ?? 0) >= INDEX_INTERVAL_BYTES)
+      block.sparseIndex.push({ offset: firstOffset, position });
+    block.usedBytes += records.length;
     block.endOffset = endOffset;
-    return block.bytes.subarray(at, block.used);
+    return block.bytes.subarray(position, block.usedBytes);
   }
 
-  dropFirst(): void {
+  evictOldestBlock(): void {
     const block = this.blocks.shift();
     if (block !== undefined) this.memory.remove(block);
-    if (this.blocks.length === 0) this.nextBlockBytes = FIRST_BLOCK_BYTES;
+    if (this.blocks.length === 0) this.nextBlockBytes = INITIAL_BLOCK_BYTES;
   }
 
-  dropBelow(offset: number): void {
-    while ((this.blocks[0]?.firstOffset ?? offset) < offset) this.dropFirst();
+  evictBelow(offset: number): void {
+    while ((this.blocks[0]?.firstOffset ?? offset) < offset) this.evictOldestBlock();
   }
 
   clear(): void {
-    this.drop();
-    this.nextBlockBytes = FIRST_BLOCK_BYTES;
+    this.evictAllBlocks();
+    this.nextBlockBytes = INITIAL_BLOCK_BYTES;
   }
 
-  private drop(): void {
+  private evictAllBlocks(): void {
     for (const block of this.blocks) this.memory.remove(block);
     this.blocks = [];
   }
 
   /**
-   * Reads complete batches, starting with the one that contains `offset` or the next one, up to `bound` and `maxBytes`. If
-   * `minOneBatch` is set, the first batch may be larger than `maxBytes`. If `cutsLast` is set, the last batch is cut at
+   * Reads complete batches, starting with the one that contains `offset` or the next one, up to `upperBoundOffset` and `maxBytes`. If
+   * `minOneBatch` is set, the first batch may be larger than `maxBytes`. If `allowsPartialLastBatch` is set, the last batch is cut at
    * `maxBytes`. The returned memory is lent. Undefined if the cache begins above `offset`.
    */
-  read(offset: number, maxBytes: number, minOneBatch: boolean, bound: number, cutsLast = false): TailRead | undefined {
-    const begin = this.firstOffset;
-    if (begin === undefined || offset < begin) return undefined;
+  read(
+    offset: number,
+    maxBytes: number,
+    minOneBatch: boolean,
+    upperBoundOffset: number,
+    allowsPartialLastBatch = false,
+  ): BatchReadResult | undefined {
+    const firstCachedOffset = this.firstOffset;
+    if (firstCachedOffset === undefined || offset < firstCachedOffset) return undefined;
     let index = this.blocks.length - 1;
     while (index > 0 && (this.blocks[index]?.firstOffset ?? 0) > offset) index--;
     const chunks: Buffer[] = [];
-    let total = 0;
+    let totalBytes = 0;
     let nextOffset = offset;
-    let limit = maxBytes;
+    let limitBytes = maxBytes;
     for (let block = this.blocks[index]; block !== undefined; block = this.blocks[++index]) {
-      const from = chunks.length > 0 ? 0 : positionIn(block, offset);
-      if (from === block.used) continue;
-      const boundary = block.endOffset <= bound ? block.used : positionIn(block, bound);
-      if (boundary <= from) break;
+      const startPosition = chunks.length > 0 ? 0 : findPositionInBlock(block, offset);
+      if (startPosition === block.usedBytes) continue;
+      const upperBoundPosition =
+        block.endOffset <= upperBoundOffset ? block.usedBytes : findPositionInBlock(block, upperBoundOffset);
+      if (upperBoundPosition <= startPosition) break;
       if (chunks.length === 0) {
-        const firstSize = batchSizeAt(block.bytes, from);
-        if (firstSize > limit && !minOneBatch) break;
-        limit = Math.max(limit, firstSize);
+        const firstBatchSize = readBatchSize(block.bytes, startPosition);
+        if (firstBatchSize > limitBytes && !minOneBatch) break;
+        limitBytes = Math.max(limitBytes, firstBatchSize);
       }
-      const room = limit - total;
-      const isCut = boundary - from > room;
-      const whole = isCut ? endOfWholeBatches(block.bytes, from, from + room) : boundary;
-      const to = isCut && cutsLast ? from + room : whole;
-      if (to > from) {
-        chunks.push(lend(block.bytes.subarray(from, to)));
-        total += to - from;
-        if (whole > from) nextOffset = whole === block.used ? block.endOffset : nextOffsetAfter(block.bytes, from, whole);
+      const remainingBytes = limitBytes - totalBytes;
+      const exceedsLimit = upperBoundPosition - startPosition > remainingBytes;
+      const completeBatchesEnd = exceedsLimit
+        ? findEndOfCompleteBatches(block.bytes, startPosition, startPosition + remainingBytes)
+        : upperBoundPosition;
+      const endPosition = exceedsLimit && allowsPartialLastBatch ? startPosition + remainingBytes : completeBatchesEnd;
+      if (endPosition > startPosition) {
+        chunks.push(lend(block.bytes.subarray(startPosition, endPosition)));
+        totalBytes += endPosition - startPosition;
+        if (completeBatchesEnd > startPosition)
+          nextOffset =
+            completeBatchesEnd === block.usedBytes
+              ? block.endOffset
+              : findNextOffset(block.bytes, startPosition, completeBatchesEnd);
       }
-      if (to < block.used) break;
+      if (endPosition < block.usedBytes) break;
     }
-    return { chunks, sizeInBytes: total, nextOffset };
+    return { chunks, sizeInBytes: totalBytes, nextOffset };
   }
 }
 
 /** Searches the newest batches first, since most readers want these. */
-function positionIn({ bytes, marks, used }: Block, offset: number): number {
-  let index = marks.length - 1;
-  while (index >= 0 && (marks[index]?.offset ?? 0) > offset) index--;
-  return positionOfOffset(bytes, marks[index]?.position ?? 0, used, offset);
+function findPositionInBlock({ bytes, sparseIndex, usedBytes }: CacheBlock, offset: number): number {
+  let index = sparseIndex.length - 1;
+  while (index >= 0 && (sparseIndex[index]?.offset ?? 0) > offset) index--;
+  return findPositionOfOffset(bytes, sparseIndex[index]?.position ?? 0, usedBytes, offset);
 }
 
 /** One past the last offset of the complete batches in [from, to). */
-export function nextOffsetAfter(bytes: Buffer, from: number, to: number): number {
-  let position = from;
-  let next = -1;
-  while (position < to) {
-    next = lastOffsetAt(bytes, position) + 1;
-    position += batchSizeAt(bytes, position);
+export function findNextOffset(bytes: Buffer, startPosition: number, endPosition: number): number {
+  let position = startPosition;
+  let nextOffset = -1;
+  while (position < endPosition) {
+    nextOffset = readLastOffset(bytes, position) + 1;
+    position += readBatchSize(bytes, position);
   }
-  return next;
+  return nextOffset;
 }

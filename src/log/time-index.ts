@@ -11,7 +11,7 @@ import { IndexEntries } from './index-entries.ts';
 
 export const TIME_ENTRY_SIZE = 12;
 
-export interface TimeEntry {
+export interface TimeIndexEntry {
   readonly timestamp: number;
   readonly offset: number;
 }
@@ -29,54 +29,55 @@ export class TimeIndex {
     return this.entries.count;
   }
 
-  entry(index: number): TimeEntry {
-    const at = index * TIME_ENTRY_SIZE;
+  getEntry(index: number): TimeIndexEntry {
+    const entryPosition = index * TIME_ENTRY_SIZE;
     const { buffer } = this.entries;
-    return { timestamp: readInt64(buffer, at), offset: this.baseOffset + buffer.readInt32BE(at + 8) };
+    return { timestamp: readInt64(buffer, entryPosition), offset: this.baseOffset + buffer.readInt32BE(entryPosition + 8) };
   }
 
   /** (-1, base offset) if there is no entry. */
-  get last(): TimeEntry {
-    return this.count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(this.count - 1);
+  get lastEntry(): TimeIndexEntry {
+    return this.count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.getEntry(this.count - 1);
   }
 
   /** Adds an entry if its timestamp is greater than that of the last entry. */
   maybeAppend(timestamp: number, offset: number): void {
-    const { last } = this;
-    if (timestamp <= last.timestamp) return;
-    if (this.count > 0 && offset < last.offset) {
-      throw new Error(`time index at ${this.baseOffset}: offset ${offset} after ${last.offset}`);
+    const { lastEntry } = this;
+    if (timestamp <= lastEntry.timestamp) return;
+    if (this.count > 0 && offset < lastEntry.offset) {
+      throw new Error(`time index at ${this.baseOffset}: offset ${offset} after ${lastEntry.offset}`);
     }
-    const at = this.entries.add();
-    if (Number.isSafeInteger(timestamp)) writeInt64(this.entries.buffer, timestamp, at);
-    else this.entries.buffer.writeBigInt64BE(BigInt(writableInt64(timestamp)), at);
-    this.entries.buffer.writeInt32BE(offset - this.baseOffset, at + 8);
+    const entryPosition = this.entries.allocateEntry();
+    if (Number.isSafeInteger(timestamp)) writeInt64(this.entries.buffer, timestamp, entryPosition);
+    else this.entries.buffer.writeBigInt64BE(BigInt(writableInt64(timestamp)), entryPosition);
+    this.entries.buffer.writeInt32BE(offset - this.baseOffset, entryPosition + 8);
   }
 
   /** The last entry at or below `timestamp`; (-1, base offset) if there is none. */
-  lookup(timestamp: number): TimeEntry {
+  lookup(timestamp: number): TimeIndexEntry {
     const { buffer } = this.entries;
     const slot = lastAtMost(this.count, (index) => readInt64(buffer, index * TIME_ENTRY_SIZE), timestamp);
-    return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
+    return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.getEntry(slot);
   }
 
   truncateTo(offset: number): void {
     const { buffer } = this.entries;
-    const below = lastAtMost(
+    const lastRetainedSlot = lastAtMost(
       this.count,
       (index) => buffer.readInt32BE(index * TIME_ENTRY_SIZE + 8),
       offset - this.baseOffset - 1,
     );
-    this.entries.truncate(below + 1);
+    this.entries.truncate(lastRetainedSlot + 1);
   }
 
-  isSane(): boolean {
-    let previous: TimeEntry | undefined;
+  isValid(): boolean {
+    let previousEntry: TimeIndexEntry | undefined;
     for (let i = 0; i < this.count; i++) {
-      const entry = this.entry(i);
+      const entry = this.getEntry(i);
       if (entry.offset < this.baseOffset) return false;
-      if (previous !== undefined && (entry.timestamp <= previous.timestamp || entry.offset <= previous.offset)) return false;
-      previous = entry;
+      if (previousEntry !== undefined && (entry.timestamp <= previousEntry.timestamp || entry.offset <= previousEntry.offset))
+        return false;
+      previousEntry = entry;
     }
     return true;
   }

@@ -19,7 +19,7 @@ export interface AbortedTransaction {
 
 /** Undefined if the bytes are not the index of a segment at `baseOffset`. Ignores a torn last entry. */
 export function parseTransactionIndex(bytes: Buffer, baseOffset: number): AbortedTransaction[] | undefined {
-  const found: AbortedTransaction[] = [];
+  const transactions: AbortedTransaction[] = [];
   const reader = new Reader(bytes);
   while (reader.remaining >= TRANSACTION_ENTRY_SIZE) {
     if (reader.int16() !== 0) return undefined;
@@ -30,20 +30,20 @@ export function parseTransactionIndex(bytes: Buffer, baseOffset: number): Aborte
       lastOffset: Number(entry.lastOffset),
       lastStableOffset: Number(entry.lastStableOffset),
     };
-    const arePossible = Object.values(transaction).every((number) => Number.isSafeInteger(number) && number >= 0);
+    const areFieldsValid = Object.values(transaction).every((value) => Number.isSafeInteger(value) && value >= 0);
     // Impossible numbers are corruption: the index is rebuilt.
-    if (transaction.lastOffset < baseOffset || !arePossible) return undefined;
-    found.push(transaction);
+    if (transaction.lastOffset < baseOffset || !areFieldsValid) return undefined;
+    transactions.push(transaction);
   }
-  return found;
+  return transactions;
 }
 
 /**
  * Corrects last stable offsets that are too high. An Apache Kafka follower writes them if it appends several transactions at
  * once. A reader would stop at such an entry, and miss that the producer's next transaction is aborted, too.
  */
-export const withoutLateOffsets = (entries: readonly AbortedTransaction[]): AbortedTransaction[] =>
-  entries.map((one) => ({ ...one, lastStableOffset: Math.min(one.lastStableOffset, one.lastOffset + 1) }));
+export const clampLastStableOffsets = (entries: readonly AbortedTransaction[]): AbortedTransaction[] =>
+  entries.map((entry) => ({ ...entry, lastStableOffset: Math.min(entry.lastStableOffset, entry.lastOffset + 1) }));
 
 export function formatTransactionIndex(transactions: readonly AbortedTransaction[]): Buffer {
   const writer = new Writer();
@@ -54,16 +54,16 @@ export function formatTransactionIndex(transactions: readonly AbortedTransaction
   return writer.concat();
 }
 
-/** Adds the transactions that overlap [from, to) to `found`. Returns true if later segments cannot have more. */
-export function collectAborted(
+/** Adds the transactions that overlap [from, to) to `transactions`. Returns true if later segments cannot have more. */
+export function collectOverlappingAbortedTransactions(
   entries: readonly AbortedTransaction[],
-  from: number,
-  to: number,
-  found: AbortedTransaction[],
+  startOffset: number,
+  endOffset: number,
+  transactions: AbortedTransaction[],
 ): boolean {
   for (const entry of entries) {
-    if (entry.lastOffset >= from && entry.firstOffset < to) found.push(entry);
-    if (entry.lastStableOffset >= to) return true;
+    if (entry.lastOffset >= startOffset && entry.firstOffset < endOffset) transactions.push(entry);
+    if (entry.lastStableOffset >= endOffset) return true;
   }
   return false;
 }

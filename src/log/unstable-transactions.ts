@@ -6,43 +6,45 @@ import type { CompletedTransaction, StartedTransaction } from './producer-append
 
 export class UnstableTransactions {
   /** Producers of the open transactions by first offset, in ascending order. */
-  private readonly open = new Map<number, number>();
+  private readonly openProducerIdByFirstOffset = new Map<number, number>();
   /** Offsets of the markers of completed transactions by first offset. */
-  private readonly ended = new Map<number, number>();
+  private readonly markerOffsetByFirstOffset = new Map<number, number>();
 
   get isEmpty(): boolean {
-    return this.open.size === 0 && this.ended.size === 0;
+    return this.openProducerIdByFirstOffset.size === 0 && this.markerOffsetByFirstOffset.size === 0;
   }
 
   get firstOffset(): number | undefined {
     if (this.isEmpty) return undefined;
-    let first = Number.MAX_SAFE_INTEGER;
-    for (const offset of this.open.keys()) {
-      first = offset;
+    let minOffset = Number.MAX_SAFE_INTEGER;
+    for (const offset of this.openProducerIdByFirstOffset.keys()) {
+      minOffset = offset;
       break;
     }
-    for (const offset of this.ended.keys()) if (offset < first) first = offset;
-    return first;
+    for (const offset of this.markerOffsetByFirstOffset.keys()) if (offset < minOffset) minOffset = offset;
+    return minOffset;
   }
 
   begin({ producerId, firstOffset }: StartedTransaction): void {
-    this.open.set(firstOffset, producerId);
+    this.openProducerIdByFirstOffset.set(firstOffset, producerId);
   }
 
   /** The last stable offset once this transaction has ended and its marker is replicated. */
-  lastStableOffsetAfter({ producerId, lastOffset }: CompletedTransaction): number {
-    for (const [firstOffset, other] of this.open) if (other !== producerId) return firstOffset;
+  computeLastStableOffsetAfter({ producerId, lastOffset }: CompletedTransaction): number {
+    for (const [firstOffset, otherProducerId] of this.openProducerIdByFirstOffset)
+      if (otherProducerId !== producerId) return firstOffset;
     return lastOffset + 1;
   }
 
   end({ firstOffset, lastOffset }: CompletedTransaction): void {
-    this.open.delete(firstOffset);
-    this.ended.set(firstOffset, lastOffset);
+    this.openProducerIdByFirstOffset.delete(firstOffset);
+    this.markerOffsetByFirstOffset.set(firstOffset, lastOffset);
   }
 
   /** Removes the completed transactions whose markers are below the high watermark. */
   onHighWatermark(highWatermark: number): void {
-    if (this.ended.size === 0) return;
-    for (const [firstOffset, lastOffset] of this.ended) if (lastOffset < highWatermark) this.ended.delete(firstOffset);
+    if (this.markerOffsetByFirstOffset.size === 0) return;
+    for (const [firstOffset, lastOffset] of this.markerOffsetByFirstOffset)
+      if (lastOffset < highWatermark) this.markerOffsetByFirstOffset.delete(firstOffset);
   }
 }

@@ -2,7 +2,7 @@
 import type { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { LogConfig } from './log-config.ts';
-import type { LoopWork } from './loop-work.ts';
+import type { EventLoopBudget } from './loop-work.ts';
 
 /**
  * Where an append comes from: a client, a coordinator of this broker, the leader of the metadata quorum, or a replica fetcher.
@@ -15,7 +15,7 @@ export interface RecordError {
   readonly message: string | null;
 }
 
-export interface Validated {
+export interface ValidatedRecords {
   readonly ok: true;
   /** The input, patched in place and without a torn tail, or new bytes if the batch was rebuilt; may be empty. */
   readonly records: Buffer;
@@ -27,7 +27,7 @@ export interface Validated {
   readonly logAppendTimeMs: number;
 }
 
-export interface Invalid {
+export interface RecordValidationFailure {
   readonly ok: false;
   readonly error: ErrorCode;
   /** The error message for the client; Apache Kafka sends a message only if single records are invalid. */
@@ -36,13 +36,13 @@ export interface Invalid {
   /** For the broker's log; never empty. */
   readonly reason: string;
   /** Set if the records exceed a limit that Apache Kafka does not have. */
-  readonly isOverOwnLimit?: true;
+  readonly exceedsNonKafkaLimit?: true;
 }
 
 /** The result of a worker thread. It is valid as long as the log has this config. */
-export interface Prevalidated {
+export interface PrevalidationResult {
   readonly config: LogConfig;
-  readonly outcome: Validated | Invalid;
+  readonly outcome: ValidatedRecords | RecordValidationFailure;
 }
 
 export interface ValidationOptions {
@@ -56,12 +56,12 @@ export interface ValidationOptions {
   readonly partitionLeaderEpoch: number;
   readonly recordCheck?: RecordCheck | undefined;
   /** If set, the validation counts its work, and throws LargeBatch if a worker thread has to do it. */
-  readonly loopWork?: LoopWork | undefined;
+  readonly eventLoopBudget?: EventLoopBudget | undefined;
   /** The decompressed records of the batch, if the caller has them. */
-  readonly plain?: Buffer | undefined;
+  readonly decompressedRecords?: Buffer | undefined;
 }
 
-/** Thrown by the validation; `validateRecords` turns it into an `Invalid`. */
+/** Thrown by the validation; `validateRecords` turns it into an `RecordValidationFailure`. */
 export class Rejected extends Error {
   readonly error: ErrorCode;
   readonly recordErrors: readonly RecordError[];

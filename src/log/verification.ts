@@ -7,60 +7,64 @@
  */
 import type { RecordBatch } from '../wire/record-batch.ts';
 
-export interface Verification {
+export interface TransactionVerification {
   /** Wall-clock time in milliseconds; expires like an idle producer. */
   readonly startedMs: number;
   /** The epoch is bumped with each transaction (transaction version 2). */
-  readonly bumpsEpochs: boolean;
+  readonly supportsEpochBump: boolean;
   /** The lowest sequence of the batches that wait for the verification and have this `epoch`. */
   lowestSequence: number;
   epoch: number;
 }
 
 /** Presented with the append and compared by identity. Callers must not use its fields. */
-export type VerificationGuard = Readonly<Verification>;
+export type VerificationGuard = Readonly<TransactionVerification>;
 
-export interface FirstBatch {
+export interface TransactionFirstBatch {
   readonly producerId: number;
   readonly producerEpoch: number;
   /** -1 for batches of a coordinator, which have no sequence. */
   readonly baseSequence: number;
-  readonly bumpsEpochs: boolean;
+  readonly supportsEpochBump: boolean;
 }
 
-export class Verifications {
-  private readonly byProducer = new Map<number, Verification>();
+export class TransactionVerifications {
+  private readonly verificationByProducerId = new Map<number, TransactionVerification>();
 
-  get(producerId: number): Verification | undefined {
-    return this.byProducer.size === 0 ? undefined : this.byProducer.get(producerId);
+  get(producerId: number): TransactionVerification | undefined {
+    return this.verificationByProducerId.size === 0 ? undefined : this.verificationByProducerId.get(producerId);
   }
 
   /** Returns the existing guard of this producer, or creates a guard. */
-  start(batch: FirstBatch, nowMs: number): VerificationGuard {
-    const { producerId, producerEpoch, baseSequence, bumpsEpochs } = batch;
-    let known = this.byProducer.get(producerId);
-    if (known === undefined) {
-      known = { startedMs: nowMs, bumpsEpochs, lowestSequence: baseSequence, epoch: producerEpoch };
-      this.byProducer.set(producerId, known);
+  start(batch: TransactionFirstBatch, nowMs: number): VerificationGuard {
+    const { producerId, producerEpoch, baseSequence, supportsEpochBump } = batch;
+    let verification = this.verificationByProducerId.get(producerId);
+    if (verification === undefined) {
+      verification = { startedMs: nowMs, supportsEpochBump, lowestSequence: baseSequence, epoch: producerEpoch };
+      this.verificationByProducerId.set(producerId, verification);
     }
-    if (producerEpoch > known.epoch || (producerEpoch === known.epoch && baseSequence < known.lowestSequence)) {
-      known.epoch = producerEpoch;
-      known.lowestSequence = baseSequence;
+    if (
+      producerEpoch > verification.epoch ||
+      (producerEpoch === verification.epoch && baseSequence < verification.lowestSequence)
+    ) {
+      verification.epoch = producerEpoch;
+      verification.lowestSequence = baseSequence;
     }
-    return known;
+    return verification;
   }
 
   /** Ends the verification. The previous transaction's marker does not: requests of the next transaction still wait. */
   onAppended(batch: RecordBatch): void {
-    const known = this.get(batch.producerId);
-    if (known === undefined) return;
-    const isEndOfLast = known.bumpsEpochs && batch.isControl && batch.producerEpoch === known.epoch;
-    if (!isEndOfLast) this.byProducer.delete(batch.producerId);
+    const verification = this.get(batch.producerId);
+    if (verification === undefined) return;
+    const isPreviousTransactionMarker =
+      verification.supportsEpochBump && batch.isControl && batch.producerEpoch === verification.epoch;
+    if (!isPreviousTransactionMarker) this.verificationByProducerId.delete(batch.producerId);
   }
 
   removeExpired(nowMs: number, expirationMs: number): void {
-    for (const [producerId, { startedMs }] of this.byProducer) {
-      if (nowMs - startedMs >= expirationMs) this.byProducer.delete(producerId);
+    for (const [producerId, { startedMs }] of this.verificationByProducerId) {
+      if (nowMs - startedMs >= expirationMs) this.verificationByProducerId.delete(producerId);
     }
   }
 }

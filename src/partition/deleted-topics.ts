@@ -7,13 +7,13 @@
  * coordinators delete the offsets and the share state of missing topics when they load.
  */
 import type { Log } from '../log/log.ts';
-import type { WasDeleted } from '../log/partition-loading.ts';
+import type { TopicDeletionCheck } from '../log/partition-loading.ts';
 import { readMetadataRecord } from '../wire/metadata-record.ts';
 import { eachRecordOf } from '../wire/record.ts';
 import type { Pace } from '../world/slices.ts';
 
 /** Reads the log at the first question. An ordinary startup asks none. */
-export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: Pace): WasDeleted {
+export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer: Pace): TopicDeletionCheck {
   let removedTopicIds: Promise<ReadonlySet<string>> | undefined;
   return async (topicId) => {
     if (metadataLog === undefined) return false;
@@ -25,7 +25,7 @@ export function createDeletedTopicCheck(metadataLog: Log | undefined, timeSlicer
 
 async function readRemovedTopicIds(metadataLog: Log, timeSlicer: Pace): Promise<ReadonlySet<string>> {
   const removedTopicIds = new Set<string>();
-  for await (const batch of metadataLog.batches()) {
+  for await (const batch of metadataLog.readBatches()) {
     if (batch.lastOffset >= metadataLog.highWatermark) break;
     for (const { value } of batch.isControl ? [] : eachRecordOf(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);

@@ -10,7 +10,7 @@
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
-import type { WasDeleted } from '../log/partition-loading.ts';
+import type { TopicDeletionCheck } from '../log/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
 import { partitionName } from '../wire/topic-name.ts';
@@ -21,7 +21,7 @@ export interface ExistingLogsOptions {
   readonly image: MetadataImage;
   readonly nodeId: number;
   logConfigOf(topic: string): LogConfig;
-  readonly wasDeleted: WasDeleted;
+  readonly wasDeleted: TopicDeletionCheck;
 }
 
 /** A future log that has not yet replaced the current log. */
@@ -38,7 +38,7 @@ export async function openExistingLogs(options: ExistingLogsOptions): Promise<vo
       if (otherDirectory !== directory) await resolveDuplicates(directory, otherDirectory, options);
   }
   for (const directory of options.directories) {
-    for (const futureLog of [...directory.futures()])
+    for (const futureLog of [...directory.listFutureLogs()])
       await runIgnoringDiskFailure(() => completeMove(futureLog, directory, options));
   }
 }
@@ -48,7 +48,7 @@ export function listFutureLogs(options: ExistingLogsOptions): ExistingFutureLog[
   const futureLogs: ExistingFutureLog[] = [];
   for (const directory of options.directories) {
     if (directory.failure !== undefined) continue;
-    for (const futureLog of directory.futures()) futureLogs.push({ futureLog, directory });
+    for (const futureLog of directory.listFutureLogs()) futureLogs.push({ futureLog, directory });
   }
   return futureLogs;
 }
@@ -87,14 +87,14 @@ async function resolveDuplicates(
   otherDirectory: LogDirectory,
   options: ExistingLogsOptions,
 ): Promise<void> {
-  for (const log of [...directory.partitionLogs()]) {
+  for (const log of [...directory.listPartitionLogs()]) {
     const duplicateLog = otherDirectory.get(log.topic, log.partition);
     if (duplicateLog === undefined) continue;
     if (isAssignedToDirectory(log, directory, options)) await runIgnoringDiskFailure(() => otherDirectory.setAside(duplicateLog));
     else if (isAssignedToDirectory(log, otherDirectory, options)) await runIgnoringDiskFailure(() => directory.setAside(log));
     else throw createDuplicateLogError(log, duplicateLog);
   }
-  for (const log of directory.futures()) {
+  for (const log of directory.listFutureLogs()) {
     const duplicateLog = otherDirectory.future(log.topic, log.partition);
     if (duplicateLog !== undefined) throw createDuplicateLogError(log, duplicateLog);
   }
@@ -113,7 +113,7 @@ async function completeMove(futureLog: Log, directory: LogDirectory, options: Ex
     futureLog.advanceLogStartOffset(Math.min(currentLog.logStartOffset, futureLog.highWatermark));
     await currentDirectory.retire(currentLog);
   }
-  directory.adopt(futureLog);
+  directory.promoteFutureLog(futureLog);
   await directory.settle(futureLog);
 }
 

@@ -79,7 +79,7 @@ function getVisibleEndOffset(partition: LeaderLogView, readBound: ReadBound): nu
 
 /** The leader epoch of the first record; -1 if the leader epoch cache starts after that record. */
 function getLogStartEpoch(partition: LeaderLogView): number {
-  const { earliest: earliestEpochEntry } = partition.log.leaderEpochs;
+  const { earliestEntry: earliestEpochEntry } = partition.log.leaderEpochs;
   return earliestEpochEntry !== undefined && earliestEpochEntry.startOffset <= partition.log.logStartOffset
     ? earliestEpochEntry.epoch
     : -1;

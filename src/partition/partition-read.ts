@@ -12,7 +12,7 @@
  * is decoded, after its session is opened, and before its response is encoded. A reset waits for each of these pauses.
  */
 import { CorruptBatch } from '../log/corrupt-batch.ts';
-import type { LogRead, ReadBound } from '../log/log-contract.ts';
+import type { LogReadResult, ReadBound } from '../log/log-contract.ts';
 import { OffsetOutOfRange } from '../log/offset-out-of-range.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
@@ -174,9 +174,9 @@ export function readPartition(
     const logRead = log.read(fetchOffset, {
       maxBytes,
       minOneBatch,
-      cutsLast: true,
-      upTo: fetcher.readBound,
-      unreadFromBytes: MIN_FILE_RANGE_BYTES,
+      allowsPartialLastBatch: true,
+      readBound: fetcher.readBound,
+      minFileRangeBytes: MIN_FILE_RANGE_BYTES,
     });
     if (!(logRead instanceof Promise)) return buildSuccessResult(partitionRequest, replica, fetcher, logRead);
     return logRead.then(
@@ -253,7 +253,7 @@ function buildSuccessResult(
   partitionRequest: FetchedPartition,
   replica: Partition,
   fetcher: FetcherInfo,
-  logRead: LogRead | undefined,
+  logRead: LogReadResult | undefined,
 ): FetchedData {
   const { log } = replica;
   const data: FetchPartitionData = {
@@ -265,7 +265,7 @@ function buildSuccessResult(
     // Like Apache Kafka, returns no aborted transactions if the first batch does not fit.
     abortedTransactions:
       fetcher.readBound === 'lastStable' && logRead?.sizeInBytes !== 0 ? (logRead?.abortedTransactions ?? NO_TRANSACTIONS) : null,
-    records: logRead?.unread ?? logRead?.records ?? NO_RECORDS,
+    records: logRead?.fileRange ?? logRead?.records ?? NO_RECORDS,
   };
   return { partition: partitionRequest, data, sizeInBytes: logRead?.sizeInBytes ?? 0 };
 }

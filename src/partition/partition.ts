@@ -12,9 +12,9 @@
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
-import type { LoopWork } from '../log/loop-work.ts';
-import type { AppendOrigin, Prevalidated } from '../log/validator-contract.ts';
-import type { FirstBatch, VerificationGuard } from '../log/verification.ts';
+import type { EventLoopBudget } from '../log/loop-work.ts';
+import type { AppendOrigin, PrevalidationResult } from '../log/validator-contract.ts';
+import type { TransactionFirstBatch, VerificationGuard } from '../log/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS, partitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -45,8 +45,8 @@ export interface PartitionAppendOptions {
   /** The transaction.version whose rules apply to an end marker. */
   readonly transactionVersion?: number;
   readonly recordCheck?: RecordCheck | undefined;
-  readonly eventLoopWork?: LoopWork | undefined;
-  readonly prevalidated?: Prevalidated | undefined;
+  readonly eventLoopWork?: EventLoopBudget | undefined;
+  readonly prevalidated?: PrevalidationResult | undefined;
 }
 
 export interface WaitingFetch {
@@ -219,13 +219,15 @@ export class Partition {
       verificationGuard: options.verificationGuard,
       transactionVersion: options.transactionVersion,
       recordCheck: options.recordCheck,
-      loopWork: options.eventLoopWork,
-      prevalidated: options.prevalidated,
+      eventLoopBudget: options.eventLoopWork,
+      prevalidation: options.prevalidated,
     });
   }
 
   /** Starts to verify the first batch of a transaction; see `startVerification` of ProducerState. */
-  startVerification(batch: FirstBatch): { readonly guard: VerificationGuard | undefined } | { readonly error: ErrorCode } {
+  startVerification(
+    batch: TransactionFirstBatch,
+  ): { readonly guard: VerificationGuard | undefined } | { readonly error: ErrorCode } {
     if (this.#failure !== ErrorCode.NONE) return { error: this.#failure };
     if (!this.isLeader) return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
     return this.log.startVerification(batch);
@@ -425,7 +427,7 @@ export class Partition {
 
   #beginEpoch(leaderEpoch: number): void {
     // The leader's log defines which records exist.
-    this.log.forgetGap();
+    this.log.clearGapOffset();
     this.#epochStartOffset = this.log.logEndOffset;
     this.log.leaderEpochs.assign(leaderEpoch, this.#epochStartOffset);
   }

@@ -10,7 +10,7 @@
 import { appendTo } from '../basics/map-entries.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
 import type { Log } from '../log/log.ts';
-import { futureNameFits } from '../log/partition-directory-name.ts';
+import { isFutureDirectoryNameShortEnough } from '../log/partition-directory-name.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
@@ -216,7 +216,7 @@ export class Partitions {
   }
 
   async #alterLogDir(topic: string, index: number, path: string): Promise<ErrorCode> {
-    if (!futureNameFits(topic, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    if (!isFutureDirectoryNameShortEnough(topic, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
     const destination = this.#replicaDirectories.directories.find((directory) => directory.path === path);
     if (destination === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
     if (destination.failure !== undefined) return ErrorCode.KAFKA_STORAGE_ERROR;

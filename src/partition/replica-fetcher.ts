@@ -183,7 +183,8 @@ export class ReplicaFetcher {
       readyPartitionCount++;
       const { writtenOffset, gapOffset, logStartOffset, leaderEpochs } = partition.log;
       const fetchOffset = gapOffset ?? writtenOffset;
-      const lastFetchedEpoch = gapOffset === undefined ? leaderEpochs.latestEpoch : leaderEpochs.epochOf(gapOffset - 1);
+      const lastFetchedEpoch =
+        gapOffset === undefined ? leaderEpochs.latestEpoch : leaderEpochs.findEpochForOffset(gapOffset - 1);
       fetchState.fetchOffset = fetchOffset;
       const { lastSentRequest } = fetchState;
       const isUnchangedInSession =
@@ -293,7 +294,7 @@ export class ReplicaFetcher {
     const truncationMessage = `${partition.name} is truncated from offset ${partition.log.logEndOffset} to ${offset}`;
     this.#options.log(`${truncationMessage}, where a power failure may have left a gap: the records are fetched again`, 'warn');
     await partition.truncate(offset);
-    partition.log.forgetGap();
+    partition.log.clearGapOffset();
   }
 
   #backOffPartition(fetchState: PartitionFetchState): void {

@@ -105,7 +105,7 @@ export class ReplicaMoves {
     partition.onTruncation = (offset) => {
       move.truncationOffset = Math.min(offset, move.truncationOffset ?? offset);
     };
-    const moveTask = this.#run(move, originalLog.compaction.pause())
+    const moveTask = this.#run(move, originalLog.compactionGate.pause())
       .catch((error: unknown) => {
         // The failed directory is now offline. The partition stays in its current directory.
         if (!(error instanceof StorageFailure)) throw error;
@@ -129,7 +129,7 @@ export class ReplicaMoves {
     for (const move of [...this.#moves.values()]) {
       if (move.source !== directory && move.destination !== directory) continue;
       this.#end(move);
-      move.destination.release(move.futureLog);
+      move.destination.unregister(move.futureLog);
       this.#restoreAssignment(move);
     }
   }
@@ -150,7 +150,7 @@ export class ReplicaMoves {
   #end(move: Move): void {
     if (move.hasEnded) return;
     move.hasEnded = true;
-    move.originalLog.compaction.resume();
+    move.originalLog.compactionGate.resume();
     move.partition.onTruncation = undefined;
     this.#moves.delete(move.partition);
   }
@@ -217,7 +217,9 @@ export class ReplicaMoves {
     const bytesPerSecond = this.#options.maxBytesPerSecond();
     const maxBytes = Math.min(COPY_STEP_BYTES, Math.max(1, bytesPerSecond));
     const readResult =
-      bytesPerSecond === 0 ? undefined : await log.read(futureLog.logEndOffset, { maxBytes, minOneBatch: true, upTo: 'logEnd' });
+      bytesPerSecond === 0
+        ? undefined
+        : await log.read(futureLog.logEndOffset, { maxBytes, minOneBatch: true, readBound: 'logEnd' });
     if (this.#isEndedOrStopped(move) || move.truncationOffset !== undefined) return;
     if (readResult !== undefined && readResult.sizeInBytes > 0) await this.#appendToFutureLog(move, [readResult.records].flat());
     await this.#throttle(move, readResult?.sizeInBytes ?? 0);
@@ -271,7 +273,7 @@ export class ReplicaMoves {
     const { partition, source, destination, futureLog } = move;
     const { log } = partition;
     while (futureLog.logEndOffset < log.logEndOffset) {
-      const queuedBatches = log.readQueued(futureLog.logEndOffset, COPY_STEP_BYTES);
+      const queuedBatches = log.readIncludingQueued(futureLog.logEndOffset, COPY_STEP_BYTES);
       if (
         queuedBatches === undefined ||
         queuedBatches.sizeInBytes === 0 ||
@@ -282,8 +284,8 @@ export class ReplicaMoves {
     }
     futureLog.setHighWatermark(log.highWatermark);
     futureLog.advanceLogStartOffset(log.logStartOffset);
-    destination.adopt(futureLog);
-    source.release(log);
+    destination.promoteFutureLog(futureLog);
+    source.unregister(log);
     partition.replaceLog(futureLog);
     this.#options.replicaDirectories.set(partition, destination);
     this.#end(move);
@@ -291,7 +293,7 @@ export class ReplicaMoves {
   }
 
   async #finalizeOnDisk({ source, destination, futureLog }: Move, replacedLog: Log): Promise<void> {
-    const cleanedOffset = source.cleanedOffset(replacedLog);
+    const cleanedOffset = source.getCleanedOffset(replacedLog);
     await runIgnoringDiskFailure(() => source.retire(replacedLog));
     await destination.settle(futureLog);
     if (cleanedOffset !== undefined) await destination.setCleanedOffset(futureLog, cleanedOffset);

@@ -15,8 +15,8 @@
  *   as if partitions had no leader, so every request gets a response.
  */
 import type { Authentication } from '../api/context.ts';
-import { LoopWork } from '../log/loop-work.ts';
-import { BATCHES_KEPT } from '../log/producer-entry.ts';
+import { EventLoopBudget } from '../log/loop-work.ts';
+import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import { failedResponseOf, type RequestHead, readHead, type ServedApis } from '../wire/header.ts';
@@ -130,7 +130,7 @@ export class ClientConnection implements SessionClient {
   readonly remotePort: number;
   requester: Requester;
   closed = false;
-  readonly eventLoopWork = new LoopWork();
+  readonly eventLoopWork = new EventLoopBudget();
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */
@@ -264,7 +264,7 @@ export class ClientConnection implements SessionClient {
 
   startNextProduce(isIdempotent = false): void {
     // The producer may repeat all unanswered batches, and a log recognises only the last few.
-    if (isIdempotent) this.#maxPipelinedRequests = BATCHES_KEPT;
+    if (isIdempotent) this.#maxPipelinedRequests = MAX_RETAINED_BATCHES;
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest?.state === 'running') latestRequest.state = 'appended';
     this.#scheduleProcessing();

@@ -83,7 +83,7 @@ describe('large batches', () => {
   const stored = async (): Promise<string> =>
     (await broker.messages(topic, { partition: 0, isolation: 'read_uncommitted' })).map(({ value }) => value?.[0]).join('');
   const storedCodec = async (): Promise<number | undefined> => {
-    for await (const { codec } of broker.services.partitions.find(topic, 0)?.log.batches() ?? []) return codec;
+    for await (const { codec } of broker.services.partitions.find(topic, 0)?.log.readBatches() ?? []) return codec;
     return undefined;
   };
 

@@ -422,7 +422,7 @@ describe('Produce', () => {
     for (const [refusal, warningCount] of [
       [{ error: INVALID_RECORD, message: null }, 1],
       [{ error: INVALID_RECORD, message: 'no key' }, 0],
-      [{ error: ErrorCode.MESSAGE_TOO_LARGE, message: 'expands too far', isOverOwnLimit: true }, 1],
+      [{ error: ErrorCode.MESSAGE_TOO_LARGE, message: 'expands too far', exceedsNonKafkaLimit: true }, 1],
     ] as const) {
       it(`logs ${warningCount} warnings for ${JSON.stringify(refusal)}`, async () => {
         broker.partition('orders').log.append = () => ({ ok: false, recordErrors: [], ...refusal });

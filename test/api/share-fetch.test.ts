@@ -183,7 +183,7 @@ describe('ShareFetch', () => {
     await broker.configure('workers', 'share.isolation.level', 'read_committed');
     const partition = broker.partition('orders');
     const producer = { producerId: 7, producerEpoch: 0 };
-    const verification = partition.startVerification({ ...producer, baseSequence: 0, bumpsEpochs: false });
+    const verification = partition.startVerification({ ...producer, baseSequence: 0, supportsEpochBump: false });
     const verificationGuard = 'guard' in verification ? verification.guard : undefined;
     const aborted = batchOf(['a', 'b'], { ...producer, baseSequence: 0, transactional: true });
     partition.append(aborted, { requiredAcks: -1, origin: 'client', verificationGuard });

@@ -34,11 +34,11 @@ const CLIENT = { apiVersion: 9, clientId: '', host: '' };
 async function coordinatorOver(path: string, directory: LogDirectory): Promise<GroupCoordinator> {
   const failures: unknown[] = [];
   const image = new MetadataImage();
-  for (const { topic: name, topicId } of directory.partitionLogs()) {
+  for (const { topic: name, topicId } of directory.listPartitionLogs()) {
     if (name === OFFSETS_TOPIC || image.topicsByName.has(name)) continue;
     image.apply({ kind: 'TopicRecord', value: { name, topicId: topicId ?? '' } }, new MetadataChanges());
   }
-  const offsetsLogs = [...directory.logs()].filter((log) => log.topic === OFFSETS_TOPIC);
+  const offsetsLogs = [...directory.listLogs()].filter((log) => log.topic === OFFSETS_TOPIC);
   const groups = new GroupCoordinator({
     clock: new VirtualClock(NOW),
     random: new SeededRandom(1),

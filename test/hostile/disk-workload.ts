@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai';
 import { verifiedDirectory } from '../../src/cli/verify/verify.ts';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
@@ -179,11 +179,11 @@ async function lookAtRecords(world: SmallWorld, owed: Owed): Promise<void> {
   for (const { topic, index, log } of world.broker.services.partitions.listAll()) {
     if (topic !== TOPIC && topic !== AGED_TOPIC && topic !== KEYED_TOPIC) continue;
     const place = `${topic}-${index}`;
-    checkInvariants(log);
+    checkLogInvariants(log);
     expect(log.logStartOffset, `log start of ${place}`).to.be.at.most(owed.startsAtMost.get(place) ?? 0);
     const found = new Map<number, string>();
     const latest = new Map<string, { offset: number; value: string }>();
-    for await (const batch of log.batches()) {
+    for await (const batch of log.readBatches()) {
       for (const { offset, key, value } of recordsOf(batch)) {
         expect(shown.has(String(value)), `${String(value)} twice, again at ${place}@${offset}`).to.equal(false);
         shown.add(String(value));

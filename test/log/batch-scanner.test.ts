@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { type BatchRun, batchRuns, batchRunsAtOnce } from '../../src/log/batch-scanner.ts';
+import { type BatchChunk, scanBatchChunks, scanBatchChunksSync } from '../../src/log/batch-scanner.ts';
 import { batch, BATCH_BYTES, batchesAt, fileWith, segmentWith, shortestAt, storedAt } from './log-fixture.ts';
 
-const offsetsOf = ({ batches }: BatchRun): number[] => batches.map(({ baseOffset }) => baseOffset);
+const offsetsOf = ({ batches }: BatchChunk): number[] => batches.map(({ baseOffset }) => baseOffset);
 
 describe('A scan of batches', () => {
   for (const [what, chunks, missingBytes, expected] of [
@@ -17,12 +17,12 @@ describe('A scan of batches', () => {
       const bytes = Buffer.concat(chunks);
       const size = bytes.length + missingBytes;
       const runs: number[][] = [];
-      for await (const run of batchRuns(segmentWith(bytes), 0, size)) runs.push(offsetsOf(run));
+      for await (const run of scanBatchChunks(segmentWith(bytes), 0, size)) runs.push(offsetsOf(run));
       expect(runs.flat()).to.deep.equal(expected);
       expect(runs).not.to.deep.include([]);
 
       for (const readBytes of [1, 25, 26, BATCH_BYTES, BATCH_BYTES + 30, 1000]) {
-        const found = Array.from(batchRunsAtOnce(fileWith(bytes), 0, size, readBytes), offsetsOf);
+        const found = Array.from(scanBatchChunksSync(fileWith(bytes), 0, size, readBytes), offsetsOf);
         expect(found.flat(), `${readBytes} bytes at once`).to.deep.equal(expected);
         expect(found).not.to.deep.include([]);
       }
@@ -32,7 +32,7 @@ describe('A scan of batches', () => {
   it('continues after a read that ends inside a batch or at its end', async () => {
     const segment = segmentWith(Buffer.concat([batchesAt(0), storedAt(1, batch({ size: 1024 * 1024 })), batchesAt(2)]));
     const runs: number[][] = [];
-    for await (const run of batchRuns(segment, 0, segment.size)) runs.push(offsetsOf(run));
+    for await (const run of scanBatchChunks(segment, 0, segment.size)) runs.push(offsetsOf(run));
     expect(runs).to.deep.equal([[0], [1], [2]]);
   });
 });

@@ -1,14 +1,14 @@
 /** Tests the search for batches by their headers, with damaged indexes and headers. */
 import { expect } from 'chai';
 import {
-  endOfFile,
-  endOfRisingBatches,
-  endOfWhole,
-  findBatch,
-  holdsOffset,
-  isBatchFor,
-  leadsToBatch,
-  mustBeCutOff,
+  findSegmentFileEnd,
+  findEndOfAscendingBatches,
+  findEndOfCompleteBatchesInFile,
+  findBatchPosition,
+  canSegmentHoldOffset,
+  isBatchInOffsetRange,
+  isValidIndexEntry,
+  assertEndOfFileOrTornBatch,
 } from '../../src/log/batch-search.ts';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import { writeInt64 } from '../../src/wire/int64.ts';
@@ -40,7 +40,7 @@ async function stopped(): Promise<FakeFiles> {
   for (let i = 0; i < COUNT; i++) put(log, batch({ count: 2, timestamp: 1000 + i }));
   log.roll();
   put(log, batch({ timestamp: 2000 }));
-  await log.close({ clean: true });
+  await log.close({ isClean: true });
   return files;
 }
 
@@ -65,10 +65,10 @@ describe('The search for batches', () => {
         const { log } = await openLog(CONFIG, { files, cleanShutdown: true });
         expect(log.logEndOffset).to.equal(2 * COUNT + 1);
         for (let i = 0; i < COUNT; i++) {
-          const { records } = await log.read(2 * i + 1, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+          const { records } = await log.read(2 * i + 1, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
           expect(offsetsIn(records), `offset ${2 * i + 1} with byte ${at} changed by ${mask}`).to.deep.equal([2 * i]);
         }
-        await log.close({ clean: false });
+        await log.close({ isClean: false });
       }
     }
   });
@@ -80,7 +80,7 @@ describe('The search for batches', () => {
       const damaged = Buffer.from(bytes);
       writeInt64(damaged, baseOffset, 3 * size);
       const file = fileOf(damaged);
-      const find = (offset: number): number => findBatch(file, 0, damaged.length, offset, 2 * COUNT);
+      const find = (offset: number): number => findBatchPosition(file, 0, damaged.length, offset, 2 * COUNT);
       expect([find(0), find(5), find(8), find(15)]).to.deep.equal([0, 2 * size, 4 * size, 7 * size]);
       expect(() => find(6)).to.throw(CorruptBatch, `at position ${3 * size}: its offsets`);
     }
@@ -90,17 +90,17 @@ describe('The search for batches', () => {
     const bytes = (await stopped()).readFile(`${SEGMENT}.log`);
     const size = new RecordBatch(bytes).sizeInBytes;
     const cut = bytes.subarray(0, 3 * size - 1);
-    expect(findBatch(fileOf(cut), 0, cut.length, 4, 2 * COUNT)).to.equal(cut.length);
+    expect(findBatchPosition(fileOf(cut), 0, cut.length, 4, 2 * COUNT)).to.equal(cut.length);
     bytes.writeInt32BE(-1, 2 * size + 8);
-    expect(findBatch(fileOf(bytes), 0, bytes.length, 3, 2 * COUNT)).to.equal(size);
-    expect(() => findBatch(fileOf(bytes), 0, bytes.length, 4, 2 * COUNT)).to.throw(CorruptBatch, 'its length is invalid');
+    expect(findBatchPosition(fileOf(bytes), 0, bytes.length, 3, 2 * COUNT)).to.equal(size);
+    expect(() => findBatchPosition(fileOf(bytes), 0, bytes.length, 4, 2 * COUNT)).to.throw(CorruptBatch, 'its length is invalid');
   });
 
   it('uses an index entry only if it points to a batch that begins at or below its offset', async () => {
     const bytes = (await stopped()).readFile(`${SEGMENT}.log`);
     const size = new RecordBatch(bytes).sizeInBytes;
     const leads = (offset: number, position: number): boolean =>
-      leadsToBatch(fileOf(bytes), { offset, position }, 0, bytes.length);
+      isValidIndexEntry(fileOf(bytes), { offset, position }, 0, bytes.length);
     expect([
       leads(3, size),
       leads(7, size),
@@ -119,31 +119,37 @@ describe('The ends of batches in a file', () => {
   it('include a last batch of the shortest size', () => {
     const bytes = Buffer.concat([shortestAt(0), shortestAt(1)]);
     const file = fileWith(bytes);
-    expect([endOfWhole(file, 0, 52), endOfRisingBatches(bytes, 2), endOfFile(file, 0, 52, 0).position]).to.deep.equal([
-      52, 52, 52,
-    ]);
-    expect(leadsToBatch(file, { offset: 1, position: 26 }, 1, 52)).to.equal(true);
+    expect([
+      findEndOfCompleteBatchesInFile(file, 0, 52),
+      findEndOfAscendingBatches(bytes, 2),
+      findSegmentFileEnd(file, 0, 52, 0).position,
+    ]).to.deep.equal([52, 52, 52]);
+    expect(isValidIndexEntry(file, { offset: 1, position: 26 }, 1, 52)).to.equal(true);
   });
 
   it('stop where a file is shorter than expected', () => {
     const file = fileWith(batchesAt(0, 1).subarray(0, BATCH_BYTES + 25));
-    expect([endOfWhole(file, 0, 1000), endOfFile(file, 0, 1000, 0).position]).to.deep.equal([BATCH_BYTES, BATCH_BYTES]);
-    expect(leadsToBatch(file, { offset: 1, position: BATCH_BYTES }, 0, 1000)).to.equal(false);
-    expect(() => mustBeCutOff(file, BATCH_BYTES, 1000)).not.to.throw();
+    expect([findEndOfCompleteBatchesInFile(file, 0, 1000), findSegmentFileEnd(file, 0, 1000, 0).position]).to.deep.equal([
+      BATCH_BYTES,
+      BATCH_BYTES,
+    ]);
+    expect(isValidIndexEntry(file, { offset: 1, position: BATCH_BYTES }, 0, 1000)).to.equal(false);
+    expect(() => assertEndOfFileOrTornBatch(file, BATCH_BYTES, 1000)).not.to.throw();
   });
 
   it('stop before torn, invalid and repeated batches', () => {
     for (const rest of [TORN, storedAt(9).fill(0, 8, 12), batchesAt(0)]) {
       const bytes = Buffer.concat([batchesAt(0), rest]);
-      expect(endOfRisingBatches(bytes, 100)).to.equal(BATCH_BYTES);
-      expect(endOfFile(fileWith(bytes), 0, bytes.length, 0)).to.deep.equal({ nextOffset: 1, position: BATCH_BYTES });
+      expect(findEndOfAscendingBatches(bytes, 100)).to.equal(BATCH_BYTES);
+      expect(findSegmentFileEnd(fileWith(bytes), 0, bytes.length, 0)).to.deep.equal({ nextOffset: 1, position: BATCH_BYTES });
     }
   });
 
   it('may be followed by a torn batch, but by nothing else', () => {
-    expect(() => mustBeCutOff(fileWith(TORN), 0, TORN.length)).not.to.throw();
-    expect(() => mustBeCutOff(fileWith(ZEROS), 0, 25)).not.to.throw();
-    for (const bytes of [ZEROS, shortestAt(0)]) expect(() => mustBeCutOff(fileWith(bytes), 0, 26)).to.throw(CorruptBatch);
+    expect(() => assertEndOfFileOrTornBatch(fileWith(TORN), 0, TORN.length)).not.to.throw();
+    expect(() => assertEndOfFileOrTornBatch(fileWith(ZEROS), 0, 25)).not.to.throw();
+    for (const bytes of [ZEROS, shortestAt(0)])
+      expect(() => assertEndOfFileOrTornBatch(fileWith(bytes), 0, 26)).to.throw(CorruptBatch);
   });
 
   for (const [offsets, firstIndex, nextOffset, count] of [
@@ -160,7 +166,7 @@ describe('The ends of batches in a file', () => {
   ] as const) {
     it(`give the next offset ${nextOffset} for the offsets ${offsets.join()}, read from batch ${firstIndex}`, () => {
       const file = fileWith(batchesAt(...offsets));
-      expect(endOfFile(file, firstIndex * BATCH_BYTES, file.size(), 10)).to.deep.equal({
+      expect(findSegmentFileEnd(file, firstIndex * BATCH_BYTES, file.size(), 10)).to.deep.equal({
         nextOffset,
         position: count * BATCH_BYTES,
       });
@@ -169,22 +175,23 @@ describe('The ends of batches in a file', () => {
 
   it('exclude the base offset of the next segment', () => {
     const file = fileWith(batchesAt(5));
-    expect([4, 5, 6].filter((offset) => isBatchFor(file, 0, BATCH_BYTES, offset, 9))).to.deep.equal([4, 5]);
-    expect([4, 5, 6].filter((below) => isBatchFor(file, 0, BATCH_BYTES, 0, below))).to.deep.equal([6]);
-    expect(() => findBatch(file, 0, BATCH_BYTES, 4, 5)).to.throw(CorruptBatch);
-    expect(findBatch(file, 0, BATCH_BYTES, 5, 5)).to.equal(BATCH_BYTES);
+    expect([4, 5, 6].filter((offset) => isBatchInOffsetRange(file, 0, BATCH_BYTES, offset, 9))).to.deep.equal([4, 5]);
+    expect([4, 5, 6].filter((below) => isBatchInOffsetRange(file, 0, BATCH_BYTES, 0, below))).to.deep.equal([6]);
+    expect(() => findBatchPosition(file, 0, BATCH_BYTES, 4, 5)).to.throw(CorruptBatch);
+    expect(findBatchPosition(file, 0, BATCH_BYTES, 5, 5)).to.equal(BATCH_BYTES);
   });
 
   it('are found inside the batch after a misplaced one, and after a repeated one', () => {
-    const find = (bytes: Buffer, offset: number): number => findBatch(fileWith(bytes), 0, bytes.length, offset, 10) / BATCH_BYTES;
+    const find = (bytes: Buffer, offset: number): number =>
+      findBatchPosition(fileWith(bytes), 0, bytes.length, offset, 10) / BATCH_BYTES;
     expect(find(Buffer.concat([batchesAt(50), storedAt(2, batch({ count: 2 }))]), 3)).to.equal(1);
     expect([find(batchesAt(1, 1, 5), 3), find(batchesAt(50), 11)]).to.deep.equal([2, 1]);
-    expect([9, 10].map((offset) => holdsOffset(10, offset))).to.deep.equal([false, true]);
+    expect([9, 10].map((offset) => canSegmentHoldOffset(10, offset))).to.deep.equal([false, true]);
   });
 
   it('are not taken from an index entry for a torn batch, an unknown magic or an earlier segment', () => {
     const leadsTo = (bytes: Buffer): boolean =>
-      leadsToBatch(fileWith(ZEROS, bytes), { offset: 9, position: 26 }, 5, 26 + bytes.length);
+      isValidIndexEntry(fileWith(ZEROS, bytes), { offset: 9, position: 26 }, 5, 26 + bytes.length);
     const invalid = [TORN, storedAt(4), storedAt(9).fill(0, 8, 12), storedAt(9).fill(3, 16, 17), storedAt(9).fill(0xff, 16, 17)];
     expect(invalid.filter(leadsTo)).to.deep.equal([]);
     expect([storedAt(5), storedAt(9)].map(leadsTo)).to.deep.equal([true, true]);

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { workerThreads } from '../../src/broker/storage/worker-threads.ts';
 import { BatchThread } from '../../src/log/batch-thread.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
-import { placed, validateRecords } from '../../src/log/record-validator.ts';
+import { finalizePrevalidatedBatch, validateRecords } from '../../src/log/record-validator.ts';
 import type { ValidationOptions } from '../../src/log/validator-contract.ts';
 import { type CompressionCodec, compress, prepareToCompress, ZSTD } from '../../src/wire/compression/codec.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
@@ -86,7 +86,9 @@ describe('the thread for large batches', () => {
       const nowMs = atAppend.config.messageTimestampType === 'CreateTime' ? NOW_MS : NOW_MS - 5;
       const prevalidated = await thread.validate(batch, { ...atAppend, nowMs, firstOffset: 0, partitionLeaderEpoch: 0 });
       const expected = validateRecords(Buffer.from(batch), atAppend);
-      expect(prevalidated && placed(prevalidated.outcome, atAppend), `SEED=${SEED}, run ${run}`).to.deep.equal(expected);
+      expect(prevalidated && finalizePrevalidatedBatch(prevalidated.outcome, atAppend), `SEED=${SEED}, run ${run}`).to.deep.equal(
+        expected,
+      );
       errors.add(expected.ok ? 0 : expected.error);
     }
     expect(errors.size).to.be.at.least(4);
@@ -97,14 +99,14 @@ describe('the thread for large batches', () => {
     const bytes = buildBatch({ baseOffset: 10, partitionLeaderEpoch: 0, records, codec: ZSTD });
     const batch = new RecordBatch(bytes);
     const wanted = { minTimestamp: 2, maxTimestamp: 9, minOffset: 0 };
-    expect(await thread.find(batch, wanted)).to.deep.equal({ offset: 11, timestamp: 2 });
-    expect(await thread.find(batch, { ...wanted, minOffset: 13 })).to.equal('none');
-    const later = thread.recordsOf(batch);
+    expect(await thread.findRecord(batch, wanted)).to.deep.equal({ offset: 11, timestamp: 2 });
+    expect(await thread.findRecord(batch, { ...wanted, minOffset: 13 })).to.equal('none');
+    const later = thread.decodeRecords(batch);
     expect(later).to.be.instanceOf(Promise);
     const isSame = Array.from(await later, ({ value }, index) => value !== null && records[index]?.value.equals(value));
     expect(isSame).to.deep.equal([true, true, true]);
     bytes[RECORDS_AT] = 0;
-    const failure = await thread.find(batch, wanted).catch((error: unknown) => error);
+    const failure = await thread.findRecord(batch, wanted).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(DecodeError).with.property('message', 'zstd: not a frame of zstd at byte 0');
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { BatchThread } from '../../src/log/batch-thread.ts';
-import { firstWanted, serveBatchWork } from '../../src/log/batch-work.ts';
-import { LoopWork } from '../../src/log/loop-work.ts';
+import { findFirstMatchingRecord, serveBatchWork } from '../../src/log/batch-work.ts';
+import { EventLoopBudget } from '../../src/log/loop-work.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
@@ -24,7 +24,7 @@ describe('Work on a large batch', () => {
     const records = recordsOf(
       new RecordBatch(produced({ records: [5, 6, 4, 5, 5].map((timestamp) => record('key', 'value', timestamp)) })),
     );
-    const find = (minOffset: number) => firstWanted(records, { minTimestamp: 5, maxTimestamp: 5, minOffset });
+    const find = (minOffset: number) => findFirstMatchingRecord(records, { minTimestamp: 5, maxTimestamp: 5, minOffset });
     expect([1, 4, 5].map(find)).to.deep.equal([{ offset: 3, timestamp: 5 }, { offset: 4, timestamp: 5 }, 'none']);
   });
 
@@ -32,30 +32,33 @@ describe('Work on a large batch', () => {
     const thread = inlineThread();
     const records = [record(null, 'x'.repeat(2 * MIB))];
     const large = new RecordBatch(produced({ codec: GZIP, level: 1, records }));
-    expect([...(await thread.recordsOf(large))][0]?.value?.length).to.equal(2 * MIB);
+    expect([...(await thread.decodeRecords(large))][0]?.value?.length).to.equal(2 * MIB);
 
     thread.end();
     const wanted = { minTimestamp: 0, maxTimestamp: NOW, minOffset: 0 };
-    expect(await thread.find(large, wanted).catch(String)).to.include('has ended');
+    expect(await thread.findRecord(large, wanted).catch(String)).to.include('has ended');
     expect(await thread.validate(large.bytes, options())).to.equal(undefined);
     for (const bytes of [produced(), produced({ codec: GZIP }), legacyBatch([0, 1], 'gzip')])
-      expect(await thread.find(new RecordBatch(bytes), wanted)).to.include({ offset: 0 });
+      expect(await thread.findRecord(new RecordBatch(bytes), wanted)).to.include({ offset: 0 });
   });
 
   it('is used by an append only while the log has the same config', async () => {
     const { log } = await openLog({ compressionType: 'gzip' }, { batchThread: inlineThread() });
     const records = batch({ size: 70_000 });
     const o = { leaderEpoch: 0, origin: 'client' } as const;
-    const loopWork = new LoopWork();
+    const loopWork = new EventLoopBudget();
     const prevalidated = await log.prevalidate(records, o);
-    expect(log.append(records, { ...o, loopWork, prevalidated })).to.include({ ok: true, firstOffset: 0 });
+    expect(log.append(records, { ...o, eventLoopBudget: loopWork, prevalidation: prevalidated })).to.include({
+      ok: true,
+      firstOffset: 0,
+    });
 
     log.updateConfig({ ...log.config });
-    expect(() => log.append(records, { ...o, loopWork, prevalidated }))
+    expect(() => log.append(records, { ...o, eventLoopBudget: loopWork, prevalidation: prevalidated }))
       .to.throw()
-      .that.satisfies(loopWork.gaveUpWith);
+      .that.satisfies(loopWork.isLargeBatchError);
 
     const withoutThread = await openLog({ compressionType: 'gzip' });
-    expect(withoutThread.log.append(records, { ...o, loopWork }).ok).to.equal(true);
+    expect(withoutThread.log.append(records, { ...o, eventLoopBudget: loopWork }).ok).to.equal(true);
   });
 });

@@ -37,7 +37,7 @@ async function openWithOffsets(files: FakeFiles): ReturnType<typeof open> {
 async function offsetsOfSuccessor(files: FakeFiles) {
   const { directory, log } = await open(files, SUCCESSOR_ID);
   const { logStartOffset: start, logEndOffset: end, highWatermark, recoveryPoint } = log;
-  return { start, end, highWatermark, recoveryPoint, cleaned: directory.cleanedOffset(log) };
+  return { start, end, highWatermark, recoveryPoint, cleaned: directory.getCleanedOffset(log) };
 }
 
 describe('Checkpoints', () => {

@@ -8,13 +8,13 @@
  * everything before the first corruption above the recovery point. `SEED` replays a run.
  */
 import { expect } from 'chai';
-import { batchSizeAt } from '../../src/log/batch-header.ts';
+import { readBatchSize } from '../../src/log/batch-header.ts';
 import { readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
-import type { LogRead } from '../../src/log/log-contract.ts';
+import type { LogReadResult } from '../../src/log/log-contract.ts';
 import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
@@ -63,7 +63,11 @@ async function openLogs(files: FakeFiles): Promise<LogDirectory> {
     random: new SeededRandom(1),
     path: DATA,
     identity: IDENTITY,
-    live: { producerIdExpirationMs: Number.MAX_SAFE_INTEGER, directoryDeleteDelayMs: 60_000, verifiesTransactions: true },
+    dynamicSettings: {
+      producerIdExpirationMs: Number.MAX_SAFE_INTEGER,
+      directoryDeleteDelayMs: 60_000,
+      verifiesTransactions: true,
+    },
   });
   await directory.openLogs((topic, _, topicId) => (topicId === null ? undefined : configOf(topic)));
   return directory;
@@ -105,9 +109,9 @@ async function golden(name: string): Promise<Directory> {
 }
 
 /** Undefined if the log reports a corrupt batch. */
-async function readOrCorrupt(log: Log, offset: number): Promise<LogRead | undefined> {
+async function readOrCorrupt(log: Log, offset: number): Promise<LogReadResult | undefined> {
   try {
-    return await log.read(offset, { maxBytes: 300, minOneBatch: true, upTo: 'logEnd' });
+    return await log.read(offset, { maxBytes: 300, minOneBatch: true, readBound: 'logEnd' });
   } catch (error) {
     if (error instanceof CorruptBatch) return undefined;
     throw error;
@@ -126,7 +130,7 @@ async function served(log: Log, batches: readonly Batch[]): Promise<Set<number>>
       if (read === undefined || read.sizeInBytes === 0) break;
       expect(read.nextOffset, 'the next offset').to.be.greaterThan(offset);
       const bytes = bytesOf(read.records);
-      for (let at = 0; at < bytes.length; at += batchSizeAt(bytes, at)) {
+      for (let at = 0; at < bytes.length; at += readBatchSize(bytes, at)) {
         const each = new RecordBatch(bytes, at);
         if (!each.isValid) continue;
         expect(written.has(each.bytes.subarray(21).toString('latin1')), 'a batch that nobody wrote').to.equal(true);
@@ -185,7 +189,7 @@ async function tryOne(directory: Directory, damage: Damage): Promise<void> {
   if (appended !== undefined) {
     const log = again.get(appended.topic, appended.partition);
     log?.setHighWatermark(log.logEndOffset);
-    const read = await log?.read(appended.offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+    const read = await log?.read(appended.offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
     expect(offsetsIn(read?.records ?? []), 'what was appended afterwards').to.deep.equal([appended.offset]);
   }
   await again.stop({ clean: true, brokerEpoch: 1 });

@@ -22,7 +22,7 @@ describe('A deleted segment that another program has open', () => {
       log.deleteOldSegments();
       const allow = refuseRemovals(files, /0\.log\.deleted$/);
       if (isReopened) {
-        await log.close({ clean: true });
+        await log.close({ isClean: true });
         fixture = await openLog(CONFIG, { files, clock, onRemovalRefused });
       }
       await clock.advance(12_000);

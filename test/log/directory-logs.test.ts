@@ -2,29 +2,29 @@ import { expect } from 'chai';
 import { DirectoryLogs } from '../../src/log/directory-logs.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import type { Log } from '../../src/log/log.ts';
-import type { Opening, OpenLog } from '../../src/log/log-opener.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import type { OpenLogRequest, LogOpener } from '../../src/log/log-opener.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { openLog } from './log-fixture.ts';
 
 interface Fixture {
   readonly logs: DirectoryLogs;
   /** Names of the opened directories. */
   readonly opened: string[];
-  readonly tailMemory: TailMemory;
+  readonly tailMemory: TailCacheMemory;
 }
 
 function fixture(fails = false): Fixture {
   const opened: string[] = [];
-  const open: OpenLog = async (name, { topic, partition }, tailMemory) => {
+  const open: LogOpener = async (name, { topic, partition }, tailMemory) => {
     opened.push(name);
     if (fails) throw new Error('no disk');
     return (await openLog({}, { topic, partition, directory: `/data/${name}`, tailMemory })).log;
   };
-  const tailMemory = new TailMemory();
+  const tailMemory = new TailCacheMemory();
   return { logs: new DirectoryLogs(open, tailMemory), opened, tailMemory };
 }
 
-const opening = (topic: string, partition = 0): Opening => ({
+const opening = (topic: string, partition = 0): OpenLogRequest => ({
   topic,
   partition,
   topicId: null,
@@ -42,7 +42,7 @@ describe('The logs of a log directory', () => {
     const [one, other] = await Promise.all([first, logs.open(opening('orders'))]);
     expect(one).to.equal(other);
     expect(await logs.open(opening('orders'))).to.equal(one);
-    expect(await logs.opened('orders', 0)).to.equal(one);
+    expect(await logs.getWhenOpen('orders', 0)).to.equal(one);
     expect(opened).to.deep.equal(['orders-0']);
     expect(logs.replicaCount).to.equal(1);
   });
@@ -50,7 +50,7 @@ describe('The logs of a log directory', () => {
   it('can be opened again after a failure', async () => {
     const { logs, opened } = fixture(true);
     for (let i = 0; i < 2; i++) expect(await logs.open(opening('orders')).catch(String)).to.equal('Error: no disk');
-    await logs.settled();
+    await logs.waitForPendingOpens();
     expect(opened).to.deep.equal(['orders-0', 'orders-0']);
     expect([logs.get('orders', 0), logs.replicaCount]).to.deep.equal([undefined, 0]);
   });
@@ -58,19 +58,21 @@ describe('The logs of a log directory', () => {
   it('can be replaced by future logs, of which each partition has at most one', async () => {
     const { logs } = fixture();
     const log = await logs.open(opening('orders'));
-    const copy = await logs.openCopy(opening('orders'), 'orders-0.x-future');
-    expect(await logs.openCopy(opening('orders'), 'orders-0.y-future').catch(String)).to.match(/Duplicate log directories found/);
-    expect([named(logs.ofPartitions()), named(logs.ofReplicas()), logs.list().length]).to.deep.equal([
+    const copy = await logs.openFutureLog(opening('orders'), 'orders-0.x-future');
+    expect(await logs.openFutureLog(opening('orders'), 'orders-0.y-future').catch(String)).to.match(
+      /Duplicate log directories found/,
+    );
+    expect([named(logs.listPartitionLogs()), named(logs.listCurrentAndFuturePartitionLogs()), logs.list().length]).to.deep.equal([
       ['orders-0'],
       ['orders-0', 'orders-0'],
       2,
     ]);
-    logs.adopt(copy);
+    logs.promoteFutureLog(copy);
     expect(logs.get('orders', 0)).to.equal(copy);
-    expect(logs.future('orders', 0)).to.equal(undefined);
-    logs.release(log);
+    expect(logs.getFutureLog('orders', 0)).to.equal(undefined);
+    logs.unregister(log);
     expect(logs.get('orders', 0), 'released is what was replaced').to.equal(copy);
-    logs.release(copy);
+    logs.unregister(copy);
     expect(logs.list()).to.deep.equal([]);
   });
 
@@ -78,7 +80,7 @@ describe('The logs of a log directory', () => {
     const { logs } = fixture();
     await logs.open(opening('__cluster_metadata'));
     await logs.open(opening('orders', 3));
-    expect([named(logs.values()), named(logs.ofPartitions()), logs.replicaCount]).to.deep.equal([
+    expect([named(logs.values()), named(logs.listPartitionLogs()), logs.replicaCount]).to.deep.equal([
       ['__cluster_metadata-0', 'orders-3'],
       ['orders-3'],
       1,

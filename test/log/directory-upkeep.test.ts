@@ -31,7 +31,7 @@ describe('The background work of a log directory', () => {
     for (const log of logs) log.setHighWatermark(put(log, batch()) + 1);
     await clock.advance(31_000);
     expect(logs.map(({ logStartOffset }) => logStartOffset)).to.deep.equal([1, 0]);
-    expect(Array.from(directory.compactedLogs(), ({ partition }) => partition)).to.deep.equal([1]);
+    expect(Array.from(directory.listCompactedLogs(), ({ partition }) => partition)).to.deep.equal([1]);
   });
 
   it('removes a deleted folder once, after the system has allowed its renaming', async () => {

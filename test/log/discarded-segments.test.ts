@@ -20,7 +20,7 @@ async function filled(): Promise<Fixture> {
 function answered(log: Log, index = 0): FileRange {
   const segment = log.segmentList()[index];
   if (segment === undefined) throw new Error(`there is no segment ${index}`);
-  return segment.range(0, segment.size, () => log.isClosed);
+  return segment.createFileRange(0, segment.size, () => log.isClosed);
 }
 
 describe('Deleted segments in responses', () => {
@@ -63,10 +63,10 @@ describe('Deleted segments in responses', () => {
     const { files, log } = await filled();
     const range = answered(log);
     const before = contentOf(range);
-    await log.close({ clean: false });
+    await log.close({ isClean: false });
     expect(() => range.hold()).to.throw(StorageFailure, 'closed');
     files.rename(DIRECTORY, '/data/topic-0.0123-delete');
-    for (const segment of log.segmentList()) segment.retire('/data/topic-0.0123-delete');
+    for (const segment of log.segmentList()) segment.markPartitionDeleted('/data/topic-0.0123-delete');
     const again = await openLog({}, { files });
     put(again.log, batch({ size: 1000 }));
     await turn();

@@ -38,13 +38,13 @@ describe('The search for a repeated batch', () => {
   }
 
   async function restart(): Promise<void> {
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     ({ log } = await openLog({}, { files, cleanShutdown: true }));
     readBytes = 0;
   }
 
   async function repeat(records: Buffer): Promise<number | string> {
-    await log.readEarlierBatches(records);
+    await log.loadEarlierProducerBatches(records);
     const result = log.append(records, { leaderEpoch: 0, origin: 'client' });
     return result.ok ? result.firstOffset : `error ${result.error}`;
   }

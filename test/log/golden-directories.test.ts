@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
@@ -63,13 +63,17 @@ const open = (path: string): Promise<LogDirectory> =>
     path,
     identity: IDENTITY,
     // The user records have timestamps from 2023, so their producers would already have expired with the default.
-    live: { producerIdExpirationMs: Number.MAX_SAFE_INTEGER, directoryDeleteDelayMs: 60_000, verifiesTransactions: true },
+    dynamicSettings: {
+      producerIdExpirationMs: Number.MAX_SAFE_INTEGER,
+      directoryDeleteDelayMs: 60_000,
+      verifiesTransactions: true,
+    },
   });
 
 async function readAll(log: Log, upTo: 'logEnd' | 'highWatermark' | 'lastStable', committed: boolean): Promise<number[]> {
   const offsets: number[] = [];
   for (let offset = log.logStartOffset; ; ) {
-    const read = await log.read(offset, { maxBytes: 300, minOneBatch: true, upTo });
+    const read = await log.read(offset, { maxBytes: 300, minOneBatch: true, readBound: upTo });
     if (read.sizeInBytes === 0) return offsets;
     const bytes = Buffer.isBuffer(read.records) ? read.records : Buffer.concat(read.records);
     const aborted = [...(read.abortedTransactions ?? [])];
@@ -94,7 +98,7 @@ async function readAll(log: Log, upTo: 'logEnd' | 'highWatermark' | 'lastStable'
 /** The value of index.interval.bytes for each topic that sets it. */
 async function indexIntervals(log: Log): Promise<Map<string, number>> {
   const intervals = new Map<string, number>();
-  for await (const batch of log.batches()) {
+  for await (const batch of log.readBatches()) {
     for (const { value } of batch.isControl ? [] : recordsOf(batch)) {
       const record = value === null ? undefined : readMetadataRecord(value);
       if (record?.kind !== 'ConfigRecord' || record.value.name !== 'index.interval.bytes') continue;
@@ -144,17 +148,17 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
           .filter((file) => file.endsWith('.log') && !file.includes('-delete'))
           .map((file) => file.slice(0, file.indexOf('/'))),
       );
-      const opened = [...directory.logs()].map((log) => `${log.topic}-${log.partition}`);
+      const opened = [...directory.listLogs()].map((log) => `${log.topic}-${log.partition}`);
       expect(new Set(opened)).to.deep.equal(partitions);
-      for (const log of directory.logs()) checkInvariants(log);
+      for (const log of directory.listLogs()) checkLogInvariants(log);
       expect(metadata.logEndOffset).to.be.greaterThan(100);
     });
 
     it('returns every batch and record as written', async () => {
-      for (const log of directory.logs()) {
+      for (const log of directory.listLogs()) {
         const wanted = goldenBatches(golden, `${log.topic}-${log.partition}`);
         const got: RecordBatch[] = [];
-        for await (const batch of log.batches(0)) got.push(batch);
+        for await (const batch of log.readBatches(0)) got.push(batch);
         expect(got.map((b) => [String(b.baseOffset), String(b.lastOffset), b.crc])).to.deep.equal(
           wanted.map((b) => [b.baseOffset, b.lastOffset, b.crc]),
         );
@@ -187,7 +191,7 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
     });
 
     it('has the producers of the last snapshot', () => {
-      for (const log of directory.logs()) {
+      for (const log of directory.listLogs()) {
         const partition = `${log.topic}-${log.partition}`;
         const snapshots = Object.keys(golden.files).filter(
           (file) => file.startsWith(`${partition}/`) && file.endsWith('.snapshot'),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Log } from '../../src/log/log.ts';
 import { batch, BATCH_BYTES, batchesAt, type Fixture, openLog, put, segmentPath, storedAt, turn } from './log-fixture.ts';
 
@@ -33,9 +33,9 @@ describe('The check of the invariants', () => {
       [withEpochs([1, 0], [2, 0]), 'epoch 2 at 0'],
       [withEpochs([1, 2], [2, 3]), 'epoch 2 begins beyond'],
     ] as const) {
-      expect(() => checkInvariants(broken(log, values))).to.throw(message);
+      expect(() => checkLogInvariants(broken(log, values))).to.throw(message);
       if (message.startsWith('files'))
-        expect(() => checkInvariants(broken(log, { ...values, failure: new Error() }))).not.to.throw();
+        expect(() => checkLogInvariants(broken(log, { ...values, failure: new Error() }))).not.to.throw();
     }
   });
 
@@ -56,7 +56,7 @@ describe('The check of the invariants', () => {
     ] as const) {
       const { log, files } = await sound();
       files.writeFile(segmentPath(0, suffix), content);
-      expect(() => checkInvariants(log)).to.throw(message);
+      expect(() => checkLogInvariants(log)).to.throw(message);
     }
   });
 
@@ -65,19 +65,19 @@ describe('The check of the invariants', () => {
     put(log, batch({ count: 2, timestamp: 6 }));
     await turn();
     put(log, batch({ timestamp: 8 }));
-    expect(() => checkInvariants(log)).not.to.throw();
+    expect(() => checkLogInvariants(log)).not.to.throw();
 
-    const { offsets, times } = log.segmentList()[1]?.indexes.active ?? expect.fail('no segment');
+    const { offsets, times } = log.segmentList()[1]?.indexes.inMemoryIndexes ?? expect.fail('no segment');
     times.truncateTo(0);
     times.maybeAppend(6, 2);
-    expect(() => checkInvariants(log)).to.throw('time index');
+    expect(() => checkLogInvariants(log)).to.throw('time index');
     for (const [offset, position] of [
       [3, 1],
       [4, 0],
     ] as const) {
       offsets.truncateTo(0);
       offsets.append(offset, position);
-      expect(() => checkInvariants(log)).to.throw('offset index');
+      expect(() => checkLogInvariants(log)).to.throw('offset index');
     }
   });
 });

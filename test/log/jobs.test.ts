@@ -1,28 +1,28 @@
 import { expect } from 'chai';
-import { Jobs } from '../../src/log/jobs.ts';
+import { JobScheduler } from '../../src/log/jobs.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 
 function startJobs() {
   const clock = new VirtualClock();
   const disk = { hasFailed: false };
-  const jobs = new Jobs({ clock, isStopped: () => disk.hasFailed, onFailure: (error) => expect.fail(String(error)) });
+  const jobs = new JobScheduler({ clock, isStopped: () => disk.hasFailed, onFailure: (error) => expect.fail(String(error)) });
   return { clock, disk, jobs };
 }
 
 describe('Background jobs', () => {
   it('set no timer for an endless interval, or after they are stopped', () => {
     const { clock, jobs } = startJobs();
-    jobs.repeat(Number.MAX_SAFE_INTEGER, async () => undefined, 1);
+    jobs.schedulePeriodic(Number.MAX_SAFE_INTEGER, async () => undefined, 1);
     expect(clock.nextAt()).to.equal(undefined);
     jobs.stop();
-    jobs.later(1, () => undefined);
+    jobs.scheduleOnce(1, () => undefined);
     expect(clock.nextAt()).to.equal(undefined);
   });
 
   it('do not run after the disk has failed', async () => {
     const { clock, disk, jobs } = startJobs();
     let runs = 0;
-    jobs.repeat(10, async () => void runs++);
+    jobs.schedulePeriodic(10, async () => void runs++);
     await clock.advance(20);
     disk.hasFailed = true;
     await clock.advance(20);

@@ -8,7 +8,7 @@ async function epochsOf(...entries: readonly (readonly [number, number])[]): Pro
   const epochs = new LeaderEpochs(files, '/d');
   for (const [epoch, startOffset] of entries) epochs.assign(epoch, startOffset);
   epochs.save();
-  await epochs.saved();
+  await epochs.waitUntilSaved();
   return { epochs, files };
 }
 
@@ -21,17 +21,17 @@ describe('LeaderEpochs', () => {
 
   it('finds the end offset of an epoch', async () => {
     const { epochs } = await epochsOf([1, 10], [3, 20], [5, 30]);
-    expect(epochs.endOffsetFor(5, 40)).to.deep.equal({ leaderEpoch: 5, endOffset: 40 });
-    expect(epochs.endOffsetFor(4, 40)).to.deep.equal({ leaderEpoch: 3, endOffset: 30 });
-    expect(epochs.endOffsetFor(3, 40)).to.deep.equal({ leaderEpoch: 3, endOffset: 30 });
-    expect(epochs.endOffsetFor(0, 40)).to.deep.equal({ leaderEpoch: 0, endOffset: 10 });
-    expect(epochs.endOffsetFor(6, 40)).to.deep.equal({ leaderEpoch: -1, endOffset: -1 });
-    expect(epochs.endOffsetFor(-1, 40)).to.deep.equal({ leaderEpoch: -1, endOffset: -1 });
+    expect(epochs.findEpochEndOffset(5, 40)).to.deep.equal({ leaderEpoch: 5, endOffset: 40 });
+    expect(epochs.findEpochEndOffset(4, 40)).to.deep.equal({ leaderEpoch: 3, endOffset: 30 });
+    expect(epochs.findEpochEndOffset(3, 40)).to.deep.equal({ leaderEpoch: 3, endOffset: 30 });
+    expect(epochs.findEpochEndOffset(0, 40)).to.deep.equal({ leaderEpoch: 0, endOffset: 10 });
+    expect(epochs.findEpochEndOffset(6, 40)).to.deep.equal({ leaderEpoch: -1, endOffset: -1 });
+    expect(epochs.findEpochEndOffset(-1, 40)).to.deep.equal({ leaderEpoch: -1, endOffset: -1 });
   });
 
   it('finds the epoch of an offset', async () => {
     const { epochs } = await epochsOf([1, 10], [3, 20]);
-    expect([9, 10, 19, 20, 99].map((offset) => epochs.epochOf(offset))).to.deep.equal([-1, 1, 1, 3, 3]);
+    expect([9, 10, 19, 20, 99].map((offset) => epochs.findEpochForOffset(offset))).to.deep.equal([-1, 1, 1, 3, 3]);
   });
 
   it('removes entries that conflict with a new entry', async () => {
@@ -42,7 +42,7 @@ describe('LeaderEpochs', () => {
       { epoch: 4, startOffset: 20 },
     ]);
     epochs.assign(4, 25);
-    expect(epochs.latest).to.deep.equal({ epoch: 4, startOffset: 20 });
+    expect(epochs.latestEntry).to.deep.equal({ epoch: 4, startOffset: 20 });
   });
 
   it('removes or shortens epochs when the log is truncated at either end', async () => {
@@ -60,7 +60,7 @@ describe('LeaderEpochs', () => {
       epochs.save();
       if (i % 7 === 0) await Promise.resolve();
     }
-    await epochs.saved();
+    await epochs.waitUntilSaved();
     expect(new LeaderEpochs(files, '/d').entries()).to.deep.equal(epochs.entries());
   });
 
@@ -68,10 +68,10 @@ describe('LeaderEpochs', () => {
     const { epochs, files } = await epochsOf([0, 0], [1, 5]);
     epochs.assign(2, 9);
     epochs.truncateFromStart(3);
-    await epochs.saved();
+    await epochs.waitUntilSaved();
     expect(files.readFile('/d/leader-epoch-checkpoint').toString()).to.equal('0\n2\n0 0\n1 5\n');
     epochs.save();
-    await epochs.saved();
+    await epochs.waitUntilSaved();
     expect(files.readFile('/d/leader-epoch-checkpoint').toString()).to.equal('0\n3\n0 3\n1 5\n2 9\n');
   });
 
@@ -120,7 +120,7 @@ describe('LeaderEpochs at the boundaries of an epoch', () => {
     files.replaceFile = () => Promise.reject(new TypeError('bug'));
     epochs.clear();
     epochs.save();
-    expect(await epochs.saved().catch(String)).to.equal('TypeError: bug');
+    expect(await epochs.waitUntilSaved().catch(String)).to.equal('TypeError: bug');
   });
 
   it('reports a failed save to an owner that arrives later', async () => {
@@ -128,9 +128,9 @@ describe('LeaderEpochs at the boundaries of an epoch', () => {
     files.failAfter(1, 'EIO');
     epochs.clear();
     epochs.save();
-    await epochs.saved();
+    await epochs.waitUntilSaved();
     const codes: string[] = [];
-    epochs.reportTo({ fail: ({ code }) => void codes.push(code) });
+    epochs.setFailureHandler({ fail: ({ code }) => void codes.push(code) });
     expect(codes).to.deep.equal(['EIO']);
   });
 });

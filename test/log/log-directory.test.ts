@@ -32,7 +32,7 @@ async function open(files = new FakeFiles(), o: Partial<LogDirectoryOptions> = {
     random: new SeededRandom(1),
     path: PATH,
     identity: IDENTITY,
-    live: LIVE,
+    dynamicSettings: LIVE,
     ...o,
   });
   return { files, clock, directory };
@@ -103,7 +103,7 @@ describe('LogDirectory', () => {
     const again = await open(watched);
     await again.directory.openLogs(() => CONFIG);
     // Simulate a leader election.
-    for (const log of again.directory.logs()) log.leaderEpochs.assign(7, log.logEndOffset);
+    for (const log of again.directory.listLogs()) log.leaderEpochs.assign(7, log.logEndOffset);
     await again.directory.stop({ clean: true, brokerEpoch: 1 });
     const inPartitions = operations.filter((each) => each.includes('/'));
     expect(inPartitions.filter((each) => /^(write|rename|remove|sync|truncate|make)/.test(each))).to.deep.equal([]);
@@ -152,10 +152,10 @@ describe('LogDirectory', () => {
     };
     const offsetsIn = async (directory: LogDirectory) => {
       const log = await directory.create('orders', 0, NEXT_TOPIC_ID, CONFIG);
-      return [directory.cleanedOffset(log), log.logStartOffset, log.highWatermark, log.recoveryPoint];
+      return [directory.getCleanedOffset(log), log.logStartOffset, log.highWatermark, log.recoveryPoint];
     };
     const first = await filled();
-    for (const log of first.directory.logs()) await first.directory.setCleanedOffset(log, log.logEndOffset);
+    for (const log of first.directory.listLogs()) await first.directory.setCleanedOffset(log, log.logEndOffset);
     await first.directory.stop({ clean: true, brokerEpoch: 1 });
     const deleting = await killsDuring(first.files, async (files) => (await restarted(files, TOPIC_ID)).delete('orders', 0));
     for (const disk of deleting) {
@@ -176,12 +176,12 @@ describe('LogDirectory', () => {
     await directory.delete('orders', 0);
     const namesake = await directory.create('orders', 0, NEXT_TOPIC_ID, CONFIG);
     await directory.setCleanedOffset(deleted, 3);
-    expect(directory.cleanedOffset(namesake)).to.equal(undefined);
+    expect(directory.getCleanedOffset(namesake)).to.equal(undefined);
   });
 
   it('keeps the checkpoint files if it stops before it has opened its logs', async () => {
     const { files, directory } = await filled();
-    for (const log of directory.logs()) await directory.setCleanedOffset(log, 1);
+    for (const log of directory.listLogs()) await directory.setCleanedOffset(log, 1);
     await directory.stop({ clean: true, brokerEpoch: 1 });
     await (await open(files)).directory.stop({ clean: true, brokerEpoch: 1 });
     expect(text(files, 'log-start-offset-checkpoint')).to.equal('0\n1\norders 0 1\n');
@@ -374,7 +374,7 @@ describe('LogDirectory', () => {
     const segment = log?.segmentList()[0];
     if (log === undefined || segment === undefined) throw new Error('there are no records');
     await directory.setCleanedOffset(log, 1);
-    const range = segment.range(0, segment.size, () => log.isClosed);
+    const range = segment.createFileRange(0, segment.size, () => log.isClosed);
     const before = contentOf(range);
     let isDeleted = false;
     const deleted = directory.delete('orders', 0).then(() => (isDeleted = true));
@@ -406,7 +406,7 @@ describe('LogDirectory', () => {
     await directory.stop({ clean: true, brokerEpoch: 1 });
     const again = await open(files);
     await again.directory.openLogs((topic) => (topic === 'orders' ? undefined : CONFIG));
-    expect([...again.directory.logs()].map((log) => log.topic)).to.deep.equal(['some-topic']);
+    expect([...again.directory.listLogs()].map((log) => log.topic)).to.deep.equal(['some-topic']);
     const names = files.list(PATH).map(({ name }) => name);
     expect(names.find((name) => name.startsWith('orders'))).to.match(/^orders-0\.[0-9a-f]{32}-stray$/);
   });

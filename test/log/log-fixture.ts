@@ -1,11 +1,11 @@
 /** A log on an in-memory disk, and batches for it. */
-import { FileHandles } from '../../src/log/file-handles.ts';
+import { FileHandleCache } from '../../src/log/file-handles.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
 import type { LogOptions } from '../../src/log/log-contract.ts';
-import { paddedOffset } from '../../src/log/segment-names.ts';
+import { formatOffsetPrefix } from '../../src/log/segment-names.ts';
 import { Segment } from '../../src/log/segment.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
@@ -91,7 +91,7 @@ export function put(log: Log, bytes: Buffer, leaderEpoch = 0): number {
 /** Base offsets of all batches, oldest first. */
 export async function baseOffsets(log: Log): Promise<number[]> {
   const offsets: number[] = [];
-  for await (const each of log.batches()) offsets.push(each.baseOffset);
+  for await (const each of log.readBatches()) offsets.push(each.baseOffset);
   return offsets;
 }
 
@@ -136,14 +136,15 @@ export function fileWith(...chunks: readonly Buffer[]): OpenFile {
   return files.open('/file', 'read');
 }
 
-export const segmentPath = (baseOffset: number, suffix = '.log'): string => `${DIRECTORY}/${paddedOffset(baseOffset)}${suffix}`;
+export const segmentPath = (baseOffset: number, suffix = '.log'): string =>
+  `${DIRECTORY}/${formatOffsetPrefix(baseOffset)}${suffix}`;
 
 /** An inactive segment without index files. */
 export function segmentWith(bytes: Buffer, baseOffset = 0, clock = new VirtualClock(5000)): Segment {
   const files = new FakeFiles(() => clock.now());
   files.makeDirectory(DIRECTORY);
   files.writeFile(segmentPath(baseOffset), bytes);
-  return new Segment({ files, handles: new FileHandles(files), clock, directory: DIRECTORY }, baseOffset, bytes.length);
+  return new Segment({ files, handles: new FileHandleCache(files), clock, directory: DIRECTORY }, baseOffset, bytes.length);
 }
 
 /** Copies a disk, and records the operations on the copy in a short form, such as `sync 12.log`. */

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { HIGH_WATERMARK_FILE } from '../../src/log/checkpoints.ts';
-import { takeCleanShutdown } from '../../src/log/clean-shutdown.ts';
-import { isInUse } from '../../src/log/directory-lock.ts';
+import { consumeCleanShutdownFile } from '../../src/log/clean-shutdown.ts';
+import { isDirectoryLocked } from '../../src/log/directory-lock.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
-import { futureNameFits, partitionFolders } from '../../src/log/partition-directory-name.ts';
-import { settleTopicId } from '../../src/log/partition-metadata.ts';
+import { isFutureDirectoryNameShortEnough, listPartitionFolders } from '../../src/log/partition-directory-name.ts';
+import { ensureTopicId } from '../../src/log/partition-metadata.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -46,7 +46,7 @@ describe('An opened log', () => {
     expect(log.recoveryPoint).to.equal(3);
     for (const offset of [3, 2, 1]) {
       await log.truncateTo(offset);
-      expect(directory.cleanedOffset(log)).to.equal(Math.min(2, offset));
+      expect(directory.getCleanedOffset(log)).to.equal(Math.min(2, offset));
     }
   });
 
@@ -83,11 +83,11 @@ describe('A future log', () => {
     await directory.settle(future);
     expect(foldersIn(disk.files), 'before its adoption').to.deep.equal(['topic-0-future']);
 
-    directory.adopt(future);
-    expect([...directory.compactedLogs()]).to.have.length(0);
+    directory.promoteFutureLog(future);
+    expect([...directory.listCompactedLogs()]).to.have.length(0);
     put(future, batch());
     await directory.settle(future);
-    expect([...directory.compactedLogs()].map((log) => log.directory)).to.deep.equal([DIRECTORY]);
+    expect([...directory.listCompactedLogs()].map((log) => log.directory)).to.deep.equal([DIRECTORY]);
   });
 
   it('gets no offsets of a retired log, and is deleted with its partition', async () => {
@@ -95,9 +95,9 @@ describe('A future log', () => {
     const retired = logIn(directory);
     await directory.retire(retired);
     const future = await directory.createFuture('topic', 0, TOPIC_ID, COMPACTED);
-    directory.release(retired);
+    directory.unregister(retired);
     await future.truncateTo(0);
-    expect([future.logStartOffset, directory.cleanedOffset(future)]).to.deep.equal([0, undefined]);
+    expect([future.logStartOffset, directory.getCleanedOffset(future)]).to.deep.equal([0, undefined]);
 
     await directory.delete('topic', 0);
     await directory.deletionsSynced();
@@ -106,7 +106,7 @@ describe('A future log', () => {
   });
 
   it('needs a name of at most 255 characters', () => {
-    expect([213, 214].map((length) => futureNameFits('t'.repeat(length), 0))).to.deep.equal([true, false]);
+    expect([213, 214].map((length) => isFutureDirectoryNameShortEnough('t'.repeat(length), 0))).to.deep.equal([true, false]);
   });
 });
 
@@ -125,12 +125,15 @@ describe('A directory whose logs were not opened', () => {
   });
 
   it('is in use until its first stop, after which a second stop changes nothing', async () => {
-    expect(await isInUse(new FakeFiles(), '/data')).to.equal(false);
+    expect(await isDirectoryLocked(new FakeFiles(), '/data')).to.equal(false);
     const { files, directory } = await openDirectory();
-    expect(await isInUse(files, '/data')).to.equal(true);
+    expect(await isDirectoryLocked(files, '/data')).to.equal(true);
     await directory.stop({ ...CLEAN, clean: false });
     await directory.stop(CLEAN);
-    expect([await isInUse(files, '/data'), await takeCleanShutdown(files, '/data')]).to.deep.equal([false, undefined]);
+    expect([await isDirectoryLocked(files, '/data'), await consumeCleanShutdownFile(files, '/data')]).to.deep.equal([
+      false,
+      undefined,
+    ]);
   });
 
   it('has no broker epoch if an older Apache Kafka has left an empty marker', async () => {
@@ -143,7 +146,7 @@ describe('A directory whose logs were not opened', () => {
     const { files, directory: identity, clock } = await openDirectory();
     const { operations } = files;
     const failure = new StorageFailure('open', '/data', 'EIO');
-    const offline = LogDirectory.offline({ files, clock, random: new SeededRandom(1), path: '/data', identity }, failure);
+    const offline = LogDirectory.createOffline({ files, clock, random: new SeededRandom(1), path: '/data', identity }, failure);
     expect(await offline.create('topic', 0, TOPIC_ID, COMPACTED).catch((error: unknown) => error)).to.equal(failure);
     await offline.stop(CLEAN);
     expect(files.operations).to.equal(operations);
@@ -161,7 +164,7 @@ describe('The offsets and names that a log directory has stored', () => {
     const files = await stopped();
     files.rename(DIRECTORY, `${DIRECTORY}.${'0'.repeat(32)}-future`);
     const { directory } = await started(files);
-    expect(Array.from(directory.futures(), (log) => directory.cleanedOffset(log))).to.deep.equal([undefined]);
+    expect(Array.from(directory.listFutureLogs(), (log) => directory.getCleanedOffset(log))).to.deep.equal([undefined]);
   });
 
   it('are synced for a metadata log only if an earlier process has created it', async () => {
@@ -171,15 +174,15 @@ describe('The offsets and names that a log directory has stored', () => {
       disk.take();
       await directory.openMetadataLog(DEFAULT_LOG_CONFIG);
       expect(disk.take(/^sync data/)).to.have.length(count);
-      expect(partitionFolders(disk.files, '/data')).to.deep.equal([]);
+      expect(listPartitionFolders(disk.files, '/data')).to.deep.equal([]);
       await directory.stop({ ...CLEAN, clean: false });
     }
   });
 
   it('are not written again for a known or a missing topic id', async () => {
     const disk = watchDisk(await stopped());
-    await settleTopicId(disk.files, DIRECTORY, TOPIC_ID);
-    await settleTopicId(disk.files, '/data', null);
+    await ensureTopicId(disk.files, DIRECTORY, TOPIC_ID);
+    await ensureTopicId(disk.files, '/data', null);
     expect(disk.take(/^write/)).to.deep.equal([]);
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
-import type { ReadOptions } from '../../src/log/log-contract.ts';
+import type { LogReadOptions } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -24,7 +24,7 @@ import {
 } from './log-fixture.ts';
 import { produced, record } from './validator-fixture.ts';
 
-const ALL = { maxBytes: 10_000, minOneBatch: true, upTo: 'logEnd' } as const;
+const ALL = { maxBytes: 10_000, minOneBatch: true, readBound: 'logEnd' } as const;
 
 async function logWith(segments: readonly (readonly Buffer[])[], o: Parameters<typeof openLog>[1] = {}): Promise<Fixture> {
   const fixture = await openLog({ indexIntervalBytes: 1, retentionMs: -1 }, o);
@@ -42,17 +42,21 @@ const stamped = (...timestamps: readonly number[]): Buffer[] => timestamps.map((
 describe('Every way to read a log', () => {
   const SEGMENT_ENDS = [3, 6];
 
-  function expectedBytes(offset: number, highWatermark: number, { maxBytes, minOneBatch, cutsLast }: ReadOptions): number {
+  function expectedBytes(
+    offset: number,
+    highWatermark: number,
+    { maxBytes, minOneBatch, allowsPartialLastBatch }: LogReadOptions,
+  ): number {
     const endOffset = Math.min(highWatermark, SEGMENT_ENDS.find((end) => end > offset) ?? 0);
     if (endOffset <= offset || (maxBytes < BATCH_BYTES && !minOneBatch)) return 0;
     const size = Math.min((endOffset - offset) * BATCH_BYTES, Math.max(maxBytes, BATCH_BYTES));
-    return cutsLast === true ? size : size - (size % BATCH_BYTES);
+    return allowsPartialLastBatch === true ? size : size - (size % BATCH_BYTES);
   }
 
   const LIMITS = [1, BATCH_BYTES - 1, BATCH_BYTES, BATCH_BYTES + 1, BATCH_BYTES + 30, 2 * BATCH_BYTES, 10_000].flatMap(
     (maxBytes) => [
-      { maxBytes, minOneBatch: true, cutsLast: false },
-      { maxBytes, minOneBatch: false, cutsLast: true },
+      { maxBytes, minOneBatch: true, allowsPartialLastBatch: false },
+      { maxBytes, minOneBatch: false, allowsPartialLastBatch: true },
     ],
   );
 
@@ -63,7 +67,7 @@ describe('Every way to read a log', () => {
   ] as const) {
     it(`obeys the limits, the high watermark and the end of the segment: ${source}`, async () => {
       const batches = stamped(1, 2, 3, 4, 5, 6);
-      const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], { tailMemory: new TailMemory(budgetBytes) });
+      const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], { tailMemory: new TailCacheMemory(budgetBytes) });
       for (const [offset, highWatermark] of [
         [0, 1],
         [0, 2],
@@ -76,13 +80,13 @@ describe('Every way to read a log', () => {
       ] as const) {
         log.setHighWatermark(highWatermark);
         for (const limits of LIMITS) {
-          const o = { ...limits, unreadFromBytes, upTo: 'highWatermark' } as const;
-          const { records, unread, ...rest } = await log.read(offset, o);
+          const o = { ...limits, minFileRangeBytes: unreadFromBytes, readBound: 'highWatermark' } as const;
+          const { records, fileRange, ...rest } = await log.read(offset, o);
           const sizeInBytes = expectedBytes(offset, highWatermark, o);
-          const bytes = unread === undefined ? bytesOf(records) : contentOf(unread);
+          const bytes = fileRange === undefined ? bytesOf(records) : contentOf(fileRange);
           const isSame = bytes.equals(Buffer.concat(batches.slice(offset), sizeInBytes));
           expect(
-            { ...rest, isSame, isRange: unread !== undefined },
+            { ...rest, isSame, isRange: fileRange !== undefined },
             JSON.stringify([offset, highWatermark, limits]),
           ).to.deep.equal({
             sizeInBytes,
@@ -95,21 +99,29 @@ describe('Every way to read a log', () => {
     });
 
     it(`skips a gap at the end of a segment: ${source}`, async () => {
-      const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailMemory: new TailMemory(budgetBytes) });
+      const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailMemory: new TailCacheMemory(budgetBytes) });
       for (const offset of [0, 5]) log.append(storedAt(offset), { leaderEpoch: 0, origin: 'replication' });
       await log.flush();
-      expect(await log.read(2, { ...ALL, unreadFromBytes })).to.include({ nextOffset: 6, sizeInBytes: BATCH_BYTES });
+      expect(await log.read(2, { ...ALL, minFileRangeBytes: unreadFromBytes })).to.include({
+        nextOffset: 6,
+        sizeInBytes: BATCH_BYTES,
+      });
     });
 
     it(`returns the aborted transactions up to the next index entry: ${source}`, async () => {
-      const { log } = await logWith([], { tailMemory: new TailMemory(budgetBytes) });
+      const { log } = await logWith([], { tailMemory: new TailCacheMemory(budgetBytes) });
       for (const producerId of [1, 2, 3])
         put(log, batch({ count: 2, producerId, producerEpoch: 0, baseSequence: 0, transactional: true }));
       for (const producerId of [1, 2, 3]) log.append(marker(producerId, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
       await log.flush();
       log.setHighWatermark(9);
       const abortedAt = async (offset: number) => {
-        const read = await log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'lastStable', unreadFromBytes });
+        const read = await log.read(offset, {
+          maxBytes: 1,
+          minOneBatch: true,
+          readBound: 'lastStable',
+          minFileRangeBytes: unreadFromBytes,
+        });
         return read.abortedTransactions?.map(({ producerId }) => producerId);
       };
       expect(await Promise.all([0, 2, 7, 9].map(abortedAt))).to.deep.equal([[1, 2], [1, 2, 3], [2, 3], []]);
@@ -117,40 +129,40 @@ describe('Every way to read a log', () => {
   }
 
   it('returns a file range from exactly `unreadFromBytes` on, also for a first batch above the limit', async () => {
-    const { log } = await logWith([stamped(1, 2)], { tailMemory: new TailMemory(0) });
+    const { log } = await logWith([stamped(1, 2)], { tailMemory: new TailCacheMemory(0) });
     for (const maxBytes of [1, BATCH_BYTES]) {
-      expect(await log.read(0, { ...ALL, maxBytes, unreadFromBytes: BATCH_BYTES })).to.have.property('unread');
-      expect(await log.read(0, { ...ALL, maxBytes, unreadFromBytes: BATCH_BYTES + 1 })).not.to.have.property('unread');
+      expect(await log.read(0, { ...ALL, maxBytes, minFileRangeBytes: BATCH_BYTES })).to.have.property('fileRange');
+      expect(await log.read(0, { ...ALL, maxBytes, minFileRangeBytes: BATCH_BYTES + 1 })).not.to.have.property('fileRange');
     }
-    expect(log.read(0, { ...ALL, maxBytes: BATCH_BYTES, unreadFromBytes: BATCH_BYTES })).not.to.be.instanceOf(Promise);
+    expect(log.read(0, { ...ALL, maxBytes: BATCH_BYTES, minFileRangeBytes: BATCH_BYTES })).not.to.be.instanceOf(Promise);
   });
 
   it('reads queued batches from the cache, or from the end of the active segment within 30 seconds of a write', async () => {
-    const { log, clock } = await logWith([stamped(1, 2), stamped(3, 4)], { tailMemory: new TailMemory(2 * BATCH_BYTES) });
+    const { log, clock } = await logWith([stamped(1, 2), stamped(3, 4)], { tailMemory: new TailCacheMemory(2 * BATCH_BYTES) });
     put(log, batch({ timestamp: 5 }));
-    expect([1, 2, 3, 5].map((offset) => log.readQueued(offset, 1000)?.nextOffset)).to.deep.equal([
+    expect([1, 2, 3, 5].map((offset) => log.readIncludingQueued(offset, 1000)?.nextOffset)).to.deep.equal([
       undefined,
       undefined,
       5,
       undefined,
     ]);
     await clock.advance(30_000);
-    expect(log.readQueued(3, 1000)).to.equal(undefined);
+    expect(log.readIncludingQueued(3, 1000)).to.equal(undefined);
 
     const cached = await logWith([stamped(1), stamped(2)]);
-    expect(cached.log.readQueued(0, 1000)?.nextOffset).to.equal(2);
+    expect(cached.log.readIncludingQueued(0, 1000)?.nextOffset).to.equal(2);
   });
 
   it('needs no index to continue one of the last 16 reads', async () => {
     const disk = watchDisk();
-    const { log } = await logWith([stamped(...Array(18).keys()), []], { files: disk.files, tailMemory: new TailMemory(0) });
+    const { log } = await logWith([stamped(...Array(18).keys()), []], { files: disk.files, tailMemory: new TailCacheMemory(0) });
     const usesIndex = async (offset: number): Promise<boolean> => {
       await log.read(offset, { ...ALL, maxBytes: 1 });
       return disk.take(/\.index$/).length > 0;
     };
     for (let offset = 16; offset >= 0; offset--) await usesIndex(offset);
     expect([await usesIndex(17), await usesIndex(16)]).to.deep.equal([true, false]);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(() => log.read(0, ALL)).to.throw(StorageFailure, 'closed');
     expect(disk.files.openFiles.size).to.equal(0);
   });
@@ -184,7 +196,7 @@ describe('A search among timestamps', () => {
     for (const position of [0, BATCH_BYTES]) bytes.fill(0, position + 48, position + BATCH_BYTES);
     files.writeFile(segmentPath(1), bytes);
     files.writeFile(segmentPath(0), Buffer.alloc(BATCH_BYTES));
-    log.segmentList()[1]?.indexes.active.offsets.truncateTo(0);
+    log.segmentList()[1]?.indexes.inMemoryIndexes.offsets.truncateTo(0);
     log.advanceLogStartOffset(2);
     expect(await log.offsetForTimestamp(5)).to.include({ offset: 3 });
     expect(await log.offsetOfMaxTimestamp()).to.include({ offset: 3 });
@@ -225,7 +237,7 @@ describe('An iteration over the batches of a log', () => {
   it('continues at the new log start if segments are deleted meanwhile', async () => {
     const { log } = await logWith([stamped(1), stamped(2), stamped(3)]);
     const offsets: number[] = [];
-    for await (const { baseOffset } of log.batches()) {
+    for await (const { baseOffset } of log.readBatches()) {
       offsets.push(baseOffset);
       log.advanceLogStartOffset(2);
       log.deleteOldSegments();
@@ -253,11 +265,11 @@ describe('A read that waits for the disk', () => {
         readLater: (target, position) => wait(file.read(target, position)),
       };
     };
-    const fixture = await logWith([stamped(1, 2, 3), stamped(4)], { files, tailMemory: new TailMemory(0) });
+    const fixture = await logWith([stamped(1, 2, 3), stamped(4)], { files, tailMemory: new TailCacheMemory(0) });
     return fixture;
   }
 
-  const RANGE = { ...ALL, upTo: 'highWatermark', unreadFromBytes: 1 } as const;
+  const RANGE = { ...ALL, readBound: 'highWatermark', minFileRangeBytes: 1 } as const;
 
   for (const [index, what] of ['index', 'first header', 'range', 'headers', 'last header', 'scan'].entries()) {
     it(`for the ${what} returns no records that are truncated meanwhile`, async () => {
@@ -270,7 +282,7 @@ describe('A read that waits for the disk', () => {
     if (what === 'scan') continue;
     it(`for the ${what} fails without opening a file if the log is closed meanwhile`, async () => {
       let waits = 0;
-      const { log, files } = await coldLog((waiting) => waits++ === index && waiting.close({ clean: false }));
+      const { log, files } = await coldLog((waiting) => waits++ === index && waiting.close({ isClean: false }));
       expect(await Promise.resolve(log.read(0, RANGE)).catch(String)).to.include('closed');
       expect(files.openFiles.size).to.equal(0);
     });
@@ -285,15 +297,15 @@ describe('A read that waits for the disk', () => {
 describe('A read of a rolled segment', () => {
   it('returns no unchecked range with a misplaced batch', async () => {
     const { log, files } = await logWith([stamped(1, 2, 3), stamped(4)]);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     files.writeFile(segmentPath(0), batchesAt(0, 0, 2));
     const reopened = (await openLog({}, { files, cleanShutdown: true })).log;
-    expect(await reopened.read(0, { ...ALL, unreadFromBytes: 1 })).to.include({ sizeInBytes: BATCH_BYTES });
+    expect(await reopened.read(0, { ...ALL, minFileRangeBytes: 1 })).to.include({ sizeInBytes: BATCH_BYTES });
   });
 
   it('returns a checked range at once, and takes the log offline only for a failure of the disk', async () => {
-    const { log, files } = await logWith([stamped(1), stamped(2)], { tailMemory: new TailMemory(0) });
-    expect(log.read(0, { ...ALL, unreadFromBytes: 1 })).to.have.property('unread');
+    const { log, files } = await logWith([stamped(1), stamped(2)], { tailMemory: new TailCacheMemory(0) });
+    expect(log.read(0, { ...ALL, minFileRangeBytes: 1 })).to.have.property('fileRange');
     files.writeFile(segmentPath(0), Buffer.alloc(BATCH_BYTES));
     expect(() => log.read(0, ALL)).to.throw(CorruptBatch);
     expect(log.failure).to.equal(undefined);
@@ -311,7 +323,7 @@ describe('A read of a rolled segment', () => {
       log.append(bytes, { leaderEpoch: 0, origin: 'coordinator' });
     await log.flush();
     log.setHighWatermark(4);
-    expect((await log.read(0, { ...ALL, upTo: 'lastStable' })).abortedTransactions).to.deep.equal([
+    expect((await log.read(0, { ...ALL, readBound: 'lastStable' })).abortedTransactions).to.deep.equal([
       { producerId: 2, firstOffset: 1 },
     ]);
   });

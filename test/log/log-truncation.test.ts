@@ -30,7 +30,7 @@ describe('The truncation of a log', () => {
     const { log } = await openLog();
     put(log, batch());
     await turn();
-    const range = log.segmentList()[0]?.range(0, BATCH_BYTES, () => false) ?? expect.fail('no segment');
+    const range = log.segmentList()[0]?.createFileRange(0, BATCH_BYTES, () => false) ?? expect.fail('no segment');
     await log.truncateTo(1);
     expect(contentOf(range)).to.deep.equal(batchesAt(0));
   });

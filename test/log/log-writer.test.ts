@@ -32,7 +32,7 @@ class Bench {
       baseOffset: 0,
       size: 0,
       path: '/data/0.log',
-      handles: { isOpen: () => true, file: () => file },
+      handles: { isOpen: () => true, getFile: () => file },
       sync: () =>
         new Promise<void>((resolve, reject) => {
           this.events.push('sync');
@@ -44,7 +44,7 @@ class Bench {
     this.writer = new LogWriter({
       clock: new VirtualClock(0, (run) => this.#turns.push(run)),
       files,
-      directory: () => '/data',
+      getDirectory: () => '/data',
       leaderEpochs: new LeaderEpochs(files, '/data'),
       segments: { active: segment as unknown as Segment },
       onWritten: () => void this.events.push(`written ${this.writer.writtenOffset}`),
@@ -73,7 +73,7 @@ describe('LogWriter', () => {
     const bench = new Bench();
     for (const text of ['a', 'b', 'c']) bench.enqueue(text);
     expect(bench.events).to.deep.equal([]);
-    expect([bench.writer.queuedOffset, bench.writer.fileOffset, bench.writer.writtenSize]).to.deep.equal([3, 0, 0]);
+    expect([bench.writer.queuedEndOffset, bench.writer.fileEndOffset, bench.writer.writtenSize]).to.deep.equal([3, 0, 0]);
     await bench.turn();
     bench.enqueue('d');
     await bench.turn();
@@ -138,7 +138,7 @@ describe('LogWriter', () => {
     const bench = new Bench();
     bench.enqueue('a');
     const refused = bench.writer.flush().catch((error: unknown) => error);
-    bench.writer.abandon();
+    bench.writer.abort();
     expect(await refused).to.be.instanceOf(StorageFailure);
     bench.enqueue('b');
     await bench.turn();
@@ -253,7 +253,7 @@ describe('The syncs of a log', () => {
     const { disk, log } = await synced();
     const resume = disk.pause();
     log.roll();
-    const closed = log.close({ clean: false }).then(() => 'closed');
+    const closed = log.close({ isClean: false }).then(() => 'closed');
     expect(await Promise.race([closed, turn()])).to.equal(undefined);
     resume();
     await closed;
@@ -262,7 +262,7 @@ describe('The syncs of a log', () => {
   for (const leaderEpoch of [-1, 0]) {
     it(`cover the directory once with the first records, of leader epoch ${leaderEpoch}, after a clean restart`, async () => {
       const disk = watchDisk();
-      await (await openLog({}, { files: disk.files })).log.close({ clean: true });
+      await (await openLog({}, { files: disk.files })).log.close({ isClean: true });
       const { log } = await openLog({}, { files: disk.files, cleanShutdown: true });
       disk.take();
       for (const count of [1, 0]) {
@@ -305,19 +305,19 @@ describe('The syncs of a log', () => {
 
   it('cover the snapshot and the indexes at a clean close, and nothing at an unclean one', async () => {
     const { disk, log } = await synced();
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(disk.take(SYNCS)).to.include.members(['sync 1.snapshot', 'sync 0.index', 'sync topic-0']);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect([disk.take(), disk.files.openFiles.size]).to.deep.equal([[], 0]);
 
     const again = await openLog({}, { files: disk.files, cleanShutdown: true });
     put(again.log, batch());
-    await again.log.close({ clean: true });
+    await again.log.close({ isClean: true });
     expect(disk.take(SYNCS), 'with unchanged indexes').to.include('sync 2.snapshot');
 
     const rolled = await synced();
     rolled.log.roll();
-    await rolled.log.close({ clean: true });
+    await rolled.log.close({ isClean: true });
     expect(rolled.disk.take(SYNCS), 'without a new snapshot').to.include('sync 1.index');
   });
 });
@@ -349,7 +349,7 @@ describe('LogWriter: its queue', () => {
     ]) {
       const bench = new Bench();
       bench.writer.reset(0, 0);
-      bench.writer.noteNewFile();
+      bench.writer.markDirectoryDirty();
       expect(bench.writer.isUnused).to.equal(true);
       use(bench);
       expect(bench.writer.isUnused).to.equal(false);

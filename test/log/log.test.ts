@@ -1,17 +1,17 @@
 import { expect } from 'chai';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import type { Log } from '../../src/log/log.ts';
 import { OffsetOutOfRange } from '../../src/log/offset-out-of-range.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { batchesOf, MAX_TIMESTAMP_AT, RecordBatch } from '../../src/wire/record-batch.ts';
 import { recordsOf } from '../../src/wire/record.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { baseOffsets, batch, bytesOf, DIRECTORY, marker, offsetsIn, openLog, put, storedAt, turn } from './log-fixture.ts';
 
-const READ = { maxBytes: 1_000_000, minOneBatch: true, upTo: 'logEnd' } as const;
-const onDisk = { tailMemory: new TailMemory(0) };
+const READ = { maxBytes: 1_000_000, minOneBatch: true, readBound: 'logEnd' } as const;
+const onDisk = { tailMemory: new TailCacheMemory(0) };
 
 describe('Log: appending', () => {
   it('assigns offsets immediately, and writes all batches of a turn together', async () => {
@@ -28,7 +28,7 @@ describe('Log: appending', () => {
     await turn();
     expect(files.operations - before).to.equal(1);
     expect(moves).to.deep.equal([6]);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('writes the leader epoch into batches, and records its start offset', async () => {
@@ -38,7 +38,7 @@ describe('Log: appending', () => {
     put(log, batch(), 5);
     await turn();
     const epochs: number[] = [];
-    for await (const each of log.batches()) epochs.push(each.partitionLeaderEpoch);
+    for await (const each of log.readBatches()) epochs.push(each.partitionLeaderEpoch);
     expect(epochs).to.deep.equal([3, 3, 5]);
     expect(log.leaderEpochs.entries()).to.deep.equal([
       { epoch: 3, startOffset: 0 },
@@ -67,7 +67,7 @@ describe('Log: appending', () => {
     for (const [i, each] of sent.entries()) {
       const result = log.append(batch(each), { leaderEpoch: 0, origin: 'client' });
       if (i === 0) expect(result).to.deep.include({ ok: false, error: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER });
-      else expect(result).to.deep.include({ ok: true, duplicate: true, firstOffset: 2 * i, lastOffset: 2 * i + 1 });
+      else expect(result).to.deep.include({ ok: true, isDuplicate: true, firstOffset: 2 * i, lastOffset: 2 * i + 1 });
     }
     expect(log.logEndOffset).to.equal(12);
   });
@@ -85,12 +85,12 @@ describe('Log: appending', () => {
     expect(log.logEndOffset).to.equal(12);
     await turn();
     expect(offsetsIn((await log.read(0, READ)).records)).to.deep.equal([10]);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('refuses batches after the log is closed', async () => {
     const { log } = await openLog();
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(log.append(batch(), { leaderEpoch: 0, origin: 'client' })).to.deep.include({
       ok: false,
       error: ErrorCode.KAFKA_STORAGE_ERROR,
@@ -105,7 +105,7 @@ describe('Log: rolling', () => {
     for (let i = 0; i < 5; i++) put(log, batch({ size: 500 }));
     expect(log.segmentList().map((segment) => segment.baseOffset)).to.deep.equal([0, 2, 4]);
     await turn();
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('starts a new segment when the timestamps of the batches exceed segment.ms', async () => {
@@ -122,7 +122,7 @@ describe('Log: rolling', () => {
     for (let i = 0; i < 10; i++) put(log, batch({ timestamp: 1000 + i }));
     await turn();
     expect(log.segmentCount).to.be.greaterThan(2);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('starts a new segment when the relative offset would overflow', async () => {
@@ -182,7 +182,7 @@ for (const [where, o] of [
       await turn();
       const size = batch({ count: 2, size: 100 }).length;
       const read = async (offset: number, maxBytes: number, minOneBatch = true): Promise<number[]> =>
-        offsetsIn((await log.read(offset, { maxBytes, minOneBatch, upTo: 'logEnd' })).records);
+        offsetsIn((await log.read(offset, { maxBytes, minOneBatch, readBound: 'logEnd' })).records);
       expect(await read(0, size * 10)).to.deep.equal([0, 2, 4, 6]);
       expect(await read(3, size * 2)).to.deep.equal([2, 4]);
       expect(await read(3, size * 2 + 5)).to.deep.equal([2, 4]);
@@ -197,9 +197,9 @@ for (const [where, o] of [
       expect(offsetsIn((await log.read(0, READ)).records)).to.deep.equal([]);
       await turn();
       log.setHighWatermark(4);
-      expect(offsetsIn((await log.read(0, { ...READ, upTo: 'highWatermark' })).records)).to.deep.equal([0, 2]);
-      expect((await log.read(4, { ...READ, upTo: 'highWatermark' })).sizeInBytes).to.equal(0);
-      expect((await log.read(7, { ...READ, upTo: 'highWatermark' })).sizeInBytes).to.equal(0);
+      expect(offsetsIn((await log.read(0, { ...READ, readBound: 'highWatermark' })).records)).to.deep.equal([0, 2]);
+      expect((await log.read(4, { ...READ, readBound: 'highWatermark' })).sizeInBytes).to.equal(0);
+      expect((await log.read(7, { ...READ, readBound: 'highWatermark' })).sizeInBytes).to.equal(0);
     });
 
     it('throws an error for offsets outside the log', async () => {
@@ -225,7 +225,7 @@ for (const [where, o] of [
       expect(log.lastStableOffset).to.equal(1);
       log.setHighWatermark(3);
       expect(log.lastStableOffset).to.equal(3);
-      const read = await log.read(0, { ...READ, upTo: 'lastStable' });
+      const read = await log.read(0, { ...READ, readBound: 'lastStable' });
       expect(offsetsIn(read.records)).to.deep.equal([0, 1, 2]);
       expect(read.abortedTransactions).to.deep.equal([{ producerId: 5, firstOffset: 1 }]);
     });
@@ -266,7 +266,7 @@ describe('Log: searching by timestamp', () => {
   async function damaged(damage: (bytes: Buffer, second: number) => void): Promise<Log> {
     const { log, files } = await openLog();
     for (let i = 0; i < 2; i++) put(log, batch({ timestamp: 1000 + i }));
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     const path = `${DIRECTORY}/00000000000000000000.log`;
     const bytes = files.readFile(path);
     damage(bytes, batchesOf(bytes)[1]?.position ?? 0);
@@ -303,7 +303,7 @@ describe('Log: searching by timestamp', () => {
       put(before, batch({ timestamp: 1000 + i }));
       if (i < 2) before.roll();
     }
-    await before.close({ clean: true });
+    await before.close({ isClean: true });
     const pathOf = (offset: number): string => `${DIRECTORY}/${String(offset).padStart(20, '0')}.timeindex`;
     files.writeFile(pathOf(0), files.readFile(pathOf(2)));
     const { log } = await openLog({}, { files: files.kill(), cleanShutdown: true });
@@ -367,7 +367,7 @@ describe('Log: deleting', () => {
     files.remove = (path) => expect.fail(`${path} is removed on the event loop`);
     await clock.advance(60);
     expect(deleted()).to.deep.equal([]);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('drops queued batches in an unclean close, even while files are being removed', async () => {
@@ -386,7 +386,7 @@ describe('Log: deleting', () => {
     await clock.advance(60);
     const writtenOffset = log.writtenOffset;
     put(log, batch());
-    const closed = log.close({ clean: false });
+    const closed = log.close({ isClean: false });
     await clock.advance(1);
     removed();
     await closed;
@@ -427,7 +427,7 @@ describe('Log: deleting', () => {
     log.deleteOldSegments();
     expect(log.logStartOffset).to.equal(5);
     expect(log.segmentList()[0]?.baseOffset).to.be.at.most(5).and.greaterThan(0);
-    expect(log.leaderEpochs.earliest).to.deep.equal({ epoch: 0, startOffset: 5 });
+    expect(log.leaderEpochs.earliestEntry).to.deep.equal({ epoch: 0, startOffset: 5 });
   });
 });
 
@@ -445,7 +445,7 @@ describe('Log: truncating', () => {
     expect(log.leaderEpochs.entries()).to.deep.equal([{ epoch: 0, startOffset: 0 }]);
     expect(put(log, batch({ count: 2, producerId: 1, producerEpoch: 0, baseSequence: 6 }))).to.equal(6);
     await turn();
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('restarts an emptied log at a given offset', async () => {
@@ -457,7 +457,7 @@ describe('Log: truncating', () => {
     expect(put(log, batch())).to.equal(100);
     await turn();
     expect(await baseOffsets(log)).to.deep.equal([100]);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 });
 
@@ -493,11 +493,11 @@ describe('Log: a failing disk', () => {
         log.append(batch({ count: 2, size: 50 }), { leaderEpoch: i >> 2, origin: 'client' });
         if (i % 2 === 0) await turn();
       }
-      await log.close({ clean: true }).catch((error: unknown) => expect(error).to.be.instanceOf(StorageFailure));
+      await log.close({ isClean: true }).catch((error: unknown) => expect(error).to.be.instanceOf(StorageFailure));
       files.failNever();
       const reopened = await openLog({}, { files: files.kill(), clock });
       expect(reopened.log.logEndOffset, `operation ${n}`).to.be.at.least(acknowledged);
-      checkInvariants(reopened.log);
+      checkLogInvariants(reopened.log);
     }
   });
 });
@@ -506,7 +506,7 @@ describe('Log: stopping and starting', () => {
   it('leaves the same files as Apache Kafka, and scans nothing on the next startup', async () => {
     const first = await openLog({ indexIntervalBytes: 1 });
     for (let i = 0; i < 3; i++) put(first.log, batch({ timestamp: 1000 + i }));
-    await first.log.close({ clean: true });
+    await first.log.close({ isClean: true });
     const { files } = first;
     const names = files.list(DIRECTORY).map(({ name }) => name);
     expect(names).to.have.members([
@@ -541,7 +541,7 @@ describe('Log: stopping and starting', () => {
     put(log, batch({ count: 10, size: 5000 }));
     await turn();
     expect(log.sizeInBytes).to.be.lessThan(1000);
-    const { records } = await log.read(0, { maxBytes: 1e6, minOneBatch: true, upTo: 'logEnd' });
+    const { records } = await log.read(0, { maxBytes: 1e6, minOneBatch: true, readBound: 'logEnd' });
     const [stored] = batchesOf(bytesOf(records));
     expect([stored?.codec, stored === undefined ? 0 : recordsOf(stored).length]).to.deep.equal([4, 10]);
   });
@@ -557,8 +557,8 @@ describe('Log: the bounds of its offsets', () => {
       log.setHighWatermark(highWatermark);
       expect(log.lastStableOffset).to.equal(Math.min(2, highWatermark));
     }
-    expect((await log.read(0, { ...READ, upTo: 'lastStable' })).nextOffset).to.equal(2);
-    expect((await log.read(0, { ...READ, upTo: 'highWatermark' })).nextOffset).to.equal(4);
+    expect((await log.read(0, { ...READ, readBound: 'lastStable' })).nextOffset).to.equal(2);
+    expect((await log.read(0, { ...READ, readBound: 'highWatermark' })).nextOffset).to.equal(4);
 
     for (const offset of [3, 1]) log.advanceLogStartOffset(offset);
     expect([log.logStartOffset, log.lastStableOffset]).to.deep.equal([3, 3]);
@@ -578,7 +578,7 @@ describe('Log: during other work', () => {
     const { log } = await openLog({ cleanupPolicy: ['compact', 'delete'], retentionBytes: 0 });
     put(log, batch());
     log.setHighWatermark(1);
-    log.compaction.begin({ abort: async () => log.compaction.end() });
+    log.compactionGate.begin({ abort: async () => log.compactionGate.end() });
     log.updateConfig({ ...log.config, retentionMs: 5 });
     expect([log.isCleanable, log.deleteOldSegments()]).to.deep.equal([false, 0]);
     log.updateConfig({ ...log.config, cleanupPolicy: ['delete'] });
@@ -597,7 +597,7 @@ describe('Log: during other work', () => {
   it('leaves the disk alone after its first failure', async () => {
     const { log, files, clock } = await openLog();
     const failure = new StorageFailure('write', DIRECTORY, 'EIO');
-    log.removeFileLater('old.deleted');
+    log.scheduleFileRemoval('old.deleted');
     log.fail(failure);
     log.fail(new StorageFailure('write', DIRECTORY, 'ENOSPC'));
     const { operations } = files;
@@ -606,7 +606,7 @@ describe('Log: during other work', () => {
     expect(await log.truncateTo(0).catch((error: unknown) => error)).to.equal(failure);
     expect(log.isCleanable).to.equal(false);
     await clock.advance(60_000);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(files.operations).to.equal(operations);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { LoopWork, maxBytesOnLoop } from '../../src/log/loop-work.ts';
+import { EventLoopBudget, getMaxInlineDecompressionBytes } from '../../src/log/loop-work.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { CODEC_NAMES, GZIP, LZ4, NONE, SNAPPY, ZSTD } from '../../src/wire/compression/codec.ts';
 import { RECORDS_AT } from '../../src/wire/record-batch.ts';
@@ -7,13 +7,13 @@ import { altered, options, produced, record } from './validator-fixture.ts';
 
 const MIB = 1024 * 1024;
 
-function givesUp(run: (loopWork: LoopWork) => unknown): boolean {
-  const loopWork = new LoopWork();
+function givesUp(run: (loopWork: EventLoopBudget) => unknown): boolean {
+  const loopWork = new EventLoopBudget();
   try {
     run(loopWork);
     return false;
   } catch (error) {
-    if (!loopWork.gaveUpWith(error)) throw error;
+    if (!loopWork.isLargeBatchError(error)) throw error;
     return true;
   }
 }
@@ -31,31 +31,30 @@ describe('Work on the event loop', () => {
     [ZSTD, 10, MIB / 128],
   ] as const) {
     it(`compresses at most ${maxBytes} bytes with ${CODEC_NAMES[codec]} at level ${level}`, () => {
-      expect([maxBytes, maxBytes + 1].map((bytes) => givesUp((work) => work.compressing(codec, level, bytes)))).to.deep.equal([
-        false,
-        true,
-      ]);
+      expect(
+        [maxBytes, maxBytes + 1].map((bytes) => givesUp((work) => work.chargeCompression(codec, level, bytes))),
+      ).to.deep.equal([false, true]);
     });
   }
 
   it('decompresses half as much with gzip as with other codecs', () => {
-    expect([NONE, GZIP, SNAPPY].map(maxBytesOnLoop)).to.deep.equal([4 * MIB, 2 * MIB, 4 * MIB]);
+    expect([NONE, GZIP, SNAPPY].map(getMaxInlineDecompressionBytes)).to.deep.equal([4 * MIB, 2 * MIB, 4 * MIB]);
   });
 
   it('adds up within a turn, and is reset once after it', () => {
-    const work = new LoopWork();
+    const work = new EventLoopBudget();
     const resets: (() => void)[] = [];
     const clock = { endOfTurn: (reset: () => void) => void resets.push(reset) };
     work.resetAfterTurn(clock);
     expect(resets).to.have.length(0);
 
     for (const isDue of [false, true]) {
-      work.compressing(NONE, undefined, 2 * MIB);
+      work.chargeCompression(NONE, undefined, 2 * MIB);
       work.resetAfterTurn(clock);
-      expect([work.isDue, resets.length]).to.deep.equal([isDue, 1]);
+      expect([work.isExhausted, resets.length]).to.deep.equal([isDue, 1]);
     }
     resets[0]?.();
-    expect(work.isDue).to.equal(false);
+    expect(work.isExhausted).to.equal(false);
   });
 
   it('leaves a batch to the thread if it has many records, expands too much or is damaged', () => {
@@ -65,7 +64,8 @@ describe('Work on the event loop', () => {
     });
     const expanding = produced({ codec: GZIP, level: 1, records: [record(null, 'x'.repeat(2 * MIB))] });
     const damaged = altered(produced({ codec: GZIP }), (bytes) => bytes.fill(0, RECORDS_AT));
-    const isLeft = (bytes: Buffer): boolean => givesUp((loopWork) => validateRecords(bytes, options({}, { loopWork })));
+    const isLeft = (bytes: Buffer): boolean =>
+      givesUp((loopWork) => validateRecords(bytes, options({}, { eventLoopBudget: loopWork })));
     expect([produced({ codec: GZIP }), many, expanding, damaged].map(isLeft)).to.deep.equal([false, true, true, true]);
     expect(validateRecords(expanding, options()).ok).to.equal(true);
   });

@@ -1,6 +1,11 @@
 /** Tests that `meta.properties` is written and read like java.util.Properties. */
 import { expect } from 'chai';
-import { formatMetaProperties, type MetaProperties, readMetaProperties, settleIdentity } from '../../src/log/meta-properties.ts';
+import {
+  formatMetaProperties,
+  type MetaProperties,
+  readMetaProperties,
+  ensureMetaProperties,
+} from '../../src/log/meta-properties.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 
@@ -30,7 +35,7 @@ describe('meta.properties', () => {
     files.makeDirectory('/data');
     files.writeFile('/data/meta.properties', formatMetaProperties(IDENTITY, 0).replace(/directory\.id=.*\n/, ''));
     expect(readMetaProperties(files, '/data')).to.deep.equal({ ...IDENTITY, directoryId: '' });
-    expect(await settleIdentity(files, '/data', IDENTITY, 0)).to.deep.equal(IDENTITY);
+    expect(await ensureMetaProperties(files, '/data', IDENTITY, 0)).to.deep.equal(IDENTITY);
     expect(files.readFile('/data/meta.properties').toString()).to.equal(formatMetaProperties(IDENTITY, 0));
   });
 
@@ -68,7 +73,9 @@ describe('The identity of a log directory', () => {
 
   it('keeps node id 0, escaped characters and the stored directory id', async () => {
     const identity = { ...IDENTITY, nodeId: 0, clusterId: 'a=ü' };
-    expect(await settleIdentity(formatted(identity), '/data', { ...identity, directoryId: 'new' }, 0)).to.deep.equal(identity);
+    expect(await ensureMetaProperties(formatted(identity), '/data', { ...identity, directoryId: 'new' }, 0)).to.deep.equal(
+      identity,
+    );
   });
 
   it('has no negative node id and no empty cluster id', () => {
@@ -80,8 +87,10 @@ describe('The identity of a log directory', () => {
     const files = new FakeFiles();
     files.makeDirectory('/data/lost+found');
     files.writeFile('/data/notes-1', '');
-    expect(await settleIdentity(files.copy(), '/data', IDENTITY, 0)).to.deep.equal(IDENTITY);
+    expect(await ensureMetaProperties(files.copy(), '/data', IDENTITY, 0)).to.deep.equal(IDENTITY);
     files.makeDirectory('/data/orders-0');
-    expect(await settleIdentity(files, '/data', IDENTITY, 0).catch(String)).to.include('holds orders-0 but no meta.properties');
+    expect(await ensureMetaProperties(files, '/data', IDENTITY, 0).catch(String)).to.include(
+      'holds orders-0 but no meta.properties',
+    );
   });
 });

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { FileHandles } from '../../src/log/file-handles.ts';
+import { FileHandleCache } from '../../src/log/file-handles.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
-import { NewFolders } from '../../src/log/new-folders.ts';
-import { fileNamesIn } from '../../src/log/recovery.ts';
+import { LazyPartitionFolders } from '../../src/log/new-folders.ts';
+import { listFileNames } from '../../src/log/recovery.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -205,23 +205,23 @@ describe('NewFolders', () => {
   function requested(count: number) {
     const disk = watchDisk();
     disk.files.makeDirectory(PATH);
-    const folders = new NewFolders(disk.files, PATH, new VirtualClock(), (run) => {
+    const folders = new LazyPartitionFolders(disk.files, PATH, new VirtualClock(), (run) => {
       run();
       return true;
     });
-    for (let i = 0; i < count; i++) folders.make(`${PATH}/t-${i}`, i === 0 ? TOPIC_ID : null);
+    for (let i = 0; i < count; i++) folders.requestFolder(`${PATH}/t-${i}`, i === 0 ? TOPIC_ID : null);
     return { disk, folders };
   }
 
   it('creates 50 folders at once, and others with their files on first use or when the requests end', async () => {
     const { disk, folders } = requested(53);
-    new FileHandles(folders).create('/data/t-50/file');
+    new FileHandleCache(folders).create('/data/t-50/file');
     expect(foldersIn(disk.files)).to.have.length(50);
-    expect(fileNamesIn(folders, '/data/t-50')).to.deep.equal(['file']);
-    expect(['/data/t-50', '/data/t-51'].map((folder) => folders.cancel(folder))).to.deep.equal([false, true]);
+    expect(listFileNames(folders, '/data/t-50')).to.deep.equal(['file']);
+    expect(['/data/t-50', '/data/t-51'].map((folder) => folders.cancelCreation(folder))).to.deep.equal([false, true]);
 
     for (let i = 53; i < 57; i++) {
-      folders.make(`/data/t-${i}`, null);
+      folders.requestFolder(`/data/t-${i}`, null);
       await turn();
     }
     expect(foldersIn(disk.files)).to.have.length(51);
@@ -244,9 +244,9 @@ describe('NewFolders', () => {
     const { disk, folders } = requested(1);
     const sync = (): Promise<string[]> => folders.syncDirectory('/data/t-0').then(() => disk.take(/^sync/));
     await sync();
-    folders.noteLeft('/data/t-0');
+    folders.markUnsyncedAfterCrash('/data/t-0');
     expect(await sync()).to.have.members(['sync partition.metadata', 'sync t-0']);
-    folders.noteReceived('/data/t-0');
+    folders.markUnsyncedCopy('/data/t-0');
     expect(await sync()).to.have.members(['sync partition.metadata', 'sync t-0', 'sync data']);
     expect(await sync()).to.deep.equal(['sync t-0']);
   });

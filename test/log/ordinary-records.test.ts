@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { newestOfOrdinary } from '../../src/log/ordinary-records.ts';
+import { fastScanMaxTimestampDelta } from '../../src/log/ordinary-records.ts';
 import { RECORDS_AT } from '../../src/wire/record-batch.ts';
 import { RecordCursor } from '../../src/wire/record-cursor.ts';
 import { NOW, produced } from './validator-fixture.ts';
@@ -45,10 +45,10 @@ describe('Ordinary records', () => {
 
   it('are recognised with and without keys, up to a mebibyte', () => {
     const records = [0, 5, 3].map((delta) => ({ delta, key: null, value: Buffer.alloc(100) }));
-    expect(newestOfOrdinary(sectionOf(records), 0, sectionOf(records).length, 3, false)).to.equal(5);
-    expect(newestOfOrdinary(sectionOf(records), 0, sectionOf(records).length, 3, true)).to.equal(-1);
+    expect(fastScanMaxTimestampDelta(sectionOf(records), 0, sectionOf(records).length, 3, false)).to.equal(5);
+    expect(fastScanMaxTimestampDelta(sectionOf(records), 0, sectionOf(records).length, 3, true)).to.equal(-1);
     const large = sectionOf([{ delta: 0, key: Buffer.from('k'), value: Buffer.alloc(1_000_000) }]);
-    expect(newestOfOrdinary(large, 0, large.length, 1, true)).to.equal(0);
+    expect(fastScanMaxTimestampDelta(large, 0, large.length, 1, true)).to.equal(0);
   });
 
   it('have a key and a value with an accepted schema id, if the topic validates them', () => {
@@ -70,7 +70,7 @@ describe('Ordinary records', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(part, part), { minLength: 1, maxLength: 4 }), someIds, someIds, (parts, keyIds, valueIds) => {
         const section = sectionOf(parts.map(([key, value]) => ({ delta: 0, key, value })));
-        const isOrdinary = newestOfOrdinary(section, 0, section.length, parts.length, false, { keyIds, valueIds }) === 0;
+        const isOrdinary = fastScanMaxTimestampDelta(section, 0, section.length, parts.length, false, { keyIds, valueIds }) === 0;
         expect(isOrdinary).to.equal(parts.every(([key, value]) => accepts(keyIds, key) && accepts(valueIds, value)));
       }),
       { numRuns: 2000 },
@@ -87,7 +87,7 @@ describe('Ordinary records', () => {
         (records, damage, needKeys) => {
           const section = sectionOf(records);
           for (const [at, byte] of damage) section[at % section.length] = byte;
-          const newest = newestOfOrdinary(section, 0, section.length, records.length, needKeys);
+          const newest = fastScanMaxTimestampDelta(section, 0, section.length, records.length, needKeys);
           if (newest < 0) return;
           ordinary++;
           const found = walked(section, records.length);
@@ -106,7 +106,7 @@ describe('The bytes of an ordinary record', () => {
   /** Each record has: size, attributes, timestamp delta, offset delta, key, value, number of headers. */
   function newestIn(records: readonly string[], ids?: ReadonlySet<number>): number {
     const bytes = Buffer.from(records.join('').replaceAll(' ', ''), 'hex');
-    return newestOfOrdinary(bytes, 0, bytes.length, records.length, false, { keyIds: ids, valueIds: ids });
+    return fastScanMaxTimestampDelta(bytes, 0, bytes.length, records.length, false, { keyIds: ids, valueIds: ids });
   }
 
   for (const [what, records, newest] of [

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { parseDirectoryName, retiredName } from '../../src/log/partition-directory-name.ts';
+import { parseDirectoryName, generateDeletedOrStrayName } from '../../src/log/partition-directory-name.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 
 describe('Names of partition directories', () => {
@@ -26,10 +26,10 @@ describe('Names of partition directories', () => {
 
   it('are not longer than file systems allow', () => {
     const random = new SeededRandom(1);
-    const long = retiredName('t'.repeat(249), 7, 'delete', random);
+    const long = generateDeletedOrStrayName('t'.repeat(249), 7, 'delete', random);
     expect(long).to.have.length(255);
     expect(parseDirectoryName(long)).to.deep.include({ partition: 7, state: 'delete' });
-    expect(parseDirectoryName(retiredName('orders', 7, 'stray', random))).to.deep.equal({
+    expect(parseDirectoryName(generateDeletedOrStrayName('orders', 7, 'stray', random))).to.deep.equal({
       topic: 'orders',
       partition: 7,
       state: 'stray',

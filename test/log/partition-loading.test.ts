@@ -12,7 +12,9 @@ describe('Loading partitions', () => {
   ] as const) {
     it(`renames the folder of ${what} to ${folder}`, async () => {
       const reasons: unknown[] = [];
-      const { files, directory } = await openDirectory(undefined, { onStray: (_folder, reason) => void reasons.push(reason) });
+      const { files, directory } = await openDirectory(undefined, {
+        onStrayPartition: (_folder, reason) => void reasons.push(reason),
+      });
       await openLog({}, { files, topicId });
       await directory.openLogs(
         () => undefined,
@@ -32,7 +34,9 @@ describe('Loading partitions', () => {
   ] as const) {
     it(`${isStray ? 'sets aside' : 'opens'} a folder with ${what} after a crash`, async () => {
       const reasons: unknown[] = [];
-      const { files, directory } = await openDirectory(undefined, { onStray: (_folder, reason) => void reasons.push(reason) });
+      const { files, directory } = await openDirectory(undefined, {
+        onStrayPartition: (_folder, reason) => void reasons.push(reason),
+      });
       files.makeDirectory(DIRECTORY);
       files.writeFile(segmentPath(baseOffset), content);
       if (hasMetadata) files.writeFile(`${DIRECTORY}/partition.metadata`, '');
@@ -52,10 +56,9 @@ describe('Loading partitions', () => {
       async () => true,
     );
     await clock.advance(60_000);
-    expect([directory.logs(), directory.futures()].map((logs) => Array.from(logs, ({ topic }) => topic))).to.deep.equal([
-      ['topic'],
-      ['b'],
-    ]);
+    expect(
+      [directory.listLogs(), directory.listFutureLogs()].map((logs) => Array.from(logs, ({ topic }) => topic)),
+    ).to.deep.equal([['topic'], ['b']]);
     expect(foldersIn(files)).to.deep.equal(['b-0-future', 'c-0-stray', 'remote-log-index-cache', 'topic-0']);
   });
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { ProducerAppend } from '../../src/log/producer-append.ts';
+import { ProducerAppendInfo } from '../../src/log/producer-append.ts';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import type { AppendOrigin } from '../../src/log/validator-contract.ts';
-import type { Verification } from '../../src/log/verification.ts';
+import type { TransactionVerification } from '../../src/log/verification.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { assembleBatch, buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
@@ -23,19 +23,22 @@ function producer(epoch: number, lastSequence: number, currentTxnFirstOffset = -
   return entry;
 }
 
-const appendTo = (entry?: ProducerEntry, origin: AppendOrigin = 'client', verification?: Verification): ProducerAppend =>
-  new ProducerAppend(0, entry, origin, 'topic-0', verification);
+const appendTo = (
+  entry?: ProducerEntry,
+  origin: AppendOrigin = 'client',
+  verification?: TransactionVerification,
+): ProducerAppendInfo => new ProducerAppendInfo(0, entry, origin, 'topic-0', verification);
 
-const add = (append: ProducerAppend, bytes: Buffer, transactionVersion = 0) =>
+const add = (append: ProducerAppendInfo, bytes: Buffer, transactionVersion = 0) =>
   append.add(new RecordBatch(storedAt(10, bytes)), transactionVersion, false);
 
-function errorOf(append: ProducerAppend, bytes: Buffer, transactionVersion = 0): number {
+function errorOf(append: ProducerAppendInfo, bytes: Buffer, transactionVersion = 0): number {
   const result = add(append, bytes, transactionVersion);
   return result !== undefined && 'error' in result ? result.error : NONE;
 }
 
 describe('The append of a producer', () => {
-  const acceptedSequences = (begin: () => ProducerAppend, epoch: number): number[] =>
+  const acceptedSequences = (begin: () => ProducerAppendInfo, epoch: number): number[] =>
     [0, 1, 6, 7, 8, 9, MAX_SEQUENCE].filter((sequence) => errorOf(begin(), data(epoch, sequence)) === NONE);
 
   for (const epoch of [0, 5]) {
@@ -47,7 +50,7 @@ describe('The append of a producer', () => {
   }
 
   it('continues the sequence of its own earlier batches, and begins at 0 after a marker with a new epoch', () => {
-    const after = (bytes: Buffer, entry?: ProducerEntry) => (): ProducerAppend => {
+    const after = (bytes: Buffer, entry?: ProducerEntry) => (): ProducerAppendInfo => {
       const append = appendTo(entry);
       add(append, bytes);
       return append;
@@ -109,7 +112,7 @@ describe('The append of a producer', () => {
         producerId: 0,
         firstOffset: 0,
         lastOffset: 10,
-        aborted: kind === 'abort',
+        isAborted: kind === 'abort',
       });
       expect(add(append, marker(0, 5, kind, 3))).to.equal(undefined);
     });
@@ -136,8 +139,8 @@ describe('The append of a producer', () => {
   });
 
   it('accepts no sequence above the lowest one that is being verified', () => {
-    const verification = { startedMs: 0, bumpsEpochs: false, lowestSequence: 8, epoch: 5 };
-    const bumping = { ...verification, bumpsEpochs: true };
+    const verification = { startedMs: 0, supportsEpochBump: false, lowestSequence: 8, epoch: 5 };
+    const bumping = { ...verification, supportsEpochBump: true };
     expect(acceptedSequences(() => appendTo(undefined, 'client', verification), 5)).to.deep.equal([0, 1, 6, 7, 8]);
     expect(acceptedSequences(() => appendTo(undefined, 'client', bumping), 5)).to.deep.equal([0]);
     expect(acceptedSequences(() => appendTo(producer(5, 7), 'client', bumping), 5)).to.deep.equal([8]);

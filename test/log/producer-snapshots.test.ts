@@ -35,22 +35,22 @@ describe('Producer snapshots', () => {
 
   it('are removed if they have no segment, except for the newest one after all segments', () => {
     const { files, snapshots } = written(1, 2, 3, 4, 5);
-    snapshots.removeStrays([0, 2, 4]);
+    snapshots.removeStraySnapshots([0, 2, 4]);
     expect(offsetsIn(files)).to.deep.equal([2, 4, 5]);
-    snapshots.removeStrays([0, 2, 5]);
+    snapshots.removeStraySnapshots([0, 2, 5]);
     expect(offsetsIn(files)).to.deep.equal([2, 5]);
   });
 
   it('are removed if they are outside the log', () => {
     const { files, snapshots } = written(1, 2, 3, 4);
-    snapshots.removeOutside(1, 3);
+    snapshots.removeOutsideRange(1, 3);
     expect(offsetsIn(files)).to.deep.equal([2, 3]);
     expect(snapshots.latestOffset).to.equal(3);
   });
 
   it('are written again after `doubtBehind` only if their content has changed', () => {
     const { files, snapshots } = written(1, 2, 3, 4);
-    snapshots.doubtBehind(1);
+    snapshots.invalidateAfter(1);
     expect(snapshots.latestOffset).to.equal(1);
     expect(offsetsIn(files)).to.deep.equal([1, 2, 3, 4]);
     const writes: string[] = [];
@@ -62,25 +62,25 @@ describe('Producer snapshots', () => {
     snapshots.write(2, [new ProducerEntry(2, 0)]);
     snapshots.write(3, [new ProducerEntry(33, 0)]);
     expect(writes).to.deep.equal(['/d/00000000000000000003.snapshot']);
-    snapshots.removeDoubted();
+    snapshots.removeInvalidatedFiles();
     expect(offsetsIn(files)).to.deep.equal([1, 2, 3]);
     expect(snapshots.readLatest()?.entries.map(({ producerId }) => producerId)).to.deep.equal([33]);
   });
 
   it('can be kept in memory without a file', () => {
     const { files, snapshots } = written(1);
-    snapshots.hold(3, [new ProducerEntry(33, 0)]);
+    snapshots.keepInMemory(3, [new ProducerEntry(33, 0)]);
     expect(snapshots.readLatest()?.entries.map(({ producerId }) => producerId)).to.deep.equal([33]);
     expect(offsetsIn(files)).to.deep.equal([1]);
-    snapshots.dropHeld();
+    snapshots.dropInMemorySnapshot();
     expect(snapshots.latestOffset).to.equal(1);
   });
 
   it('have a new path after their directory is renamed, and can be released only once', () => {
     const { snapshots } = written(4);
     snapshots.relocate('/e');
-    expect(snapshots.release(4)).to.equal('/e/00000000000000000004.snapshot');
-    expect(snapshots.release(4)).to.equal(undefined);
+    expect(snapshots.detachSnapshotFile(4)).to.equal('/e/00000000000000000004.snapshot');
+    expect(snapshots.detachSnapshotFile(4)).to.equal(undefined);
     expect(snapshots.latestOffset).to.equal(undefined);
   });
 });
@@ -88,26 +88,30 @@ describe('Producer snapshots', () => {
 describe('Producer snapshots around an offset', () => {
   it('are removed below the log start offset, and in the last segment except for the newest', () => {
     const { files, snapshots } = written(1, 3, 4, 5);
-    snapshots.removeOutside(2, 9);
-    snapshots.removeStrays([1, 3]);
+    snapshots.removeOutsideRange(2, 9);
+    snapshots.removeStraySnapshots([1, 3]);
     expect(offsetsIn(files)).to.deep.equal([3, 5]);
   });
 
   it('are doubted only above it, each until it is written again', () => {
     const { files, snapshots } = written(1, 2, 3, 4);
-    snapshots.doubtBehind(2);
-    expect([3, 4, 5].filter((offset) => snapshots.reachBehind(offset))).to.deep.equal([3]);
+    snapshots.invalidateAfter(2);
+    expect([3, 4, 5].filter((offset) => snapshots.hasSnapshotsAfter(offset))).to.deep.equal([3]);
     snapshots.write(4, []);
-    expect([snapshots.removeDoubted(), snapshots.removeDoubted(), offsetsIn(files)]).to.deep.equal([true, false, [1, 2, 4]]);
+    expect([snapshots.removeInvalidatedFiles(), snapshots.removeInvalidatedFiles(), offsetsIn(files)]).to.deep.equal([
+      true,
+      false,
+      [1, 2, 4],
+    ]);
   });
 
   it('are independent of the one in memory', () => {
     const { snapshots } = written(1, 5);
-    snapshots.hold(3, []);
+    snapshots.keepInMemory(3, []);
     expect(snapshots.readLatest()?.offset).to.equal(5);
     for (const offset of [1, 5]) snapshots.remove(offset);
     expect(snapshots.readLatest()).to.deep.equal({ offset: 3, entries: [] });
-    snapshots.dropHeld();
+    snapshots.dropInMemorySnapshot();
     expect(snapshots.readLatest()).to.equal(undefined);
     snapshots.write(3, [new ProducerEntry(1, 0)]);
     expect(snapshots.readLatest()?.entries).to.have.length(1);

@@ -15,7 +15,13 @@ class Fixture {
 
   constructor(expirationMs = Number.MAX_SAFE_INTEGER, verifiesTransactions = false) {
     this.files.makeDirectory('/d');
-    this.state = new ProducerState({ files: this.files, directory: '/d', where: 'topic-0', expirationMs, verifiesTransactions });
+    this.state = new ProducerState({
+      files: this.files,
+      directory: '/d',
+      partitionName: 'topic-0',
+      expirationMs,
+      verifiesTransactions,
+    });
   }
 
   private at(bytes: Buffer): RecordBatch {
@@ -38,7 +44,10 @@ class Fixture {
    * name of the error.
    */
   verify(producerEpoch: number, baseSequence: number, bumpsEpochs = true, nowMs = 0): VerificationGuard | undefined | string {
-    const result = this.state.startVerification({ producerId: 1, producerEpoch, baseSequence, bumpsEpochs }, nowMs);
+    const result = this.state.startVerification(
+      { producerId: 1, producerEpoch, baseSequence, supportsEpochBump: bumpsEpochs },
+      nowMs,
+    );
     return 'error' in result ? nameOf(result.error) : result.guard;
   }
 
@@ -54,10 +63,10 @@ class Fixture {
     transactionVersion = 0,
     verificationGuard?: VerificationGuard,
   ): number | string {
-    const check = this.state.check([placed], { origin, transactionVersion, verificationGuard });
+    const check = this.state.validateBatches([placed], { origin, transactionVersion, verificationGuard });
     if (check.kind === 'refused') return ErrorCode[check.error as never] ?? nameOf(check.error);
     if (check.kind === 'duplicate') return 'duplicate';
-    if (check.staged !== undefined) this.state.apply(check.staged, () => undefined);
+    if (check.stagedAppend !== undefined) this.state.apply(check.stagedAppend, () => undefined);
     this.offset = placed.lastOffset + 1;
     this.state.endOffset = this.offset;
     return placed.baseOffset;
@@ -206,7 +215,12 @@ describe('Producer state: snapshots', () => {
     f.send({ baseSequence: 0, count: 4 });
     f.send({ producerId: 2, baseSequence: 7, transactional: true });
     f.state.takeSnapshot();
-    const again = new ProducerState({ files: f.files, directory: '/d', where: 'topic-0', expirationMs: Number.MAX_SAFE_INTEGER });
+    const again = new ProducerState({
+      files: f.files,
+      directory: '/d',
+      partitionName: 'topic-0',
+      expirationMs: Number.MAX_SAFE_INTEGER,
+    });
     again.truncateAndReload(0, 5, 0);
     expect(again.endOffset).to.equal(5);
     expect(again.firstUnstableOffset).to.equal(4);
@@ -232,7 +246,12 @@ describe('Producer state: snapshots', () => {
     const bytes = f.files.readFile(path);
     bytes[20] = (bytes[20] ?? 0) ^ 1;
     f.files.writeFile(path, bytes);
-    const again = new ProducerState({ files: f.files, directory: '/d', where: 'topic-0', expirationMs: Number.MAX_SAFE_INTEGER });
+    const again = new ProducerState({
+      files: f.files,
+      directory: '/d',
+      partitionName: 'topic-0',
+      expirationMs: Number.MAX_SAFE_INTEGER,
+    });
     again.truncateAndReload(0, 9, 0);
     expect(again.endOffset).to.equal(1);
     expect(f.files.stat(path)).to.equal(undefined);
@@ -277,7 +296,7 @@ describe('Producer state: repeated batches', () => {
   it('allows one gap in the sequence of a known producer after a restore', () => {
     const f = new Fixture();
     f.send({ baseSequence: 0 });
-    f.state.allowGap(new Map());
+    f.state.allowSequenceGap(new Map());
     expect([5, 9, 6, 9].map((baseSequence) => f.send({ baseSequence }))).to.deep.equal([
       1,
       'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -289,7 +308,7 @@ describe('Producer state: repeated batches', () => {
   it('allows a gap before the first batch of a producer only in the given epoch', () => {
     const results = [4, 5, 6].map((epoch) => {
       const f = new Fixture();
-      f.state.allowGap(new Map([[1, 5]]));
+      f.state.allowSequenceGap(new Map([[1, 5]]));
       return f.send({ producerEpoch: epoch, baseSequence: 3, transactional: true }, f.guard(epoch, 3));
     });
     expect(results).to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER', 0, 'OUT_OF_ORDER_SEQUENCE_NUMBER']);
@@ -297,8 +316,8 @@ describe('Producer state: repeated batches', () => {
 
   it('also compares the timestamp with batches from before a restore', () => {
     for (const restore of [
-      (state: ProducerState) => state.allowGap(new Map()),
-      (state: ProducerState) => state.forgetSequences(),
+      (state: ProducerState) => state.allowSequenceGap(new Map()),
+      (state: ProducerState) => state.resetSequences(),
     ]) {
       const results = [99, 100, 101].map((timestamp) => {
         const f = new Fixture();
@@ -345,7 +364,7 @@ describe('Producer state: membership in a transaction', () => {
 
   it("requires a verification for a coordinator's records, too", () => {
     const batches = [new RecordBatch(batch({ producerId: 1, ...FIRST }))];
-    const result = new Fixture(1000, true).state.check(batches, {
+    const result = new Fixture(1000, true).state.validateBatches(batches, {
       origin: 'coordinator',
       transactionVersion: 0,
       verificationGuard: undefined,
@@ -360,12 +379,12 @@ describe('Producer state: membership in a transaction', () => {
       ...[2, 1].map((producerId) => marker(producerId, 5, 'abort')),
     ];
     const batches = fetched.map((bytes, offset) => new RecordBatch(storedAt(offset, bytes)));
-    const result = state.check(batches, { origin: 'replication', transactionVersion: 0, verificationGuard: undefined });
+    const result = state.validateBatches(batches, { origin: 'replication', transactionVersion: 0, verificationGuard: undefined });
     const completed: number[][] = [];
-    if (result.kind !== 'sound' || result.staged === undefined) throw new Error('nothing is staged');
+    if (result.kind !== 'sound' || result.stagedAppend === undefined) throw new Error('nothing is staged');
 
     state.apply(
-      result.staged,
+      result.stagedAppend,
       ({ producerId, firstOffset }, stableOffset) => void completed.push([producerId, firstOffset, stableOffset]),
     );
     expect(completed).to.deep.equal([
@@ -383,8 +402,8 @@ describe('Producer state at the offset of its last snapshot', () => {
     f.state.takeSnapshot();
     for (const endOffset of [2, 1]) {
       f.state.endOffset = endOffset;
-      f.state.holdSnapshot();
-      f.state.dropHeldSnapshot(0);
+      f.state.takeInMemorySnapshot();
+      f.state.dropInMemorySnapshot(0);
       expect([f.state.takeSnapshot(), f.state.snapshots.latestOffset]).to.deep.equal([undefined, 2]);
     }
   });

@@ -9,12 +9,12 @@
  */
 import { dirname } from 'node:path';
 import { expect } from 'chai';
-import { endOfWholeBatches } from '../../src/log/batch-header.ts';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { findEndOfCompleteBatches } from '../../src/log/batch-header.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { Log } from '../../src/log/log.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { batchesOf, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -86,7 +86,7 @@ class Run {
       config,
       verifiesTransactions: false,
       cleanShutdown,
-      tailMemory: new TailMemory([0, 5000, 1_000_000][random.below(3)]),
+      tailMemory: new TailCacheMemory([0, 5000, 1_000_000][random.below(3)]),
       ...(cleanShutdown
         ? { recoveryPoint: Number.MAX_SAFE_INTEGER, logStartOffset: this.checkpoint.logStartOffset }
         : this.checkpoint),
@@ -135,7 +135,7 @@ class Run {
     new RecordBatch(retry).setBaseOffset(0);
     const end = log.logEndOffset;
     const result = log.append(retry, { leaderEpoch: this.leaderEpoch, origin: 'client' });
-    expect(result).to.deep.include({ ok: true, duplicate: true, firstOffset: end - count, lastOffset: end - 1 });
+    expect(result).to.deep.include({ ok: true, isDuplicate: true, firstOffset: end - count, lastOffset: end - 1 });
   }
 
   private end(producer: Producer): void {
@@ -175,10 +175,10 @@ class Run {
       log.writtenOffset,
     );
     const cutsLast = random.below(2) === 0;
-    const got = await log.read(offset, { maxBytes, minOneBatch, upTo, cutsLast });
+    const got = await log.read(offset, { maxBytes, minOneBatch, readBound: upTo, allowsPartialLastBatch: cutsLast });
     const given = Buffer.isBuffer(got.records) ? got.records : Buffer.concat(got.records);
     expect(given.length).to.equal(got.sizeInBytes);
-    const bytes = given.subarray(0, endOfWholeBatches(given, 0, given.length));
+    const bytes = given.subarray(0, findEndOfCompleteBatches(given, 0, given.length));
     if (bytes.length < given.length) this.compareCut(given.subarray(bytes.length), got.nextOffset, { cutsLast, bound });
     const batches = batchesOf(bytes);
     const from = this.model.findIndex((batch) => batch.lastOffset >= offset);
@@ -229,7 +229,7 @@ class Run {
     const { log } = this;
     const got: string[] = [];
     const start = log.segmentList()[0]?.baseOffset ?? 0;
-    for await (const batch of log.batches(start)) got.push(batch.bytes.toString('hex'));
+    for await (const batch of log.readBatches(start)) got.push(batch.bytes.toString('hex'));
     const wanted = this.model.filter((batch) => batch.baseOffset >= start && batch.lastOffset < log.writtenOffset);
     expect(got).to.deep.equal(wanted.map((batch) => batch.bytes.toString('hex')));
   }
@@ -258,7 +258,7 @@ class Run {
   /** Removes batches from the list if they were lost with the unsynced end of a segment. */
   private async takeHoles(synced: number): Promise<void> {
     const there = new Set<number>();
-    for await (const batch of this.log.batches(this.log.segmentList()[0]?.baseOffset ?? 0)) there.add(batch.baseOffset);
+    for await (const batch of this.log.readBatches(this.log.segmentList()[0]?.baseOffset ?? 0)) there.add(batch.baseOffset);
     const bases = this.log.segmentList().map(({ baseOffset }) => baseOffset);
     const start = bases[0] ?? 0;
     const isLost = ({ baseOffset }: RecordBatch): boolean => baseOffset >= Math.max(synced, start) && !there.has(baseOffset);
@@ -278,7 +278,7 @@ class Run {
     const replayed = new ProducerState({
       files,
       directory: '/replayed',
-      where: 'topic-0',
+      partitionName: 'topic-0',
       expirationMs: Number.MAX_SAFE_INTEGER,
     });
     for (const batch of this.model) replayed.replay(batch);
@@ -360,7 +360,7 @@ class Run {
 
   private async stop(): Promise<void> {
     const end = this.log.logEndOffset;
-    await this.log.close({ clean: true });
+    await this.log.close({ isClean: true });
     this.checkpoint = { recoveryPoint: this.log.recoveryPoint, logStartOffset: this.log.logStartOffset };
     await this.open(true);
     expect(this.log.logEndOffset).to.equal(end);
@@ -393,9 +393,9 @@ describe('Log compared with a model', () => {
         await run.open(false);
         for (; step < STEPS; step++) {
           await run.step();
-          checkInvariants(run.log);
+          checkLogInvariants(run.log);
         }
-        await run.log.close({ clean: true });
+        await run.log.close({ isClean: true });
       } catch (error) {
         throw new Error(`SEED=${seed}, step ${step}: ${error instanceof Error ? error.stack : String(error)}`, { cause: error });
       }

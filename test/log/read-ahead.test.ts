@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { FileHandles } from '../../src/log/file-handles.ts';
-import type { LogRead } from '../../src/log/log-contract.ts';
+import { FileHandleCache } from '../../src/log/file-handles.ts';
+import type { LogReadResult } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { ALL_WINDOWS_BYTES, LARGEST_WINDOW_BYTES, LOADS_AT_ONCE, ReadAhead } from '../../src/log/read-ahead.ts';
+import { MAX_TOTAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MAX_CONCURRENT_LOADS, ReadAhead } from '../../src/log/read-ahead.ts';
 import { Segment } from '../../src/log/segment.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { type OpenFile, type OpenMode, StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -89,12 +89,12 @@ async function coldLog(isReopened = false): Promise<{ files: ColdFiles; log: Log
   const clock = new VirtualClock(1_700_000_000_000);
   const files = new ColdFiles(() => clock.now());
   const open = async (cleanShutdown: boolean): Promise<Log> =>
-    (await openLog({ segmentBytes: 500_000 }, { files, clock, cleanShutdown, tailMemory: new TailMemory(0) })).log;
+    (await openLog({ segmentBytes: 500_000 }, { files, clock, cleanShutdown, tailMemory: new TailCacheMemory(0) })).log;
   let log = await open(false);
   for (let i = 0; i < BATCHES; i++) put(log, batch({ size: 20_000 }));
   await turn();
   if (isReopened) {
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     log = await open(true);
   }
   log.setHighWatermark(BATCHES);
@@ -103,11 +103,11 @@ async function coldLog(isReopened = false): Promise<{ files: ColdFiles; log: Log
   return { files, log };
 }
 
-const start = (log: Log, offset: number, maxBytes = FETCH_BYTES): LogRead | Promise<LogRead> =>
-  log.read(offset, { maxBytes, minOneBatch: true, upTo: 'highWatermark', unreadFromBytes: 64 * KIB });
+const start = (log: Log, offset: number, maxBytes = FETCH_BYTES): LogReadResult | Promise<LogReadResult> =>
+  log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark', minFileRangeBytes: 64 * KIB });
 
 /** Reads, and gives the disk time for the read-ahead. */
-async function fetch(log: Log, offset: number, maxBytes = FETCH_BYTES): Promise<LogRead> {
+async function fetch(log: Log, offset: number, maxBytes = FETCH_BYTES): Promise<LogReadResult> {
   const read = await start(log, offset, maxBytes);
   await turn();
   return read;
@@ -142,7 +142,7 @@ describe('Log: reading from the disk', () => {
   for (const isReopened of [false, true]) {
     it(`neither blocks nor copies the records that ${isReopened ? 'an earlier' : 'this'} process has written`, async () => {
       const { files, log } = await coldLog(isReopened);
-      const reads: LogRead[] = [];
+      const reads: LogReadResult[] = [];
       for (let offset = 0; offset < BATCHES; offset = reads.at(-1)?.nextOffset ?? BATCHES) {
         // A consumer that pauses finds the page cache empty.
         if (reads.length === 7) {
@@ -153,7 +153,9 @@ describe('Log: reading from the disk', () => {
       }
       expect(files.blockedReads).to.equal(0);
       expect(files.copiedBytes).to.be.below(log.sizeInBytes / 4);
-      const offsets = reads.flatMap(({ unread, records }) => offsetsIn(unread === undefined ? records : contentOf(unread)));
+      const offsets = reads.flatMap(({ fileRange, records }) =>
+        offsetsIn(fileRange === undefined ? records : contentOf(fileRange)),
+      );
       expect(offsets).to.deep.equal(Array.from({ length: BATCHES }, (_, i) => i));
     });
   }
@@ -198,7 +200,7 @@ describe('Log: reading from the disk', () => {
     await start(log, offset);
     expect(files.loads, 'the read-ahead waits for the disk').to.equal(loads + 1);
     const waiting = fetch(log, 90).catch((error: unknown) => error);
-    await log.close({ clean: false });
+    await log.close({ isClean: false });
     resume();
     expect(await waiting).to.be.instanceOf(StorageFailure);
     await turn();
@@ -229,17 +231,17 @@ describe('The limits of read-ahead', () => {
       isInMemory: () => false,
       cacheLater: (position, size) => cacheLater(path, position + size),
     });
-    const place = { files, clock, handles: new FileHandles(files), directory: DIRECTORY };
+    const place = { files, clock, handles: new FileHandleCache(files), directory: DIRECTORY };
     const logs = Array.from({ length: count }, (_, i) => ({
       segment: new Segment(place, i, SEGMENT_BYTES),
-      ahead: new ReadAhead({ sizeOf: () => SEGMENT_BYTES, after: () => undefined }),
+      ahead: new ReadAhead({ getWrittenSize: () => SEGMENT_BYTES, getNextSegment: () => undefined }),
     }));
     let position = 0;
     /** Reads `mebibytes` of the first logs, one at a time. Returns how many bytes are loaded ahead in these logs. */
     const read = async (mebibytes: number, readers = count): Promise<number> => {
       const some = logs.slice(0, readers);
       for (let i = 0; i < mebibytes; i++, position += MIB) {
-        for (const { segment, ahead } of some) ahead.note(segment, position, position + MIB);
+        for (const { segment, ahead } of some) ahead.recordRead(segment, position, position + MIB);
         await turn();
       }
       return some.reduce((sum, { segment }) => sum + (loadedTo.get(segment.path) ?? position) - position, 0);
@@ -251,15 +253,15 @@ describe('The limits of read-ahead', () => {
     const { read } = directory(1);
     expect(await read(1)).to.equal(0);
     expect(await read(1)).to.equal(4 * MIB);
-    expect(await read(40)).to.be.within(LARGEST_WINDOW_BYTES - 2 * MIB, LARGEST_WINDOW_BYTES);
+    expect(await read(40)).to.be.within(MAX_WINDOW_BYTES - 2 * MIB, MAX_WINDOW_BYTES);
   });
 
   it('shares the page cache and the disk among many partitions, until their readers are gone', async () => {
     const { clock, loads, read } = directory(200);
-    expect(await read(10)).to.be.within(ALL_WINDOWS_BYTES / 2, ALL_WINDOWS_BYTES);
-    expect(loads.most).to.equal(LOADS_AT_ONCE);
+    expect(await read(10)).to.be.within(MAX_TOTAL_WINDOW_BYTES / 2, MAX_TOTAL_WINDOW_BYTES);
+    expect(loads.most).to.equal(MAX_CONCURRENT_LOADS);
     await clock.advance(20_000);
-    expect(await read(1, 1)).to.be.greaterThan(LARGEST_WINDOW_BYTES / 2);
+    expect(await read(1, 1)).to.be.greaterThan(MAX_WINDOW_BYTES / 2);
   });
 });
 
@@ -270,7 +272,7 @@ describe('The readers that read-ahead follows', () => {
     const disk = { done: Promise.resolve(true) };
     const segmentNamed = (name: string): Segment => {
       const segment = segmentWith(Buffer.alloc(1000));
-      Object.assign(segment.handles.file(segment.path), {
+      Object.assign(segment.handles.getFile(segment.path), {
         isInMemory: () => name === 'third',
         readLater: async () => loads.push('copy'),
         cacheLater: (position: number) => {
@@ -282,7 +284,10 @@ describe('The readers that read-ahead follows', () => {
     };
     const named = { first: segmentNamed('first'), second: segmentNamed('second'), third: segmentNamed('third') };
     const segments = Object.values(named);
-    const ahead = new ReadAhead({ sizeOf: ({ size }) => size, after: (segment) => segments[segments.indexOf(segment) + 1] });
+    const ahead = new ReadAhead({
+      getWrittenSize: ({ size }) => size,
+      getNextSegment: (segment) => segments[segments.indexOf(segment) + 1],
+    });
     return { ...named, ahead, loads, disk };
   }
 
@@ -298,8 +303,8 @@ describe('The readers that read-ahead follows', () => {
   ] as const) {
     it(`${expected.length > 0 ? 'include' : 'exclude'} one that reads [100, ${firstEnd}), then [${from}, ${to}) of the ${name} segment`, async () => {
       const log = smallLog();
-      log.ahead.note(log.first, 100, firstEnd);
-      log.ahead.note(log[name], from, to);
+      log.ahead.recordRead(log.first, 100, firstEnd);
+      log.ahead.recordRead(log[name], from, to);
       await turn();
       expect(log.loads).to.deep.equal(expected);
     });
@@ -308,8 +313,8 @@ describe('The readers that read-ahead follows', () => {
   it('are the last 32', () => {
     for (const count of [32, 33]) {
       const { ahead, first, loads } = smallLog();
-      for (let i = 0; i < count; i++) ahead.note(first, 10 * i, 10 * i + 1);
-      ahead.note(first, 1, 2);
+      for (let i = 0; i < count; i++) ahead.recordRead(first, 10 * i, 10 * i + 1);
+      ahead.recordRead(first, 1, 2);
       expect(loads).to.deep.equal(count === 32 ? ['first 2'] : []);
     }
   });
@@ -317,11 +322,11 @@ describe('The readers that read-ahead follows', () => {
   it('load one piece at a time, and wait only for a piece that overlaps their read', async () => {
     const { ahead, first, second, loads, disk } = smallLog();
     disk.done = new Promise(() => undefined);
-    for (const from of [0, 100, 200]) ahead.note(first, from, from + 100);
+    for (const from of [0, 100, 200]) ahead.recordRead(first, from, from + 100);
     const passed: number[] = [];
     for (const position of [190, 191, 999, 1000])
-      void ahead.passed({ segment: first, position }, 10).then(() => passed.push(position));
-    void ahead.passed({ segment: second, position: 500 }, 10).then(() => passed.push(500));
+      void ahead.waitForOverlappingLoads({ segment: first, position }, 10).then(() => passed.push(position));
+    void ahead.waitForOverlappingLoads({ segment: second, position: 500 }, 10).then(() => passed.push(500));
     await turn();
     expect([loads, passed]).to.deep.equal([['first 200'], [190, 1000, 500]]);
   });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { LogConfig, MessageTimestampType } from '../../src/log/log-config.ts';
-import { refusalByCheck, validateRecords } from '../../src/log/record-validator.ts';
+import { runRecordCheck, validateRecords } from '../../src/log/record-validator.ts';
 import type { ValidationOptions } from '../../src/log/validator-contract.ts';
 import { CODEC_NAMES, ZSTD } from '../../src/wire/compression/codec.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -186,7 +186,7 @@ describe('Validating extreme records', () => {
     } as const;
     // The frame declares one byte more than 256 MiB.
     const invalid = refused(assembleBatch(Buffer.concat([Buffer.from('28b52ffd800001000010', 'hex')], 10_000), header));
-    expect(invalid).to.include({ error: ErrorCode.MESSAGE_TOO_LARGE, isOverOwnLimit: true, message: invalid.reason });
+    expect(invalid).to.include({ error: ErrorCode.MESSAGE_TOO_LARGE, exceedsNonKafkaLimit: true, message: invalid.reason });
   });
 
   it('does not take a bug for an invalid record', () => {
@@ -197,7 +197,7 @@ describe('Validating extreme records', () => {
   it('asks the record check only about batches that are not ordinary', () => {
     const recordCheck = { keyIds: undefined, valueIds: undefined, refusal: () => 'asked' };
     const isAsked = (timestamp: number, config: Partial<LogConfig>): boolean =>
-      refusalByCheck(produced({ records: [record('a', '1', timestamp)] }), options(config, { recordCheck })) !== undefined;
+      runRecordCheck(produced({ records: [record('a', '1', timestamp)] }), options(config, { recordCheck })) !== undefined;
     const strict = { messageTimestampBeforeMaxMs: 0, messageTimestampAfterMaxMs: 0 };
     expect([
       isAsked(NOW, strict),

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { LogConfig } from '../../src/log/log-config.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { CODEC_NAMES, type CompressionCodec, compress } from '../../src/wire/compression/codec.ts';
-import type { AppendOrigin, Invalid } from '../../src/log/validator-contract.ts';
+import type { AppendOrigin, RecordValidationFailure } from '../../src/log/validator-contract.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
@@ -61,7 +61,7 @@ describe('Validating produced records', () => {
   }
 
   it('refuses batches with an invalid header, and batches that only brokers may write', () => {
-    const header = (change: (b: Buffer) => void): Invalid => refused(altered(produced(), change));
+    const header = (change: (b: Buffer) => void): RecordValidationFailure => refused(altered(produced(), change));
     withError(
       ErrorCode.INVALID_RECORD,
       'The baseOffset of the record batch in the append to orders-3 should be 0, but it is 12',

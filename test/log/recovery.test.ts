@@ -1,12 +1,12 @@
 /** Tests single cases of the recovery of a log. Random cases are in random-model.test.ts. */
 import { expect } from 'chai';
 import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { OFFSET_ENTRY_SIZE } from '../../src/log/offset-index.ts';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import { formatProducerSnapshot } from '../../src/log/producer-snapshot.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
-import { fileNamesIn, rebuildProducerState } from '../../src/log/recovery.ts';
+import { listFileNames, rebuildProducerState } from '../../src/log/recovery.ts';
 import { Segments } from '../../src/log/segments.ts';
 import { TimeIndex } from '../../src/log/time-index.ts';
 import { formatTransactionIndex } from '../../src/log/transaction-index.ts';
@@ -44,7 +44,7 @@ async function stopped(): Promise<FakeFiles> {
     );
     if (i % 4 === 3 && i < 11) log.roll();
   }
-  await log.close({ clean: true });
+  await log.close({ isClean: true });
   return files.kill();
 }
 
@@ -69,8 +69,8 @@ describe('Recovery', () => {
       if (!name.endsWith('.log') && name !== 'partition.metadata') files.remove(`${DIRECTORY}/${name}`);
     }
     const { log } = await reopened(files);
-    checkInvariants(log);
-    await log.close({ clean: true });
+    checkLogInvariants(log);
+    await log.close({ isClean: true });
     expect(content(files)).to.deep.equal(before);
   });
 
@@ -89,8 +89,8 @@ describe('Recovery', () => {
       spoil(files);
       const { log } = await reopened(files, true);
       expect(log.logEndOffset).to.equal(24);
-      checkInvariants(log);
-      await log.close({ clean: true });
+      checkLogInvariants(log);
+      await log.close({ isClean: true });
       expect(content(files)).to.deep.equal(before);
     });
   }
@@ -101,7 +101,7 @@ describe('Recovery', () => {
     for (const name of Object.keys(before)) if (name.endsWith('.snapshot')) files.remove(`${DIRECTORY}/${name}`);
     const { log } = await reopened(files, true);
     expect(log.producerState.get(3)?.lastSequence).to.equal(23);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(content(files)).to.deep.include({ '00000000000000000024.snapshot': before['00000000000000000024.snapshot'] });
   });
 
@@ -128,7 +128,7 @@ describe('Recovery', () => {
       for (let times = 0; times < 2; times++) {
         const { log } = await reopened(files, false, 24);
         expect(log.producerState.get(3)?.lastSequence).to.equal(25);
-        checkInvariants(log);
+        checkLogInvariants(log);
         files = files.kill();
         expect(content(files)).to.deep.equal(before);
       }
@@ -138,14 +138,14 @@ describe('Recovery', () => {
       const { log } = await reopened(await killed(), false, 24);
       for (const baseSequence of [16, 18, 20, 22, 24]) {
         const again = batch({ count: 2, producerId: 3, producerEpoch: 0, baseSequence });
-        const expected = { ok: true, duplicate: true, firstOffset: baseSequence };
+        const expected = { ok: true, isDuplicate: true, firstOffset: baseSequence };
         expect(log.append(again, { leaderEpoch: 3, origin: 'client' })).to.deep.include(expected);
       }
     });
 
     it('updates the producer snapshots when the log is closed', async () => {
       const { log, files } = await reopened(await killed(), false, 24);
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
       expect(snapshotsIn(files)).to.deep.equal([8, 16, 26]);
       const { log: again } = await reopened(files.kill(), true, 26);
       expect(again.producerState.get(3)?.lastSequence).to.equal(25);
@@ -164,7 +164,7 @@ describe('Recovery', () => {
       change(files, `${DIRECTORY}/00000000000000000024.snapshot`, () => Buffer.from('of another log'));
       await log.truncateTo(24);
       expect(log.producerState.get(3)?.lastSequence).to.equal(23);
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
       expect(snapshotsIn(files)).to.deep.equal([8, 16, 24]);
       const { log: again } = await reopened(files.kill(), true, 24);
       expect(again.producerState.get(3)?.lastSequence).to.equal(23);
@@ -183,7 +183,7 @@ describe('Recovery', () => {
       put(log, batch({ count: 2, producerId: 6, producerEpoch: 0, baseSequence: 0 }));
       log.roll();
       put(log, batch({ count: 1, timestamp: LATER }));
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
       const left = files.kill();
       const size = batch({
         count: 2,
@@ -207,7 +207,7 @@ describe('Recovery', () => {
     it('still treats a transaction as aborted if its marker is lost', async () => {
       const { log } = await reopened(await cutOff(), true);
       log.setHighWatermark(log.logEndOffset);
-      const read = await log.read(0, { maxBytes: 10_000, minOneBatch: true, upTo: 'lastStable' });
+      const read = await log.read(0, { maxBytes: 10_000, minOneBatch: true, readBound: 'lastStable' });
       expect(read.nextOffset).to.equal(2);
       expect(read.abortedTransactions).to.deep.equal([{ producerId: 5, firstOffset: 0 }]);
     });
@@ -230,9 +230,9 @@ describe('Recovery', () => {
       };
     }
     const { log } = await reopened(files, false, 16);
-    checkInvariants(log);
+    checkLogInvariants(log);
     expect(written).to.deep.equal([]);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     expect(content(files)).to.deep.equal(before);
   });
 
@@ -242,10 +242,10 @@ describe('Recovery', () => {
     change(files, `${last}.index`, (bytes) => Buffer.concat([bytes, Buffer.alloc(800)]));
     change(files, `${last}.timeindex`, (bytes) => Buffer.concat([bytes, Buffer.alloc(1200)]));
     const { log } = await reopened(files, true);
-    checkInvariants(log);
+    checkLogInvariants(log);
     put(log, batch({ timestamp: 5000 }), 2);
     await turn();
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('reads only the end of a cleanly closed log', async () => {
@@ -267,7 +267,7 @@ describe('Recovery', () => {
     it(`truncates invalid bytes at the log end and allows appends, even if a batch has ${what}`, async () => {
       const { log: before, files } = await openLog();
       for (let i = 0; i < 3; i++) put(before, batch({ timestamp: 1000 + i }));
-      await before.close({ clean: true });
+      await before.close({ isClean: true });
       change(files, `${SEGMENT_0}.log`, (log) => {
         log.write(offset, 0, 'hex');
         log.write(time, MAX_TIMESTAMP_AT, 'hex');
@@ -278,7 +278,7 @@ describe('Recovery', () => {
       expect(put(log, batch({ timestamp: 2000 }))).to.equal(3);
       await turn();
       log.roll();
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
     });
   }
 
@@ -295,7 +295,7 @@ describe('Recovery', () => {
         put(before, batch({ count: 2, producerId: i, producerEpoch: 0, baseSequence: 0, timestamp: 1000 + 10 * i }));
         if (i === 1) before.roll();
       }
-      await before.close({ clean: true });
+      await before.close({ isClean: true });
       change(files, `${DIRECTORY}/00000000000000000004.log`, (bytes) => {
         bytes.writeBigInt64BE(BigInt(wrong), batchesOf(bytes)[index]?.position ?? 0);
         return bytes;
@@ -307,7 +307,7 @@ describe('Recovery', () => {
       log.setHighWatermark(log.logEndOffset);
       const read = async (offset: number): Promise<unknown> => {
         try {
-          return offsetsIn((await log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' })).records);
+          return offsetsIn((await log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' })).records);
         } catch (error) {
           return (error as Error).name;
         }
@@ -317,7 +317,7 @@ describe('Recovery', () => {
       const timestamps = [2, 3, 4, 5, 6, 7].map((i) => 1000 + 10 * i);
       const at = await Promise.all(timestamps.map(async (timestamp) => (await log.offsetForTimestamp(timestamp))?.offset));
       expect(at).to.deep.equal([4, 6, 8, 10, 12, 14].map((offset) => (offset === 4 + 2 * index ? offset + 2 : offset)));
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
     });
   }
 
@@ -340,8 +340,8 @@ describe('Recovery', () => {
       return torn;
     });
     const { log } = await reopened(files);
-    checkInvariants(log);
-    await log.close({ clean: true });
+    checkLogInvariants(log);
+    await log.close({ isClean: true });
     expect(files.readFile(`${SEGMENT_0}.log`).equals(before)).to.equal(true);
   });
 
@@ -352,7 +352,7 @@ describe('Recovery', () => {
       put(before, batch({ producerId: 5, producerEpoch: 0, baseSequence: 0, transactional: true }));
       before.append(marker(5, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
       put(before, batch());
-      await before.close({ clean: true });
+      await before.close({ isClean: true });
       change(files, `${SEGMENT_0}.log`, (bytes) => {
         bytes.writeBigInt64BE(BigInt(wrong), batchesOf(bytes)[2]?.position ?? 0);
         return bytes;
@@ -360,9 +360,9 @@ describe('Recovery', () => {
       const { log } = await reopened(files.kill());
       log.setHighWatermark(4);
       expect([log.logEndOffset, log.lastStableOffset]).to.deep.equal([4, 4]);
-      const { abortedTransactions } = await log.read(1, { maxBytes: 1, minOneBatch: true, upTo: 'lastStable' });
+      const { abortedTransactions } = await log.read(1, { maxBytes: 1, minOneBatch: true, readBound: 'lastStable' });
       expect(abortedTransactions).to.deep.equal([{ producerId: 5, firstOffset: 1 }]);
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
     });
   }
 
@@ -376,10 +376,10 @@ describe('Recovery', () => {
       const { log } = await reopened(files);
       expect([log.logEndOffset, log.segmentCount]).to.deep.equal([24, 3]);
       log.setHighWatermark(24);
-      const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+      const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
       for (const offset of [segment, segment + 4, segment + 6, 22])
         expect(offsetsIn((await read(offset)).records)).to.deep.equal([offset]);
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
     });
   }
 
@@ -392,13 +392,13 @@ describe('Recovery', () => {
     });
     const { log } = await reopened(files, true);
     log.setHighWatermark(log.logEndOffset);
-    const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+    const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
     for (const offset of [2, 3]) {
       const error: unknown = await read(offset).catch((reason: unknown) => reason);
       expect(String(error)).to.contain(`no record batch at position ${start}`);
     }
     for (const offset of [4, 5]) expect(offsetsIn((await read(offset)).records)).to.deep.equal([4]);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
   });
 
   for (const [what, entries] of [
@@ -415,12 +415,12 @@ describe('Recovery', () => {
       change(files, `${SEGMENT_0}.index`, (bytes) => bytes.subarray(0, entries * OFFSET_ENTRY_SIZE));
       const { log } = await reopened(files, true);
       log.setHighWatermark(log.logEndOffset);
-      const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+      const read = async (offset: number) => log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
       for (const offset of [2, 4, 6, 7]) {
         const error: unknown = await read(offset).catch((reason: unknown) => reason);
         expect(String(error), `at ${offset}`).to.contain(`no record batch at position ${starts[1]}`);
       }
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
     });
   }
 
@@ -436,7 +436,7 @@ describe('Recovery', () => {
       const { log } = await reopened(files, false, 16);
       const whole = sizes.filter((start) => start + new RecordBatch(bytes, start).sizeInBytes <= size).length;
       expect(log.logEndOffset, `${size} bytes`).to.equal(16 + 2 * whole);
-      checkInvariants(log);
+      checkLogInvariants(log);
       files = files.kill();
     }
   });
@@ -452,7 +452,7 @@ describe('Recovery', () => {
     expect(await baseOffsets(log)).to.deep.equal([0, 2, 4, 6, 8]);
     expect(log.producerState.get(3)?.lastSequence).to.equal(9);
     expect(files.list(DIRECTORY).some(({ name }) => name.startsWith('00000000000000000016.'))).to.equal(false);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   describe('of a log with a segment that ends early', () => {
@@ -474,10 +474,10 @@ describe('Recovery', () => {
         expect(log.logEndOffset).to.equal(24);
         expect(log.producerState.get(3)?.lastSequence).to.equal(23);
         log.setHighWatermark(24);
-        const read = await log.read(13, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+        const read = await log.read(13, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
         expect(offsetsIn(read.records)).to.deep.equal([16]);
         expect(await log.offsetForTimestamp(1060)).to.deep.include({ offset: offsets.find((offset) => offset >= 12) });
-        checkInvariants(log);
+        checkLogInvariants(log);
         expect(put(log, batch())).to.equal(24);
       });
     }
@@ -489,7 +489,7 @@ describe('Recovery', () => {
       put(log, batch({ producerId: 9, producerEpoch: 0, baseSequence: 0 }));
       log.roll();
       put(log, batch());
-      await log.close({ clean: true });
+      await log.close({ isClean: true });
       const left = files.kill();
       for (const suffix of ['log', 'index', 'timeindex']) left.writeFile(`${DIRECTORY}/00000000000000000001.${suffix}`, '');
       const opened = await reopened(left, false, 1);
@@ -515,7 +515,7 @@ describe('Recovery', () => {
         log.setHighWatermark(log.logEndOffset);
         expect(log.logEndOffset).to.equal(24);
         for (const offset of [8, 10, 12, 14, 16, 18, 20, 22].filter((other) => other !== astray)) {
-          const read = await log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+          const read = await log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
           expect(offsetsIn(read.records)).to.deep.equal([offset]);
         }
         expect(log.producerState.get(3)?.lastSequence).to.equal(23);
@@ -532,7 +532,7 @@ describe('Recovery', () => {
     log.append(marker(5, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
     log.roll();
     put(log, batch());
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     const left = files.kill();
     for (const { name } of left.list(DIRECTORY)) {
       const isOfDeleted = /^0{19}[0-2]\.(log|index|timeindex|txnindex)$/.test(name);
@@ -579,7 +579,7 @@ describe('Recovery', () => {
     const { log } = await openLog({ ...CONFIG, cleanupPolicy: ['compact'] }, { files });
     expect(await baseOffsets(log)).to.deep.equal([0, 14, 16, 18, 20, 22]);
     expect(log.segmentList().map((segment) => segment.baseOffset)).to.deep.equal([0, 16]);
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('removes indexes without a log file', async () => {
@@ -616,7 +616,7 @@ describe('Recovery', () => {
   it('keeps the checkpointed log start offset', async () => {
     const { log } = await openLog(CONFIG, { files: await stopped(), logStartOffset: 5 });
     expect(log.logStartOffset).to.equal(5);
-    expect(log.leaderEpochs.earliest).to.deep.equal({ epoch: 0, startOffset: 5 });
+    expect(log.leaderEpochs.earliestEntry).to.deep.equal({ epoch: 0, startOffset: 5 });
   });
 });
 
@@ -630,7 +630,7 @@ describe('Recovery of single files', () => {
     disk.take();
     const { log } = await openLog({}, { topicId: null, files: disk.files, ...o });
     const names = (pattern: RegExp): string[] =>
-      fileNamesIn(disk.files, DIRECTORY)
+      listFileNames(disk.files, DIRECTORY)
         .map((name) => name.replace(/^0+(?=\d)/, ''))
         .filter((name) => pattern.test(name))
         .sort();
@@ -704,10 +704,10 @@ describe('Recovery of single files', () => {
     const times = new TimeIndex(0);
     times.maybeAppend(LATER, 1);
     const { log } = await recover(
-      { '0.log': storedAt(0, batch({ timestamp: 5 })), '0.index': '', '0.timeindex': times.entries.bytes() },
+      { '0.log': storedAt(0, batch({ timestamp: 5 })), '0.index': '', '0.timeindex': times.entries.toBuffer() },
       { cleanShutdown: true },
     );
-    expect(log.segmentList()[0]?.largestTimestamp()).to.equal(5);
+    expect(log.segmentList()[0]?.getLargestTimestamp()).to.equal(5);
   });
 
   it('keeps an old entry of a rebuilt transaction index only if its records remain and its marker is lost', async () => {
@@ -734,7 +734,7 @@ describe('Recovery of single files', () => {
       { cleanShutdown: true },
     );
     expect([await baseOffsets(log), names(/txnindex/)]).to.deep.equal([[1, 2, 3, 4], []]);
-    expect(log.segmentList()[0]?.indexes.greatestTimestamp().offset).to.equal(1);
+    expect(log.segmentList()[0]?.indexes.getMaxTimestampEntry().offset).to.equal(1);
   });
 
   it('trusts no record above the recovery point to be synced, and sees no loss between adjacent segments', async () => {
@@ -769,7 +769,12 @@ describe('Recovery of single files', () => {
           ),
         ),
       );
-      const state = new ProducerState({ files: segments.first.files, directory: DIRECTORY, where: 'topic-0', expirationMs: 1 });
+      const state = new ProducerState({
+        files: segments.first.files,
+        directory: DIRECTORY,
+        partitionName: 'topic-0',
+        expirationMs: 1,
+      });
       await rebuildProducerState(state, segments, { logStartOffset: 0, logEndOffset, nowMs: 0 });
       expect(state.count).to.equal(1);
     }
@@ -797,7 +802,7 @@ describe('Recovery of single files', () => {
         },
         o,
       );
-      await log.leaderEpochs.saved();
+      await log.leaderEpochs.waitUntilSaved();
       expect(String(disk.files.readFile(`${DIRECTORY}/leader-epoch-checkpoint`))).to.equal(formatCheckpoint(expected.split(',')));
     });
   }

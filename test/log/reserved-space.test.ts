@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { reserveAhead } from '../../src/log/reserved-space.ts';
+import { preallocateSpace } from '../../src/log/reserved-space.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 
 const MIB = 1 << 20;
@@ -11,7 +11,7 @@ const MIB = 1 << 20;
 function reservedBy(size: number, total: number): number[][] {
   const ranges: number[][] = [];
   const reserve = (position: number, bytes: number): void => void ranges.push([position / MIB, (position + bytes) / MIB]);
-  for (let position = 0; position + size <= total; position += size) reserveAhead({ reserve }, position, size);
+  for (let position = 0; position + size <= total; position += size) preallocateSpace({ reserve }, position, size);
   return ranges;
 }
 

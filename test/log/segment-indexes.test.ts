@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { FileHandles } from '../../src/log/file-handles.ts';
+import { FileHandleCache } from '../../src/log/file-handles.ts';
 import { SegmentIndexes } from '../../src/log/segment-indexes.ts';
 import { parseTransactionIndex } from '../../src/log/transaction-index.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
@@ -21,8 +21,8 @@ function filled(batchCount: number): Fixture {
   files.makeDirectory('/d');
   const again = (): SegmentIndexes => new SegmentIndexes({ files, baseOffset: BASE, pathOf: (suffix) => `/d/segment${suffix}` });
   const indexes = again();
-  indexes.begin();
-  for (let i = 0; i < batchCount; i++) indexes.noteBatch(BASE + i, 1000 + i, i * 50, 50, 100);
+  indexes.initializeEmpty();
+  for (let i = 0; i < batchCount; i++) indexes.indexBatch(BASE + i, 1000 + i, i * 50, 50, 100);
   return { files, indexes, again };
 }
 
@@ -39,43 +39,47 @@ describe('Indexes of a segment', () => {
 
   it('keep the greatest timestamp, and get an entry for it when the segment is rolled', () => {
     const { indexes, again } = filled(5);
-    indexes.noteBatch(105, 500, 250, 50, 100);
-    expect(indexes.greatestTimestamp()).to.deep.equal({ timestamp: 1004, offset: 104 });
+    indexes.indexBatch(105, 500, 250, 50, 100);
+    expect(indexes.getMaxTimestampEntry()).to.deep.equal({ timestamp: 1004, offset: 104 });
     indexes.deactivate();
-    expect(again().greatestTimestamp()).to.deep.equal({ timestamp: 1004, offset: 104 });
+    expect(again().getMaxTimestampEntry()).to.deep.equal({ timestamp: 1004, offset: 104 });
     expect(again().lookupTimestamp(1003)).to.deep.equal({ timestamp: 1003, offset: 103 });
     expect(again().lookupTimestamp(999)).to.deep.equal({ timestamp: -1, offset: BASE });
   });
 
   it('have a transaction index only if there are aborted transactions', () => {
     const { files, indexes, again } = filled(8);
-    indexes.noteAborted(ABORTED);
+    indexes.addAbortedTransaction(ABORTED);
     indexes.deactivate();
-    expect(again().abortedTransactions()).to.deep.equal([ABORTED]);
+    expect(again().getAbortedTransactions()).to.deep.equal([ABORTED]);
     const cut = again();
     cut.truncateTo(106);
     cut.deactivate();
     expect(files.stat('/d/segment.txnindex')).to.equal(undefined);
-    expect(cut.abortedTransactions()).to.deep.equal([]);
+    expect(cut.getAbortedTransactions()).to.deep.equal([]);
   });
 
   it('are valid only for a log file of the right size, and reveal entries beyond its end', () => {
     const { files, indexes, again } = filled(8);
     indexes.deactivate();
     const found = again();
-    expect([found.areSane(400), found.pass(107), found.pass(108)]).to.deep.equal([true, true, false]);
-    expect(found.pass(106)).to.equal(true);
-    expect(again().areSane(300), 'an entry points past the end').to.equal(false);
+    expect([found.areFilesValid(400), found.hasEntriesAtOrAbove(107), found.hasEntriesAtOrAbove(108)]).to.deep.equal([
+      true,
+      true,
+      false,
+    ]);
+    expect(found.hasEntriesAtOrAbove(106)).to.equal(true);
+    expect(again().areFilesValid(300), 'an entry points past the end').to.equal(false);
     files.writeFile('/d/segment.txnindex', Buffer.alloc(34, 1));
-    expect(again().areSane(400), 'no transactions of this segment').to.equal(false);
+    expect(again().areFilesValid(400), 'no transactions of this segment').to.equal(false);
     files.remove('/d/segment.txnindex');
     files.remove('/d/segment.timeindex');
-    expect(again().areSane(400), 'one is missing').to.equal(false);
+    expect(again().areFilesValid(400), 'one is missing').to.equal(false);
   });
 
   it('are emptied, together with their files, before the segment is scanned', () => {
     const { files, indexes, again } = filled(8);
-    indexes.noteAborted(ABORTED);
+    indexes.addAbortedTransaction(ABORTED);
     indexes.deactivate();
     const scanned = again();
     scanned.reset();
@@ -97,7 +101,7 @@ describe('Indexes of a segment', () => {
     expect(indexes.areUnsynced).to.equal(false);
     indexes.deactivate();
     expect(indexes.areUnsynced).to.equal(true);
-    await indexes.sync(new FileHandles(files));
+    await indexes.sync(new FileHandleCache(files));
     expect(indexes.areUnsynced).to.equal(false);
     expect(files.openFiles.size, 'no handle stays').to.equal(0);
   });
@@ -107,7 +111,7 @@ describe('The time index of a segment', () => {
   it('names the first of several batches with the same timestamp', () => {
     const { indexes, again } = filled(0);
     for (const [i, timestamp] of [999, 1000, 1000, 1000, 1001, 1001].entries())
-      indexes.noteBatch(BASE + i, timestamp, i * 50, 50, 100);
+      indexes.indexBatch(BASE + i, timestamp, i * 50, 50, 100);
     indexes.deactivate();
     expect([1000, 1001].map((timestamp) => again().lookupTimestamp(timestamp).offset)).to.deep.equal([101, 104]);
   });
@@ -116,16 +120,16 @@ describe('The time index of a segment', () => {
     const { indexes, again } = filled(1);
     indexes.deactivate();
     const reopened = again();
-    reopened.noteBatch(101, 2000, 50, 50, 100);
+    reopened.indexBatch(101, 2000, 50, 50, 100);
     reopened.deactivate();
-    expect(again().greatestTimestamp()).to.deep.equal({ timestamp: 2000, offset: 101 });
+    expect(again().getMaxTimestampEntry()).to.deep.equal({ timestamp: 2000, offset: 101 });
   });
 });
 
 describe('The index files of a segment', () => {
   it('are full if the offset index alone is full', () => {
     const { indexes } = filled(0);
-    for (let i = 0; i < 6; i++) indexes.noteBatch(BASE + i, 1000, i * 50, 50, 1);
+    for (let i = 0; i < 6; i++) indexes.indexBatch(BASE + i, 1000, i * 50, 50, 1);
     expect([47, 48].map((bytes) => indexes.areFull(bytes))).to.deep.equal([true, false]);
   });
 
@@ -134,13 +138,13 @@ describe('The index files of a segment', () => {
       const { files, indexes, again } = filled(8);
       indexes.deactivate();
       files.writeFile(path, Buffer.concat([files.readFile(path), files.readFile(path)]));
-      expect(again().areSane(400)).to.equal(false);
+      expect(again().areFilesValid(400)).to.equal(false);
 
       files.remove(path);
       const reopened = again();
       reopened.areFull(100);
       reopened.deactivate();
-      expect(again().areSane(400)).to.equal(true);
+      expect(again().areFilesValid(400)).to.equal(true);
     });
   }
 
@@ -149,48 +153,52 @@ describe('The index files of a segment', () => {
     const later = { ...ABORTED, lastOffset: 107, lastStableOffset: 108 };
     const disk = watchDisk(files);
     const watched = new SegmentIndexes({ files: disk.files, baseOffset: BASE, pathOf: (suffix) => `/d/segment${suffix}` });
-    watched.noteAborted(ABORTED);
-    await watched.syncAborted();
+    watched.addAbortedTransaction(ABORTED);
+    await watched.syncTransactionIndex();
     expect(disk.take(/^sync/)).to.deep.equal(['sync segment.txnindex', 'sync d']);
-    await watched.syncAborted();
+    await watched.syncTransactionIndex();
     expect(disk.take()).to.deep.equal([]);
 
     disk.files.writeFile = () => expect.fail('synced entries are rewritten');
-    watched.noteAborted(later);
-    await watched.syncAborted();
+    watched.addAbortedTransaction(later);
+    await watched.syncTransactionIndex();
     expect(parseTransactionIndex(disk.files.readFile('/d/segment.txnindex'), BASE)).to.deep.equal([ABORTED, later]);
 
-    for (const transaction of [ABORTED, later]) indexes.noteAborted(transaction);
-    await indexes.syncAborted();
+    for (const transaction of [ABORTED, later]) indexes.addAbortedTransaction(transaction);
+    await indexes.syncTransactionIndex();
     indexes.truncateTo(107);
     indexes.deactivate();
-    expect([again().areSane(400), again().abortedTransactions()]).to.deep.equal([true, [ABORTED]]);
+    expect([again().areFilesValid(400), again().getAbortedTransactions()]).to.deep.equal([true, [ABORTED]]);
   });
 });
 
 describe('Truncated indexes', () => {
   it('lose aborted transactions above the new end, and are then empty', async () => {
     const { indexes, again } = filled(8);
-    indexes.noteAborted(ABORTED);
-    await indexes.syncAborted();
+    indexes.addAbortedTransaction(ABORTED);
+    await indexes.syncTransactionIndex();
     indexes.truncateTo(BASE);
-    await indexes.syncAborted();
+    await indexes.syncTransactionIndex();
     expect(again().lookup(105), 'without a file').to.deep.equal({ offset: BASE, position: 0 });
     indexes.deactivate();
 
     const reopened = again();
-    expect([reopened.areSane(0), reopened.pass(BASE), reopened.abortedTransactions()]).to.deep.equal([true, false, []]);
+    expect([reopened.areFilesValid(0), reopened.hasEntriesAtOrAbove(BASE), reopened.getAbortedTransactions()]).to.deep.equal([
+      true,
+      false,
+      [],
+    ]);
   });
 
   it('are not written again after a restart without changes', () => {
     const { indexes, again } = filled(8);
-    indexes.noteAborted(ABORTED);
+    indexes.addAbortedTransaction(ABORTED);
     indexes.truncateTo(107);
     indexes.deactivate();
     const reopened = again();
     reopened.areFull(100);
-    reopened.greatestTimestamp();
+    reopened.getMaxTimestampEntry();
     for (let i = 0; i < 2; i++) reopened.deactivate();
-    expect([reopened.areUnsynced, again().abortedTransactions()]).to.deep.equal([false, [ABORTED]]);
+    expect([reopened.areUnsynced, again().getAbortedTransactions()]).to.deep.equal([false, [ABORTED]]);
   });
 });

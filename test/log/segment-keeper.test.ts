@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { fileNamesIn } from '../../src/log/recovery.ts';
-import { offsetOfName } from '../../src/log/segment-names.ts';
+import { listFileNames } from '../../src/log/recovery.ts';
+import { parseOffsetFromFileName } from '../../src/log/segment-names.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { batch, BATCH_BYTES, DIRECTORY, openLog, put, segmentPath, storedAt } from './log-fixture.ts';
 
@@ -42,18 +42,18 @@ describe('The deletion of segments', () => {
 
     expect(log.deleteOldSegments()).to.equal(3);
     await clock.advance(1);
-    expect(fileNamesIn(files, DIRECTORY).flatMap((name) => offsetOfName(name) ?? [])).to.deep.equal([3, 3]);
+    expect(listFileNames(files, DIRECTORY).flatMap((name) => parseOffsetFromFileName(name) ?? [])).to.deep.equal([3, 3]);
     expect(clock.nextAt()).to.equal(undefined);
   });
 
   it('leaves no timer after the log is closed', async () => {
     const { log, clock } = await openLog({ fileDeleteDelayMs: 10 });
     for (const name of ['a.deleted', 'b.deleted']) {
-      log.removeFileLater(name);
+      log.scheduleFileRemoval(name);
       await clock.advance(5);
     }
-    await log.close({ clean: true });
-    log.removeFileLater('c.deleted');
+    await log.close({ isClean: true });
+    log.scheduleFileRemoval('c.deleted');
     expect(clock.nextAt()).to.equal(undefined);
   });
 });

@@ -3,11 +3,11 @@
  * split. `SEED` replays the power failures.
  */
 import { expect } from 'chai';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { LogConfig } from '../../src/log/log-config.ts';
-import { fileNamesIn } from '../../src/log/recovery.ts';
-import { offsetOfName } from '../../src/log/segment-names.ts';
-import { splitOverflowed } from '../../src/log/segment-split.ts';
+import { listFileNames } from '../../src/log/recovery.ts';
+import { parseOffsetFromFileName } from '../../src/log/segment-names.ts';
+import { splitOverflowedSegments } from '../../src/log/segment-split.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -50,7 +50,7 @@ const at = (baseOffset: number): Buffer =>
 async function directoryOf(segments: ReadonlyMap<number, readonly Buffer[]>): Promise<FakeFiles> {
   const files = new FakeFiles(() => 5_000_000);
   const { log } = await openLog(CONFIG, { files });
-  await log.close({ clean: true });
+  await log.close({ isClean: true });
   for (const { name } of files.list(DIRECTORY)) if (/^\d/.test(name)) files.remove(`${DIRECTORY}/${name}`);
   for (const [base, batches] of segments) {
     files.writeFile(pathOf(base, 'log'), Buffer.concat(batches));
@@ -87,10 +87,10 @@ async function isWhole(fixture: Fixture): Promise<void> {
   expect(await baseOffsets(fixture.log)).to.deep.equal([...STARTS, 3 * FAR]);
   expect(segmentsOf(fixture)).to.deep.equal([0, FAR + 10, 2 * FAR + 20, 3 * FAR]);
   expect(odd(fixture.files)).to.deep.equal([]);
-  checkInvariants(fixture.log);
+  checkLogInvariants(fixture.log);
   fixture.log.setHighWatermark(fixture.log.logEndOffset);
   for (const offset of STARTS) {
-    const read = await fixture.log.read(offset, { maxBytes: 1, minOneBatch: true, upTo: 'logEnd' });
+    const read = await fixture.log.read(offset, { maxBytes: 1, minOneBatch: true, readBound: 'logEnd' });
     expect(offsetsIn(read.records)).to.deep.equal([offset]);
   }
 }
@@ -103,9 +103,9 @@ describe('Splitting an overflowed segment', () => {
     it(`keeps every batch, after ${when}`, async () => {
       const fixture = await opened(await overflowed(), isClean);
       await isWhole(fixture);
-      expect(fixture.log.segmentList().map((segment) => segment.modifiedMs())).to.deep.equal([4e6, 4e6, 4e6, 4e6]);
+      expect(fixture.log.segmentList().map((segment) => segment.getLastModifiedMs())).to.deep.equal([4e6, 4e6, 4e6, 4e6]);
       expect(put(fixture.log, batch())).to.equal(3 * FAR + 2);
-      await fixture.log.close({ clean: true });
+      await fixture.log.close({ isClean: true });
       expect((await opened(fixture.files.kill(), true)).log.logEndOffset).to.equal(3 * FAR + 3);
     });
 
@@ -122,7 +122,7 @@ describe('Splitting an overflowed segment', () => {
       expect(await baseOffsets(fixture.log)).to.deep.equal([0, FAR + 1, FAR + 3]);
       expect(segmentsOf(fixture)).to.deep.equal([0, FAR + 1]);
       expect(put(fixture.log, batch())).to.equal(FAR + 5);
-      checkInvariants(fixture.log);
+      checkLogInvariants(fixture.log);
       expect(await baseOffsets((await opened(await directoryOf(new Map([[0, one]])), isClean)).log)).to.deep.equal([0, FAR + 1]);
     });
 
@@ -150,7 +150,7 @@ describe('Splitting an overflowed segment', () => {
         lastOffset: FAR + 12,
         lastStableOffset: FAR + 13,
       });
-      checkInvariants(log);
+      checkLogInvariants(log);
     });
 
     it(`does not happen if the offsets of the segment do not rise, after ${when}`, async () => {
@@ -250,12 +250,12 @@ describe('The decision to split a segment', () => {
       const segment = segmentWith(Buffer.concat(batches));
       const { files, handles, clock } = segment;
       const segments = [segment, segmentWith(Buffer.alloc(0), nextOffset)];
-      const isSplit = await splitOverflowed({ files, handles, clock, directory: DIRECTORY }, segments, {
-        withLast: false,
+      const isSplit = await splitOverflowedSegments({ files, handles, clock, directory: DIRECTORY }, segments, {
+        shouldCheckLastSegment: false,
         isCompacted: false,
       });
       expect(isSplit).to.equal(parts.length > 1);
-      expect(fileNamesIn(files, DIRECTORY).map((name) => offsetOfName(name))).to.have.members([...parts]);
+      expect(listFileNames(files, DIRECTORY).map((name) => parseOffsetFromFileName(name))).to.have.members([...parts]);
     });
   }
 });

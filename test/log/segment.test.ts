@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
-import { fileNamesIn } from '../../src/log/recovery.ts';
+import { listFileNames } from '../../src/log/recovery.ts';
 import { INDEX_SUFFIXES } from '../../src/log/segment-indexes.ts';
-import { paddedOffset } from '../../src/log/segment-names.ts';
+import { formatOffsetPrefix } from '../../src/log/segment-names.ts';
 import type { Segment } from '../../src/log/segment.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -21,8 +21,8 @@ describe('A segment', () => {
       [0, 5],
       [21, 30],
     ] as const)
-      segment.noteChecked(from, to);
-    expect([20, 21].map((to) => segment.isChecked(to))).to.deep.equal([true, false]);
+      segment.markRangeVerified(from, to);
+    expect([20, 21].map((to) => segment.isVerifiedUpTo(to))).to.deep.equal([true, false]);
   });
 
   it('measures its age from the first timestamp in its file, or from its creation if there is none', () => {
@@ -47,11 +47,11 @@ describe('A segment', () => {
   it('finds the first batch with the greatest remaining timestamp after a truncation', () => {
     const segment = segmentWith(stamped(0, 7, 7, 3, 9));
     segment.truncateTo(4);
-    expect(segment.indexes.greatestTimestamp()).to.deep.equal({ timestamp: 7, offset: 1 });
+    expect(segment.indexes.getMaxTimestampEntry()).to.deep.equal({ timestamp: 7, offset: 1 });
     segment.truncateTo(1);
-    expect(segment.largestTimestamp()).to.equal(0);
+    expect(segment.getLargestTimestamp()).to.equal(0);
     segment.truncateTo(0);
-    expect(segment.largestTimestamp(), 'the modification time').to.equal(5000);
+    expect(segment.getLargestTimestamp(), 'the modification time').to.equal(5000);
   });
 
   it('is empty throughout only with an empty log file, two empty indexes and no transaction index', () => {
@@ -59,7 +59,7 @@ describe('A segment', () => {
       const segment = segmentWith(Buffer.alloc(suffix === '.log' ? 1 : 0));
       for (const index of ['.index', '.timeindex']) segment.files.writeFile(segment.pathOf(index), '');
       if (suffix !== undefined) segment.files.writeFile(segment.pathOf(suffix), 'x');
-      return segment.isEmptyThroughout();
+      return segment.areAllFilesEmpty();
     };
     expect([undefined, '.log', ...INDEX_SUFFIXES].filter(isEmptyWith)).to.deep.equal([undefined]);
   });
@@ -69,22 +69,22 @@ describe('A segment', () => {
       segment.files.remove(segment.path);
       segment.files.writeFile(segment.path, 'other');
     };
-    for (const lose of [(segment: Segment) => segment.noteRemoved(), replace]) {
+    for (const lose of [(segment: Segment) => segment.markFilesRemoved(), replace]) {
       const segment = segmentWith(batchesAt(0));
-      expect(segment.discard()).to.deep.equal([`${paddedOffset(0)}.log.deleted`]);
+      expect(segment.renameToDeleted()).to.deep.equal([`${formatOffsetPrefix(0)}.log.deleted`]);
       segment.rename('');
       expect(segment.path).to.equal(segmentPath(0, '.log.deleted'));
       lose(segment);
-      expect(() => segment.range(0, 1, () => false).hold()).to.throw(StorageFailure, 'file.delete.delay.ms');
+      expect(() => segment.createFileRange(0, 1, () => false).hold()).to.throw(StorageFailure, 'file.delete.delay.ms');
     }
   });
 
   it('stays deleted if that happens while its shared file is copied', async () => {
     const segment = segmentWith(batchesAt(0));
-    const copying = segment.unshare();
-    const names = segment.discard();
+    const copying = segment.breakHardLink();
+    const names = segment.renameToDeleted();
     await copying;
-    expect(fileNamesIn(segment.files, DIRECTORY)).to.deep.equal(names);
+    expect(listFileNames(segment.files, DIRECTORY)).to.deep.equal(names);
   });
 });
 
@@ -93,7 +93,7 @@ describe('A segment with an index', () => {
   function indexed(count: number, damaged: readonly number[] = []): Segment {
     const bytes = batchesAt(...Array.from({ length: count }, (_, i) => 2 * i));
     const segment = segmentWith(Buffer.alloc(0));
-    segment.noteAppended(bytes, 1);
+    segment.indexAppendedBatches(bytes, 1);
     for (const index of damaged) bytes.writeInt32BE(1_000_000, index * BATCH_BYTES + 8);
     segment.files.writeFile(segment.path, bytes);
     return segment;
@@ -101,27 +101,27 @@ describe('A segment with an index', () => {
 
   it('finds the batches and the end after a damaged batch', () => {
     const segment = indexed(3, [0]);
-    expect([segment.startBefore(3), segment.nextOffset()]).to.deep.equal([BATCH_BYTES, 5]);
-    expect(() => segment.positionOf(1, segment.size)).to.throw(CorruptBatch);
+    expect([segment.findScanStartPosition(3), segment.readNextOffset()]).to.deep.equal([BATCH_BYTES, 5]);
+    expect(() => segment.findPositionOfOffset(1, segment.size)).to.throw(CorruptBatch);
   });
 
   it('ends before a last batch that is torn or has an impossible offset', () => {
     const segment = indexed(3, [2]);
-    expect(segment.positionOf(3, segment.size)).to.equal(segment.size);
+    expect(segment.findPositionOfOffset(3, segment.size)).to.equal(segment.size);
     segment.files.writeFile(segment.path, Buffer.concat([batchesAt(0, 2), storedAt(4).fill(0x80, 23, 24)]));
-    expect(segment.nextOffset()).to.equal(3);
+    expect(segment.readNextOffset()).to.equal(3);
   });
 
   it('ignores the index entries of batches that are not written yet', () => {
     const segment = indexed(3);
-    expect(segment.positionOf(1, BATCH_BYTES)).to.equal(BATCH_BYTES);
+    expect(segment.findPositionOfOffset(1, BATCH_BYTES)).to.equal(BATCH_BYTES);
   });
 
   it('syncs its aborted transactions even without its other indexes', async () => {
     const segment = indexed(2);
-    segment.indexes.noteAborted({ producerId: 1, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });
+    segment.indexes.addAbortedTransaction({ producerId: 1, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });
     await segment.sync(false);
-    expect(fileNamesIn(segment.files, DIRECTORY).map((name) => name.slice(20))).to.deep.equal(['.log', '.txnindex']);
-    expect(segment.isShared).to.equal(false);
+    expect(listFileNames(segment.files, DIRECTORY).map((name) => name.slice(20))).to.deep.equal(['.log', '.txnindex']);
+    expect(segment.isHardLinked).to.equal(false);
   });
 });

@@ -29,9 +29,9 @@ describe('Segments', () => {
   it('are found by an offset, at every boundary', () => {
     const segments = of(5, 10, 30);
     const found = [4, 5, 9, 10, 29, 30, 99].map((offset) => [
-      segments.floor(offset)?.baseOffset,
-      segments.higher(offset)?.baseOffset,
-      bases(segments.from(offset)),
+      segments.floorSegment(offset)?.baseOffset,
+      segments.higherSegment(offset)?.baseOffset,
+      bases(segments.listFromOffset(offset)),
     ]);
     expect(found).to.deep.equal([
       [undefined, 5, [5, 10, 30]],

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { baseOffsetAt } from '../../src/log/batch-header.ts';
-import { LogTail, TailMemory } from '../../src/log/tail-memory.ts';
+import { readBaseOffset } from '../../src/log/batch-header.ts';
+import { LogTailCache, TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { release } from '../../src/wire/recycled-memory.ts';
 import { batch, bytesOf, offsetsIn, storedAt } from './log-fixture.ts';
 
-function fill(tail: LogTail, count: number, size: number): void {
+function fill(tail: LogTailCache, count: number, size: number): void {
   for (let i = 0; i < count; i++) {
     const bytes = batch({ count: 2, size });
     new RecordBatch(bytes).setBaseOffset(i * 2);
@@ -15,7 +15,7 @@ function fill(tail: LogTail, count: number, size: number): void {
 
 describe('Tail memory', () => {
   it('returns small batches in few chunks', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     fill(tail, 100, 10);
     const read = tail.read(0, 1_000_000, true, 200);
     expect(read?.chunks.length).to.be.below(10);
@@ -24,7 +24,7 @@ describe('Tail memory', () => {
   });
 
   it('reads from any offset, up to the bound and the limit', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     fill(tail, 300, 60);
     for (let offset = 0; offset < 600; offset += 37) {
       for (const bound of [offset + 2, offset + 50, 600]) {
@@ -40,9 +40,9 @@ describe('Tail memory', () => {
   });
 
   it('drops the oldest blocks of all logs above its budget, and returns undefined for their offsets', () => {
-    const memory = new TailMemory(100_000);
-    const first = new LogTail(memory);
-    const second = new LogTail(memory);
+    const memory = new TailCacheMemory(100_000);
+    const first = new LogTailCache(memory);
+    const second = new LogTailCache(memory);
     fill(first, 100, 200);
     fill(second, 2000, 200);
     expect(memory.usedBytes).to.be.at.most(100_000);
@@ -54,7 +54,7 @@ describe('Tail memory', () => {
   });
 
   it('copies small batches instead of keeping the buffer of the request', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     const network = batch({ size: 20_000 });
     const kept = tail.append(network, 0, 1);
     expect(kept.buffer).not.to.equal(network.buffer);
@@ -62,7 +62,7 @@ describe('Tail memory', () => {
   });
 
   it('caches neither large batches nor anything before them', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     const [small, large] = [batch({ size: 100 }), batch({ size: 100_000 })];
     tail.append(small, 0, 1);
     expect(tail.append(large, 1, 2).buffer).to.equal(large.buffer);
@@ -72,8 +72,8 @@ describe('Tail memory', () => {
   });
 
   it('does not change bytes in use by a reader, and reuses their memory afterwards', () => {
-    const memory = new TailMemory(300_000);
-    const tail = new LogTail(memory);
+    const memory = new TailCacheMemory(300_000);
+    const tail = new LogTailCache(memory);
     const append = (from: number, count: number): Set<ArrayBufferLike> => {
       const used = new Set<ArrayBufferLike>();
       for (let offset = from; offset < from + count; offset++) {
@@ -95,7 +95,7 @@ describe('Tail memory', () => {
   });
 
   it('caches nothing with a budget of 0', () => {
-    const tail = new LogTail(new TailMemory(0));
+    const tail = new LogTailCache(new TailCacheMemory(0));
     fill(tail, 3, 100);
     expect(tail.read(4, 1000, true, 6)).to.equal(undefined);
   });
@@ -103,22 +103,22 @@ describe('Tail memory', () => {
 
 describe('The blocks of the tail memory', () => {
   it('are filled completely, and may use exactly the budget', () => {
-    const memory = new TailMemory(3072);
-    const tail = new LogTail(memory);
+    const memory = new TailCacheMemory(3072);
+    const tail = new LogTailCache(memory);
     for (let offset = 0; offset < 6; offset++) tail.append(Buffer.alloc(512), offset, offset + 1);
     expect([tail.firstOffset, memory.usedBytes]).to.deep.equal([0, 3072]);
-    new LogTail(memory).append(Buffer.alloc(1), 0, 1);
+    new LogTailCache(memory).append(Buffer.alloc(1), 0, 1);
     expect([tail.firstOffset, memory.usedBytes]).to.deep.equal([2, 3072]);
   });
 
   it('keep growing until all are dropped', () => {
-    const memory = new TailMemory();
-    const tail = new LogTail(memory);
+    const memory = new TailCacheMemory();
+    const tail = new LogTailCache(memory);
     for (let offset = 0; offset < 3; offset++) tail.append(Buffer.alloc(1024), offset, offset + 1);
-    tail.dropBelow(1);
+    tail.evictBelow(1);
     tail.append(Buffer.alloc(1), 3, 4);
     expect(memory.usedBytes).to.equal(2048 + 4096);
-    tail.dropBelow(4);
+    tail.evictBelow(4);
     tail.append(Buffer.alloc(1), 4, 5);
     expect(memory.usedBytes).to.equal(1024);
     tail.append(Buffer.alloc(64 * 1024), 5, 6);
@@ -126,9 +126,9 @@ describe('The blocks of the tail memory', () => {
   });
 
   it('are read across their boundary with the same limits, also after a gap', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     const batches = [0, 5, 6].map((offset) => storedAt(offset, batch({ size: 600 + offset })));
-    for (const bytes of batches) tail.append(bytes, baseOffsetAt(bytes, 0), baseOffsetAt(bytes, 0) + 1);
+    for (const bytes of batches) tail.append(bytes, readBaseOffset(bytes, 0), readBaseOffset(bytes, 0) + 1);
     const size = batches[0]?.length ?? 0;
     expect(tail.read(2, 1, true, 7)).to.include({ nextOffset: 6 });
     expect(tail.read(0, size + 1, false, 7, true)).to.include({ nextOffset: 1, sizeInBytes: size + 1 });
@@ -139,10 +139,10 @@ describe('The blocks of the tail memory', () => {
 
 describe('A read of the tail memory', () => {
   it('skips no batch that exceeds the limit, and knows nothing below the first block', () => {
-    const tail = new LogTail(new TailMemory());
+    const tail = new LogTailCache(new TailCacheMemory());
     for (const [offset, size] of [10, 800, 10].entries()) tail.append(storedAt(offset, batch({ size })), offset, offset + 1);
     expect(offsetsIn(tail.read(0, 500, true, 3)?.chunks ?? [])).to.deep.equal([0]);
-    tail.dropBelow(1);
+    tail.evictBelow(1);
     expect([1, 2].map((offset) => tail.read(offset, 500, true, 3)?.nextOffset)).to.deep.equal([undefined, 3]);
   });
 });

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import {
   type AbortedTransaction,
-  collectAborted,
+  collectOverlappingAbortedTransactions,
   formatTransactionIndex,
   parseTransactionIndex,
-  withoutLateOffsets,
+  clampLastStableOffsets,
 } from '../../src/log/transaction-index.ts';
 
 describe('Transaction index', () => {
@@ -33,7 +33,7 @@ describe('Transaction index', () => {
   it('returns the transactions that a consumer needs, and whether later segments can have more', () => {
     const collect = (from: number, to: number): [number[], boolean] => {
       const found: AbortedTransaction[] = [];
-      const complete = collectAborted(entries, from, to, found);
+      const complete = collectOverlappingAbortedTransactions(entries, from, to, found);
       return [found.map((each) => each.producerId), complete];
     };
     expect(collect(0, 3)).to.deep.equal([[], true]);
@@ -49,7 +49,7 @@ describe('Transaction index', () => {
       { producerId: 5, firstOffset: 82, lastOffset: 90, lastStableOffset: 108 },
     ];
     const found: AbortedTransaction[] = [];
-    collectAborted(withoutLateOffsets(written), 73, 100, found);
+    collectOverlappingAbortedTransactions(clampLastStableOffsets(written), 73, 100, found);
     expect(found.map(({ firstOffset }) => firstOffset)).to.deep.equal([73, 82]);
   });
 
@@ -74,6 +74,6 @@ describe('The bounds of a transaction index', () => {
   });
 
   it('end a search as soon as the last stable offset has reached its end', () => {
-    expect([7, 8, 9].filter((to) => collectAborted([entry], 0, to, []))).to.deep.equal([7, 8]);
+    expect([7, 8, 9].filter((to) => collectOverlappingAbortedTransactions([entry], 0, to, []))).to.deep.equal([7, 8]);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { LogRead } from '../../src/log/log-contract.ts';
+import type { LogReadResult } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { TailMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-memory.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { contentOf } from '../support/chunks.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
@@ -12,7 +12,7 @@ const SEEDS = process.env['SEED'] === undefined ? Array.from({ length: 60 }, (_,
 
 /** A log with an empty cache. All its records are written and below the high watermark. */
 async function filledLog(sizes: readonly number[], config = {}): Promise<Fixture> {
-  const fixture = await openLog(config, { tailMemory: new TailMemory(0) });
+  const fixture = await openLog(config, { tailMemory: new TailCacheMemory(0) });
   for (const size of sizes) {
     put(fixture.log, batch({ size }));
     await turn();
@@ -21,8 +21,14 @@ async function filledLog(sizes: readonly number[], config = {}): Promise<Fixture
   return fixture;
 }
 
-const read = async (log: Log, offset: number, maxBytes = MIB, unreadFromBytes = 1, cutsLast = false): Promise<LogRead> =>
-  log.read(offset, { maxBytes, minOneBatch: true, upTo: 'highWatermark', unreadFromBytes, cutsLast });
+const read = async (log: Log, offset: number, maxBytes = MIB, unreadFromBytes = 1, cutsLast = false): Promise<LogReadResult> =>
+  log.read(offset, {
+    maxBytes,
+    minOneBatch: true,
+    readBound: 'highWatermark',
+    minFileRangeBytes: unreadFromBytes,
+    allowsPartialLastBatch: cutsLast,
+  });
 
 describe('Log: reading file ranges', () => {
   it('returns a file range with the same bytes as a normal read, for random sizes and limits', async () => {
@@ -36,11 +42,11 @@ describe('Log: reading file ranges', () => {
         const [offset, maxBytes] = [random.below(sizes.length), 1 + random.below(20_000)];
         const seen = await read(log, offset, maxBytes, Number.POSITIVE_INFINITY);
         const found = await read(log, offset, maxBytes);
-        const bytes = found.unread === undefined ? bytesOf(found.records) : contentOf(found.unread);
+        const bytes = found.fileRange === undefined ? bytesOf(found.records) : contentOf(found.fileRange);
         const where = `seed ${seed}, offset ${offset}, at most ${maxBytes} bytes`;
         expect(bytes.equals(bytesOf(seen.records)), where).to.equal(true);
         expect([found.sizeInBytes, found.nextOffset], where).to.deep.equal([seen.sizeInBytes, seen.nextOffset]);
-        if (found.unread !== undefined) unread++;
+        if (found.fileRange !== undefined) unread++;
       }
     }
     expect(unread).to.be.greaterThan(SEEDS.length * 10);
@@ -48,8 +54,8 @@ describe('Log: reading file ranges', () => {
 
   it('reads the bytes into memory if there are fewer than `unreadFromBytes`', async () => {
     const { log } = await filledLog([100, 100, 100]);
-    expect((await read(log, 0)).unread?.length).to.equal(log.sizeInBytes);
-    expect(await read(log, 0, MIB, log.sizeInBytes + 1)).not.to.have.property('unread');
+    expect((await read(log, 0)).fileRange?.length).to.equal(log.sizeInBytes);
+    expect(await read(log, 0, MIB, log.sizeInBytes + 1)).not.to.have.property('fileRange');
   });
 
   it('ends at the bound, with a complete batch', async () => {
@@ -57,14 +63,14 @@ describe('Log: reading file ranges', () => {
     const size = log.sizeInBytes;
     put(log, batch({ size: 100 }));
     await turn();
-    const { unread, nextOffset } = await read(log, 0);
-    expect([unread?.length, nextOffset]).to.deep.equal([size, 3]);
+    const { fileRange, nextOffset } = await read(log, 0);
+    expect([fileRange?.length, nextOffset]).to.deep.equal([size, 3]);
   });
 
   it('scans batches that an earlier process has written, and returns only their file range', async () => {
     const sizes = [100, 700_000, 100, 300_000, 20, 20];
     const { files, clock, log } = await filledLog(sizes);
-    await log.close({ clean: true });
+    await log.close({ isClean: true });
     const limits = [1, 500, 800_000, MIB + 50_000, 2 * MIB].flatMap((maxBytes) => [
       [maxBytes, false] as const,
       [maxBytes, true] as const,
@@ -76,12 +82,12 @@ describe('Log: reading file ranges', () => {
         const seen = await read(reopened, offset, maxBytes, Number.POSITIVE_INFINITY, cutsLast);
         const again = await openLog({}, { files, clock, cleanShutdown: true });
         again.log.setHighWatermark(sizes.length - 1);
-        const { unread, nextOffset } = await read(again.log, offset, maxBytes, 1, cutsLast);
+        const { fileRange, nextOffset } = await read(again.log, offset, maxBytes, 1, cutsLast);
         const where = `offset ${offset}, at most ${maxBytes} bytes, cut: ${cutsLast}`;
         expect(nextOffset, where).to.equal(seen.nextOffset);
         if (seen.sizeInBytes === 0) continue;
-        if (unread === undefined) throw new Error(`${where}: the records were kept`);
-        expect(contentOf(unread).equals(bytesOf(seen.records)), where).to.equal(true);
+        if (fileRange === undefined) throw new Error(`${where}: the records were kept`);
+        expect(contentOf(fileRange).equals(bytesOf(seen.records)), where).to.equal(true);
       }
     }
   });
@@ -92,13 +98,13 @@ describe('Log: reading file ranges', () => {
     put(log, batch({ size: 700 }));
     await turn();
     log.setHighWatermark(2);
-    const { unread, nextOffset } = await read(log, 0);
-    expect([unread?.length, nextOffset]).to.deep.equal([log.sizeInBytes, 2]);
+    const { fileRange, nextOffset } = await read(log, 0);
+    expect([fileRange?.length, nextOffset]).to.deep.equal([log.sizeInBytes, 2]);
   });
 
   it('can open the file of a deleted segment until file.delete.delay.ms has passed, but no file of a closed log', async () => {
     const { files, clock, log } = await filledLog([3000, 3000, 3000], { segmentBytes: 3500, fileDeleteDelayMs: 50 });
-    const [first, second] = [(await read(log, 0)).unread, (await read(log, 1)).unread];
+    const [first, second] = [(await read(log, 0)).fileRange, (await read(log, 1)).fileRange];
     if (first === undefined || second === undefined) throw new Error('the records were looked at');
     const before = contentOf(first);
     log.advanceLogStartOffset(1);
@@ -107,7 +113,7 @@ describe('Log: reading file ranges', () => {
     await clock.advance(51);
     expect(() => first.hold()).to.throw(StorageFailure, `${DIRECTORY}/00000000000000000000.log`);
     const { file, giveBack } = second.hold();
-    await log.close({ clean: false });
+    await log.close({ isClean: false });
     expect([...files.openFiles]).to.include(file);
     expect(() => second.hold()).to.throw(StorageFailure);
     giveBack();

@@ -7,13 +7,13 @@ describe('Unstable transactions', () => {
     expect(transactions.firstOffset).to.equal(undefined);
     transactions.begin({ producerId: 1, firstOffset: 10 });
     transactions.begin({ producerId: 2, firstOffset: 12 });
-    transactions.end({ producerId: 1, firstOffset: 10, lastOffset: 20, aborted: false });
+    transactions.end({ producerId: 1, firstOffset: 10, lastOffset: 20, isAborted: false });
     transactions.onHighWatermark(19);
     transactions.onHighWatermark(20);
     expect(transactions.firstOffset).to.equal(10);
     transactions.onHighWatermark(21);
     expect(transactions.firstOffset).to.equal(12);
-    transactions.end({ producerId: 2, firstOffset: 12, lastOffset: 21, aborted: true });
+    transactions.end({ producerId: 2, firstOffset: 12, lastOffset: 21, isAborted: true });
     expect(transactions.isEmpty).to.equal(false);
     transactions.onHighWatermark(22);
     expect(transactions.isEmpty).to.equal(true);
@@ -22,15 +22,15 @@ describe('Unstable transactions', () => {
   it('return the last stable offset for the moment after a transaction ends', () => {
     const transactions = new UnstableTransactions();
     transactions.begin({ producerId: 1, firstOffset: 10 });
-    const ended = { producerId: 1, firstOffset: 10, lastOffset: 20, aborted: false };
-    expect(transactions.lastStableOffsetAfter(ended)).to.equal(21);
+    const ended = { producerId: 1, firstOffset: 10, lastOffset: 20, isAborted: false };
+    expect(transactions.computeLastStableOffsetAfter(ended)).to.equal(21);
     transactions.begin({ producerId: 2, firstOffset: 12 });
-    expect(transactions.lastStableOffsetAfter(ended)).to.equal(12);
+    expect(transactions.computeLastStableOffsetAfter(ended)).to.equal(12);
   });
 
   it('may end after their first batches were deleted', () => {
     const transactions = new UnstableTransactions();
-    transactions.end({ producerId: 1, firstOffset: 3, lastOffset: 5, aborted: true });
+    transactions.end({ producerId: 1, firstOffset: 3, lastOffset: 5, isAborted: true });
     expect(transactions.firstOffset).to.equal(3);
     transactions.onHighWatermark(6);
     expect(transactions.firstOffset).to.equal(undefined);

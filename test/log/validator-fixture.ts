@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
-import type { Invalid, Validated, ValidationOptions } from '../../src/log/validator-contract.ts';
+import type { RecordValidationFailure, ValidatedRecords, ValidationOptions } from '../../src/log/validator-contract.ts';
 import type { CompressionCodec } from '../../src/wire/compression/codec.ts';
 import type { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { CRC_AT, RecordBatch } from '../../src/wire/record-batch.ts';
@@ -37,7 +37,7 @@ export const options = (config: Partial<LogConfig> = {}, o: Partial<ValidationOp
   ...o,
 });
 
-export function accepted(records: Buffer, o = options()): Validated & { readonly batch: RecordBatch } {
+export function accepted(records: Buffer, o = options()): ValidatedRecords & { readonly batch: RecordBatch } {
   const result = validateRecords(records, o);
   if (!result.ok) throw new Error(`refused: ${result.error} ${result.reason}`);
   const batch = new RecordBatch(result.records);
@@ -45,7 +45,7 @@ export function accepted(records: Buffer, o = options()): Validated & { readonly
   return { ...result, batch };
 }
 
-export function refused(records: Buffer, o = options()): Invalid {
+export function refused(records: Buffer, o = options()): RecordValidationFailure {
   const before = Buffer.from(records);
   const result = validateRecords(records, o);
   if (result.ok) throw new Error('accepted');
@@ -53,7 +53,7 @@ export function refused(records: Buffer, o = options()): Invalid {
   return result;
 }
 
-export const withError = (error: ErrorCode, reason: string | RegExp): ((invalid: Invalid) => void) => {
+export const withError = (error: ErrorCode, reason: string | RegExp): ((invalid: RecordValidationFailure) => void) => {
   return (invalid) => {
     expect(invalid.error).to.equal(error);
     if (typeof reason === 'string') expect(invalid.reason).to.equal(reason);

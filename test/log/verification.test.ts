@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { Verifications } from '../../src/log/verification.ts';
+import { TransactionVerifications } from '../../src/log/verification.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { batch, marker } from './log-fixture.ts';
 
 describe('The verification of a transaction', () => {
-  const FIRST = { producerId: 1, producerEpoch: 5, baseSequence: 7, bumpsEpochs: true };
+  const FIRST = { producerId: 1, producerEpoch: 5, baseSequence: 7, supportsEpochBump: true };
 
   it('keeps the lowest sequence of the highest epoch', () => {
     for (const [producerEpoch, baseSequence, epoch, lowestSequence] of [
@@ -13,7 +13,7 @@ describe('The verification of a transaction', () => {
       [5, 8, 5, 7],
       [6, 8, 6, 8],
     ] as const) {
-      const verifications = new Verifications();
+      const verifications = new TransactionVerifications();
       verifications.start(FIRST, 0);
       expect(verifications.start({ ...FIRST, producerEpoch, baseSequence }, 0)).to.include({ epoch, lowestSequence });
     }
@@ -21,7 +21,7 @@ describe('The verification of a transaction', () => {
 
   it('survives only a marker of its own epoch', () => {
     const survives = (bytes: Buffer): boolean => {
-      const verifications = new Verifications();
+      const verifications = new TransactionVerifications();
       const guard = verifications.start(FIRST, 0);
       verifications.onAppended(new RecordBatch(bytes));
       return verifications.get(1) === guard;
@@ -31,7 +31,7 @@ describe('The verification of a transaction', () => {
   });
 
   it('expires exactly after producer.id.expiration.ms', () => {
-    const verifications = new Verifications();
+    const verifications = new TransactionVerifications();
     const guard = verifications.start(FIRST, 100);
     verifications.removeExpired(1099, 1000);
     expect(verifications.get(1)).to.equal(guard);

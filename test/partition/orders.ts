@@ -55,7 +55,7 @@ export class Orders {
 
   async batchesOf(id: number): Promise<string> {
     let hex = '';
-    for await (const { bytes } of this.logOf(id).batches()) hex += bytes.toString('hex');
+    for await (const { bytes } of this.logOf(id).readBatches()) hex += bytes.toString('hex');
     return hex;
   }
 

@@ -29,7 +29,12 @@ function countWakes(partition: Partition): { count: number } {
 }
 
 function tryLeaderOperations(partition: Partition): Set<ErrorCode | undefined> {
-  const verification = partition.startVerification({ producerId: 1, producerEpoch: 0, baseSequence: 0, bumpsEpochs: false });
+  const verification = partition.startVerification({
+    producerId: 1,
+    producerEpoch: 0,
+    baseSequence: 0,
+    supportsEpochBump: false,
+  });
   return new Set([
     append(partition),
     'error' in verification ? verification.error : NONE,

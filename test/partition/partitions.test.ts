@@ -154,7 +154,7 @@ describe('Partitions', () => {
     await broker.append('orders', ['a']);
     await broker.applyRecords([{ kind: 'PartitionChangeRecord', value: { topicId: idOf('orders'), partitionId: 0, leader: 1 } }]);
     expect(broker.partition('orders').epochStartOffset).to.equal(1);
-    expect(broker.partition('orders').log.leaderEpochs.latest).to.deep.equal({ epoch: 1, startOffset: 1 });
+    expect(broker.partition('orders').log.leaderEpochs.latestEntry).to.deep.equal({ epoch: 1, startOffset: 1 });
   });
 });
 

@@ -95,7 +95,7 @@ describe('A move to another directory', () => {
 
   async function readEpochs(): Promise<number[]> {
     const epochs: number[] = [];
-    for await (const batch of fixture.partition().log.batches()) epochs.push(batch.partitionLeaderEpoch);
+    for await (const batch of fixture.partition().log.readBatches()) epochs.push(batch.partitionLeaderEpoch);
     return epochs;
   }
 
@@ -181,7 +181,7 @@ describe('A move to another directory', () => {
 
   it('hides no defect', async () => {
     const respond = await moveUntilAssignment();
-    fixture.directory('b').adopt = () => assert.fail('a defect');
+    fixture.directory('b').promoteFutureLog = () => assert.fail('a defect');
     await Promise.all([assert.rejects(fixture.partitions.waitForMoves(), /a defect/), respond(NONE)]);
   });
 
@@ -246,7 +246,7 @@ describe('A move to another directory', () => {
   for (const isInMemory of [true, false]) {
     it(`includes a last batch that is ${isInMemory ? 'still' : 'no longer'} in memory`, async () => {
       const { log } = fixture.partition();
-      if (!isInMemory) log.readQueued = () => undefined;
+      if (!isInMemory) log.readIncludingQueued = () => undefined;
       await moveWithLateChange(() => {
         appendEpochs(log, [1]);
         return isInMemory ? undefined : log.flush();
@@ -270,7 +270,7 @@ describe('A move to another directory', () => {
     await fixture.complete(fixture.directory('a').setCleanedOffset(fixture.partition().log, 2));
     await fixture.complete(fixture.directory('a').checkpoint());
     await fixture.move('b');
-    assert.equal(fixture.directory('b').cleanedOffset(fixture.partition().log), 2);
+    assert.equal(fixture.directory('b').getCleanedOffset(fixture.partition().log), 2);
     assert.doesNotMatch(String(fixture.files.readFile('/a/replication-offset-checkpoint')), /orders/);
   });
 

@@ -69,7 +69,7 @@ describe('The memory of replicated batches', () => {
     for (const [index, batch] of batches.entries()) {
       const { records } = await broker
         .partition('orders', index)
-        .log.read(0, { maxBytes: 1e6, minOneBatch: true, upTo: 'logEnd' });
+        .log.read(0, { maxBytes: 1e6, minOneBatch: true, readBound: 'logEnd' });
       expect(Buffer.concat([records].flat()).equals(batch), `batch of ${SIZES[index]} bytes`).to.equal(true);
     }
   });

@@ -1,6 +1,6 @@
 /** Partitions that are moved between two log directories. Runs whole brokers with in-memory disks and a virtual clock. */
 import { expect } from 'chai';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
@@ -95,9 +95,9 @@ const recorded = (world: SmallWorld, topic: string, index = 0): string | undefin
 };
 
 async function valuesOf({ log }: Partition): Promise<string[]> {
-  checkInvariants(log);
+  checkLogInvariants(log);
   const values: string[] = [];
-  for await (const batch of log.batches()) for (const { value } of recordsOf(batch)) values.push(String(value));
+  for await (const batch of log.readBatches()) for (const { value } of recordsOf(batch)) values.push(String(value));
   return values;
 }
 

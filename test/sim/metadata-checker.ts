@@ -43,7 +43,7 @@ export class MetadataChecker extends Observer implements Checker {
     const isSynced = !this.world.isSingle || highWatermark <= log.recoveryPoint;
     demand(isSynced, () => `metadata up to ${highWatermark} is committed, and synced up to ${log.recoveryPoint}`);
     // Undefined for records from before a restart. `checkWhole` reads them.
-    const read = log.readQueued(from, READ_BYTES);
+    const read = log.readIncludingQueued(from, READ_BYTES);
     this.comparedTo.set(metadata, Math.min(read?.nextOffset ?? highWatermark, highWatermark));
     for (const batch of batchesOf(Buffer.concat(read?.chunks ?? [])))
       if (batch.lastOffset < highWatermark) this.compare(nodeId, batch);
@@ -51,7 +51,7 @@ export class MetadataChecker extends Observer implements Checker {
 
   async checkWhole({ nodeId, log }: Metadata): Promise<void> {
     const { highWatermark } = log;
-    for await (const batch of log.batches()) if (batch.lastOffset < highWatermark) this.compare(nodeId, batch);
+    for await (const batch of log.readBatches()) if (batch.lastOffset < highWatermark) this.compare(nodeId, batch);
   }
 
   private compare(nodeId: number, batch: RecordBatch): void {

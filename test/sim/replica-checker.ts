@@ -7,7 +7,7 @@
  * - An intact replica never loses one of them.
  */
 import { getOrAdd } from '../../src/basics/map-entries.ts';
-import { checkInvariants } from '../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../src/log/invariants.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { batchesOf } from '../../src/wire/record-batch.ts';
@@ -60,7 +60,7 @@ export class ReplicaChecker extends Observer implements Checker {
   thoroughly(): void {
     for (const { broker, state, isFailing } of this.world.nodes) {
       const directories = state === 'up' && !isFailing ? broker?.services.logDirectories : undefined;
-      for (const directory of directories ?? []) for (const log of directory.logs()) checkInvariants(log);
+      for (const directory of directories ?? []) for (const log of directory.listLogs()) checkLogInvariants(log);
     }
   }
 
@@ -190,7 +190,7 @@ function* batchesIn(log: Log, from: Place, startOffset: number) {
     const { path } = segment;
     if (from.path !== '' && segment.baseOffset < from.offset && path !== from.path) continue;
     if (log.writtenOffset <= segment.baseOffset) return;
-    const file = segment.handles.file(path);
+    const file = segment.handles.getFile(path);
     // The cleaner may have replaced the file.
     const start = path === from.path && segment.baseOffset >= startOffset ? from.position : 0;
     const bytes = Buffer.alloc(file.size() - start);

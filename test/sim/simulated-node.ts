@@ -4,7 +4,7 @@ import { sourcesOf } from '../../src/broker/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';
-import { isDeletedName } from '../../src/log/segment-names.ts';
+import { isDeletedFileName } from '../../src/log/segment-names.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { inlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';
@@ -120,7 +120,7 @@ export class SimulatedNode {
       beforeOperation: (operation, path) => {
         if (world.isChecking) return;
         this.beforeOperation?.(operation, path);
-        const isInUse = scheduler.nowMs < this.deletedInUseUntilMs && (isDeletedName(path) || path.endsWith('-delete'));
+        const isInUse = scheduler.nowMs < this.deletedInUseUntilMs && (isDeletedFileName(path) || path.endsWith('-delete'));
         if (isInUse && operation === 'remove') throw new StorageFailure(operation, path, 'EBUSY');
       },
     });

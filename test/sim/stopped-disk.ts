@@ -1,5 +1,5 @@
 /** Checks that a power cut after a clean shutdown takes nothing from the partitions that Blumfeld or Apache Kafka needs. */
-import { partitionFolders } from '../../src/log/partition-directory-name.ts';
+import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
 import type { Random } from '../../src/world/random.ts';
 import type { FakeFiles } from './fake-files.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -20,7 +20,7 @@ export function checkStoppedDisk(
   const files = stopped.copy();
   const randoms = [NOTHING_SURVIVES, ...Array.from({ length: RANDOM_CUTS }, (_, seed) => new SeededRandom(seed))];
   const disks = randoms.map((random) => files.imagineCrash(random));
-  for (const partition of partitionFolders(files, dataDir)) {
+  for (const partition of listPartitionFolders(files, dataDir)) {
     if (partition.state !== 'live') continue;
     const folder = `${dataDir}/${partition.name}`;
     const paths = files.list(folder).flatMap(({ name }) => (NEEDED.test(name) ? [`${folder}/${name}`] : []));

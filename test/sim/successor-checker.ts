@@ -44,7 +44,7 @@ export class SuccessorChecker extends Observer implements Checker {
       this.metadataEnds.set(metadata, metadata.logEndOffset);
       for (const { topic, writes } of this.lives.values()) {
         const log = logDirectories[0]?.get(topic.name, 0);
-        const cleaned = log?.topicId === topic.id ? (logDirectories[0]?.cleanedOffset(log) ?? 0) : 0;
+        const cleaned = log?.topicId === topic.id ? (logDirectories[0]?.getCleanedOffset(log) ?? 0) : 0;
         if (cleaned > 0) this.world.count('compacted');
         demand(
           cleaned <= writes.length,
@@ -107,7 +107,7 @@ export class SuccessorChecker extends Observer implements Checker {
     const { brokers, model } = this.world;
     for (const { id: nodeId, broker, files } of brokers) {
       const { logDirectories = [], fetchSessions } = broker?.services ?? {};
-      const log = logDirectories.flatMap((one) => [...one.logs()]).find(({ topicId }) => model.deletedIds.has(topicId ?? ''));
+      const log = logDirectories.flatMap((one) => [...one.listLogs()]).find(({ topicId }) => model.deletedIds.has(topicId ?? ''));
       const folder = log?.directory ?? files.list('/data').find(({ name }) => name.endsWith('-delete'))?.name;
       if (folder !== undefined) return `node ${nodeId} still has ${folder} of a deleted topic`;
       for (const { sessions, id } of this.abandoned)

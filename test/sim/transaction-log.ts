@@ -79,7 +79,7 @@ export function statesOf(batch: RecordBatch): readonly { readonly id: string; re
 function* batchesIn(log: Log): Iterable<RecordBatch> {
   for (const segment of log.segmentList()) {
     if (log.writtenOffset <= segment.baseOffset) return;
-    const file = segment.handles.file(segment.path);
+    const file = segment.handles.getFile(segment.path);
     const bytes = Buffer.alloc(file.size());
     file.read(bytes, 0);
     yield* batchesOf(bytes);

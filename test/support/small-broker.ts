@@ -174,7 +174,7 @@ export class SmallBroker {
       path: '/data',
       failure: undefined,
       partitionCount: 0,
-      futures: () => [],
+      listFutureLogs: () => [],
       openLogs: () => Promise.resolve(),
       prepareToDelete: () => Promise.resolve(),
       deletionsSynced: () => Promise.resolve(),
@@ -200,7 +200,7 @@ export class SmallBroker {
         this.#logs.delete(key(topic, index));
         return Promise.resolve();
       },
-      space: () => this.files.space(),
+      getDiskSpace: () => this.files.space(),
     };
     return directory as unknown as LogDirectory;
   }

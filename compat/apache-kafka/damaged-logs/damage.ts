@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { LEADER_EPOCH_FILE } from '../../../src/log/leader-epochs.ts';
-import { BATCH_OVERHEAD, batchSizeAt, lastOffsetAt } from '../../../src/log/batch-header.ts';
-import { holdsOffset } from '../../../src/log/batch-search.ts';
-import { offsetOfName } from '../../../src/log/segment-names.ts';
+import { BATCH_OVERHEAD, readBatchSize, readLastOffset } from '../../../src/log/batch-header.ts';
+import { canSegmentHoldOffset } from '../../../src/log/batch-search.ts';
+import { parseOffsetFromFileName } from '../../../src/log/segment-names.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
 import type { SeededRandom } from '../../../test/sim/seeded-random.ts';
 
@@ -89,14 +89,14 @@ function stopsApacheKafka(folder: string, damage: Damage, wasKilled: boolean): b
   if (way === 'swapped' && file.endsWith('.log') && wasKilled) return true;
   // Apache Kafka cannot extend an index that it has already preallocated with the maximum size.
   if (wasKilled && file.endsWith('index') && (way === 'garbage' || way === 'zeros' || way === 'doubled')) return true;
-  if (wasKilled && file.endsWith('.log') && hasOtherOffsets(left, offsetOfName(file) ?? 0)) return true;
+  if (wasKilled && file.endsWith('.log') && hasOtherOffsets(left, parseOffsetFromFileName(file) ?? 0)) return true;
   const last = readdirSync(folder)
     .filter((name) => name.endsWith('.log'))
     .toSorted()
     .at(-1);
   if (last === undefined) return false;
   const bytes = leftBy(folder, damage, last) ?? Buffer.alloc(0);
-  return !endsReadably(bytes, leftBy(folder, damage, last.replace(/log$/, 'index')), offsetOfName(last) ?? 0);
+  return !endsReadably(bytes, leftBy(folder, damage, last.replace(/log$/, 'index')), parseOffsetFromFileName(last) ?? 0);
 }
 
 /** Returns the content of a file after the damage, or undefined if the file is missing. */
@@ -111,9 +111,9 @@ function leftBy(folder: string, { way, file, at, by, other }: Damage, name: stri
 /** True if a batch has an offset that is impossible for its segment. Recovery then assumes that an older version wrote it. */
 function hasOtherOffsets(bytes: Buffer, baseOffset: number): boolean {
   for (let position = 0, size = 0; bytes.length - position >= BATCH_OVERHEAD; position += size) {
-    size = batchSizeAt(bytes, position);
+    size = readBatchSize(bytes, position);
     if (size < 0) return false;
-    if (!holdsOffset(baseOffset, lastOffsetAt(bytes, position))) return true;
+    if (!canSegmentHoldOffset(baseOffset, readLastOffset(bytes, position))) return true;
   }
   return false;
 }
@@ -132,10 +132,10 @@ function endsReadably(bytes: Buffer, index: Buffer | undefined, baseOffset: numb
 function isReadableFrom(bytes: Buffer, start: number, baseOffset: number): boolean {
   let lastOffset = baseOffset;
   for (let position = start; bytes.length - position >= UP_TO_MAGIC; ) {
-    const size = batchSizeAt(bytes, position);
+    const size = readBatchSize(bytes, position);
     if (size < 0) return false;
     if (bytes.length - position < size) break;
-    lastOffset = lastOffsetAt(bytes, position);
+    lastOffset = readLastOffset(bytes, position);
     position += size;
   }
   return lastOffset >= 0;

@@ -1,5 +1,5 @@
 /** Reads everything that clients can find out about a log. Then appends records and reads the log again. */
-import { BATCH_OVERHEAD, batchSizeAt, lastOffsetAt, SHORTEST_BATCH } from '../../../src/log/batch-header.ts';
+import { BATCH_OVERHEAD, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from '../../../src/log/batch-header.ts';
 import { RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { recordsOf } from '../../../src/wire/record.ts';
@@ -57,7 +57,7 @@ async function offsets(client: PlainClient, { topic, partition, timestamps }: Qu
 function shownBatch(records: Buffer | null): string {
   const bytes = records ?? Buffer.alloc(0);
   if (bytes.length === 0) return 'nothing';
-  const size = bytes.length < SHORTEST_BATCH ? -1 : batchSizeAt(bytes, 0);
+  const size = bytes.length < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, 0);
   if (size < 0 || size > bytes.length) return 'no batch';
   const batch = new RecordBatch(bytes, 0);
   if (!batch.isValid) return `${batch.baseOffset} unsound`;
@@ -65,7 +65,7 @@ function shownBatch(records: Buffer | null): string {
 }
 
 const lastOffsetOf = (records: Buffer | null): number =>
-  records === null || records.length < BATCH_OVERHEAD ? -1 : lastOffsetAt(records, 0);
+  records === null || records.length < BATCH_OVERHEAD ? -1 : readLastOffset(records, 0);
 
 /** Fetches the first batch at each offset, with both isolation levels. */
 async function batches(client: PlainClient, { topic, partition }: Questions, at: readonly number[], view: View): Promise<void> {

@@ -50,7 +50,7 @@ function listSegmentOffsetsBefore(
   const segments = log.segmentList();
   const segmentStarts = segments.map((segment) => ({
     offset: Math.max(segment.baseOffset, log.logStartOffset),
-    modifiedMs: segment.modifiedMs(),
+    modifiedMs: segment.getLastModifiedMs(),
   }));
   if ((segments.at(-1)?.size ?? 0) > 0) segmentStarts.push({ offset: log.logEndOffset, modifiedMs: nowMs });
   const targetTimestamp = Number(timestamp);

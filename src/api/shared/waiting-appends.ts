@@ -5,7 +5,14 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsSlice, giveWay, Slices } from '../../world/slices.ts';
-import type { AppendResult, RequestContext, Partition, PartitionAppendOptions, Prevalidated, Request } from '../context.ts';
+import type {
+  AppendResult,
+  RequestContext,
+  Partition,
+  PartitionAppendOptions,
+  PrevalidationResult,
+  Request,
+} from '../context.ts';
 import { type ProducePartitionResponse, buildProduceError } from './produce-answers.ts';
 
 type AppendWait =
@@ -24,7 +31,7 @@ export type AppendAttempt<T> = { readonly kind: 'done'; readonly result: T } | A
 export interface QueuedBatch {
   readonly data: Request<'produce'>['topicData'][number]['partitionData'][number];
   /** The result of the worker thread. The batch goes there again if the config of its topic has changed meanwhile. */
-  prevalidated: Prevalidated | undefined;
+  prevalidated: PrevalidationResult | undefined;
   response: ProducePartitionResponse | undefined;
 }
 
@@ -46,12 +53,12 @@ const MANY_PARTITIONS_TIME_SLICE = { sliceMs: 10 };
 export const toCompletedAttempt = <T>(result: T): AppendAttempt<T> => ({ kind: 'done', result });
 
 export function tryAppend(partition: Partition, records: Buffer, options: PartitionAppendOptions): AppendAttempt<AppendResult> {
-  const pendingRead = partition.isLeader ? partition.log.readEarlierBatches(records) : undefined;
+  const pendingRead = partition.isLeader ? partition.log.loadEarlierProducerBatches(records) : undefined;
   if (pendingRead !== undefined) return { kind: 'read', pendingRead };
   try {
     return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
-    if (options.eventLoopWork?.gaveUpWith(error) !== true) throw error;
+    if (options.eventLoopWork?.isLargeBatchError(error) !== true) throw error;
     return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
   }
 }
@@ -79,7 +86,7 @@ function appendFromIndex<Q extends BatchQueue>(
   for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
     const batch = batches[batchIndex] as QueuedBatch;
     const shouldYield =
-      eventLoopWork?.isDue === true ||
+      eventLoopWork?.isExhausted === true ||
       (batchIndex > firstIndex && (timeSlicer ??= new Slices(context.clock, sliceOptions)).isDue(WORK_ITEMS_PER_BATCH));
     const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
     eventLoopWork?.resetAfterTurn(context.clock);

@@ -1,7 +1,7 @@
 /** The directory of a cluster: a data directory for each node, such as `controller`, `controller-101` and `broker-1`. */
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { COUNTS_FOLDER } from '../../lab/faults/shared-count.ts';
-import { isInUse } from '../../log/directory-lock.ts';
+import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
@@ -24,7 +24,8 @@ export async function clusterIn(files: Files, path: string, counts: NodeCounts):
   const foreign = folders.find(({ name }) => !/^(?:controller|controller-10[1-9]|broker-[1-9]\d?)$/.test(name));
   if (foreign !== undefined)
     throw new SettingsError(`${path} contains ${foreign.name}, which is not a node of a cluster; name an empty directory`);
-  for (const one of [path, ...folders.map(({ name }) => `${path}/${name}`)]) if (await isInUse(files, one)) throw inUse(path);
+  for (const one of [path, ...folders.map(({ name }) => `${path}/${name}`)])
+    if (await isDirectoryLocked(files, one)) throw inUse(path);
   const ids = folders.map(({ name }) => Number(name.split('-')[1] ?? CONTROLLER_ID));
   const there = Math.max(0, ...ids.filter((id) => !isController(id)));
   if (there > brokers)

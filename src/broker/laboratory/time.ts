@@ -48,7 +48,7 @@ function isDiskBusy(partitions: Partitions): boolean {
   for (const partition of partitions.listAll()) {
     if (partition.failure !== ErrorCode.NONE) continue;
     const { log } = partition;
-    if (log.writtenOffset < log.logEndOffset || log.compaction.isCompacting) return true;
+    if (log.writtenOffset < log.logEndOffset || log.compactionGate.isCompacting) return true;
   }
   return false;
 }

@@ -7,7 +7,7 @@
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
-import { directoryName } from '../../log/partition-directory-name.ts';
+import { formatDirectoryName } from '../../log/partition-directory-name.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 
@@ -43,7 +43,7 @@ export async function removeTopicsWithoutDirectories(
   const spelled = new Map([...found.keys()].map((name) => [name.toLowerCase(), name]));
   const removed: string[] = [];
   for (const topic of [...controller.image.topicsByName.values()]) {
-    const names = [...topic.partitions.keys()].map((partition) => directoryName(topic.name, partition));
+    const names = [...topic.partitions.keys()].map((partition) => formatDirectoryName(topic.name, partition));
     const taken = names.map((name) => spelled.get(name.toLowerCase())).find((name, i) => name !== undefined && name !== names[i]);
     if (taken === undefined) continue;
     for (const name of names) refuseIfWritten(files, found.get(name), name, topic, taken);

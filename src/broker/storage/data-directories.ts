@@ -14,7 +14,7 @@ import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { DiskNames } from '../../machine/metadata/topic-operations.ts';
 import type { BatchThread } from '../../log/batch-thread.ts';
-import { TailMemory } from '../../log/tail-memory.ts';
+import { TailCacheMemory } from '../../log/tail-memory.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
@@ -96,7 +96,7 @@ export async function openDirectories(
   refuseOrphans(surveyed, metadata);
   const found = surveyed.find(({ meta }) => meta !== undefined)?.meta;
   const cluster = found?.clusterId ?? (await clusterId()) ?? randomUuid(world.random);
-  const tailMemory = new TailMemory();
+  const tailMemory = new TailCacheMemory();
   const opened = new Map<string, LogDirectory>();
   try {
     for (const one of surveyed) {
@@ -206,12 +206,12 @@ function refuseOtherOwners(surveyed: readonly Surveyed[], nodeId: number, metada
 
 async function openOne(options: LogDirectoryOptions, { failure }: Surveyed, isMetadata: boolean): Promise<LogDirectory> {
   const unknown = { ...options, identity: { ...options.identity, directoryId: DIRECTORY_LOST } };
-  if (failure !== undefined) return LogDirectory.offline(unknown, failure);
+  if (failure !== undefined) return LogDirectory.createOffline(unknown, failure);
   try {
     return await LogDirectory.open(options);
   } catch (error) {
     if (isMetadata || !(error instanceof StorageFailure)) throw errorWithRemedy(options.path, error);
-    return LogDirectory.offline(unknown, error);
+    return LogDirectory.createOffline(unknown, error);
   }
 }
 
@@ -248,14 +248,14 @@ function optionsFor(
     flushStartOffsetCheckpointIntervalMs: settings.int('log.flush.start.offset.checkpoint.interval.ms'),
     highWatermarkCheckpointIntervalMs: settings.long('replica.high.watermark.checkpoint.interval.ms'),
     retentionCheckIntervalMs: settings.long('log.retention.check.interval.ms'),
-    live: {
+    dynamicSettings: {
       producerIdExpirationMs: settings.int('producer.id.expiration.ms'),
       directoryDeleteDelayMs: settings.long('log.segment.delete.delay.ms'),
       verifiesTransactions: settings.boolean('transaction.partition.verification.enable'),
     },
     producerIdExpirationCheckIntervalMs: settings.int('producer.id.expiration.check.interval.ms'),
     onFailure: (failure: StorageFailure) => onFailure(path, failure),
-    onStray,
+    onStrayPartition: onStray,
     onRemovalRefused,
   };
 }

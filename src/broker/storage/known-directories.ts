@@ -7,7 +7,7 @@ import { firstNames } from '../../basics/shortened.ts';
 import { RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
-import { partitionFolders } from '../../log/partition-directory-name.ts';
+import { listPartitionFolders } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { DIRECTORY_LOST, directoryOf, isAssigned } from '../../wire/directory-id.ts';
@@ -67,7 +67,7 @@ export function emptiedReplicas(
   const isUnused = ({ path, failure }: LogDirectory): boolean =>
     failure === undefined &&
     (isOnlyVoter || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
-    partitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
+    listPartitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
   const unusedIds = all.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];
   return [...image.topicsById].flatMap(([topicId, { partitions }]) =>

@@ -1,6 +1,6 @@
 /** Finds replicas whose logs are missing at startup, although the checkpoints of their directory name them. */
 import type { LogDirectory } from '../../log/log-directory.ts';
-import { directoryName, partitionFolders } from '../../log/partition-directory-name.ts';
+import { formatDirectoryName, listPartitionFolders } from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -44,7 +44,7 @@ function missingIn(files: Files, directory: LogDirectory, online: readonly LogDi
   let folders: ReadonlyMap<string, string> | undefined;
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
-      const name = directoryName(topic.name, partition.index);
+      const name = formatDirectoryName(topic.name, partition.index);
       if (!partition.replicas.includes(nodeId) || !directory.mayHaveHadRecords(name)) continue;
       if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
       folders ??= foldersFor(files, directory, online);
@@ -64,10 +64,10 @@ function missingIn(files: Files, directory: LogDirectory, online: readonly LogDi
 function foldersFor(files: Files, home: LogDirectory, online: readonly LogDirectory[]): Map<string, string> | undefined {
   const paths = new Map<string, string>();
   for (const directory of [home, ...online.filter((one) => one !== home)]) {
-    const folders = ifReadable(() => partitionFolders(files, directory.path));
+    const folders = ifReadable(() => listPartitionFolders(files, directory.path));
     if (folders === undefined && directory === home) return undefined;
     for (const { topic, partition, state, name } of folders ?? []) {
-      const key = directoryName(topic, partition);
+      const key = formatDirectoryName(topic, partition);
       const isLog = state === 'live' || (state === 'future' && directory === home);
       if (isLog && !paths.has(key)) paths.set(key, `${directory.path}/${name}`);
     }

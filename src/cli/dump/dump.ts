@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { basename, dirname, resolve } from 'node:path';
 import { shownJson, shownLines } from '../../basics/control-characters.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
-import { offsetOfName } from '../../log/segment-names.ts';
+import { parseOffsetFromFileName } from '../../log/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { dumpOffsetIndex, dumpSnapshot, dumpTimeIndex, dumpTransactionIndex } from './index-file.ts';
@@ -16,7 +16,7 @@ import { toggle } from '../flags.ts';
 import { command, plainComplaint } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
-import { CLEANER_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
+import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 
 /** Suffixes of files that are being written, replaced or deleted. The suffix does not change the format of the file. */
@@ -40,7 +40,7 @@ const BY_NAME: { readonly [name: string]: Kind } = {
   [RECOVERY_POINT_FILE]: dumpOffsetCheckpoint,
   [HIGH_WATERMARK_FILE]: dumpOffsetCheckpoint,
   [LOG_START_FILE]: dumpOffsetCheckpoint,
-  [CLEANER_FILE]: dumpOffsetCheckpoint,
+  [CLEANER_CHECKPOINT_FILE]: dumpOffsetCheckpoint,
   'partition.metadata': dumpProperties,
   'meta.properties': dumpProperties,
   'quorum-state': dumpJson,
@@ -50,7 +50,7 @@ const BY_NAME: { readonly [name: string]: Kind } = {
 /** Throws an Error if the file is damaged or of an unknown kind. */
 export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
   const name = basename(path).replace(TEMPORARY_SUFFIX, '');
-  const offset = offsetOfName(name.replace('-', '.'));
+  const offset = parseOffsetFromFileName(name.replace('-', '.'));
   const suffix = name.slice(name.lastIndexOf('.'));
   const kind = BY_NAME[name] ?? (offset === undefined ? undefined : BY_SUFFIX[suffix]);
   if (kind === undefined) {

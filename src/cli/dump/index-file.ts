@@ -1,5 +1,5 @@
 /** Dumps `.index`, `.timeindex`, `.txnindex` and `.snapshot` files. */
-import { readEntries } from '../../log/index-entries.ts';
+import { readIndexEntries } from '../../log/index-entries.ts';
 import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/offset-index.ts';
 import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
 import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
@@ -13,10 +13,10 @@ const dumpIndex = (entrySize: number, Index: typeof OffsetIndex | typeof TimeInd
   function* (files: Files, path: string, baseOffset: number): Generator<DumpItem> {
     if (files.stat(path) === undefined)
       throw new Error(`${path} does not exist (ENOENT); a broker writes the indexes of the newest segment when it stops`);
-    const entries = readEntries(files, path, entrySize);
+    const entries = readIndexEntries(files, path, entrySize);
     if (entries === undefined) throw damaged(path, `its size is not a multiple of ${entrySize}`);
     const index = new Index(baseOffset, entries);
-    for (let i = 0; i < index.count; i++) yield item({ ...index.entry(i) });
+    for (let i = 0; i < index.count; i++) yield item({ ...index.getEntry(i) });
   };
 
 export const dumpOffsetIndex = dumpIndex(OFFSET_ENTRY_SIZE, OffsetIndex);

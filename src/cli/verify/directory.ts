@@ -5,13 +5,13 @@
 import { readCheckpoint, readOffsetCheckpoint } from '../../log/checkpoint-file.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { directoryName, parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { formatDirectoryName, parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Files } from '../../world/files.ts';
 import type { Findings } from './findings.ts';
 import { verifyMetadata } from './metadata.ts';
 import { type VerifiedPartition, verifyPartition, verifyPartitionMetadata } from './partition.ts';
-import { CLEANER_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
+import { CLEANER_CHECKPOINT_FILE, HIGH_WATERMARK_FILE, LOG_START_FILE, RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
 import { OLDER_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
@@ -23,7 +23,7 @@ const CHECKPOINTS: Readonly<Record<string, string>> = {
   [RECOVERY_POINT_FILE]: 'recovery point',
   [HIGH_WATERMARK_FILE]: 'high watermark',
   [LOG_START_FILE]: 'log start',
-  [CLEANER_FILE]: 'first dirty offset',
+  [CLEANER_CHECKPOINT_FILE]: 'first dirty offset',
 };
 const KNOWN = new Set([...Object.keys(CHECKPOINTS), META_PROPERTIES_FILE, CLEAN_SHUTDOWN_FILE, LOCK_FILE, OLDER_BOOTSTRAP_FILE]);
 
@@ -93,7 +93,7 @@ function verifyFolder(
   if (parsed.state === 'delete') return findings.note(path, 'a deleted partition: the next start removes it');
   if (parsed.state === 'stray') return findings.note(path, 'a stray partition: its topic did not exist at an earlier start');
   const { topic, partition } = parsed;
-  const recoveryPoint = recoveryPoints.get(directoryName(topic, partition));
+  const recoveryPoint = recoveryPoints.get(formatDirectoryName(topic, partition));
   const verified = verifyPartition(files, { path, isClean, isMetadata: false, recoveryPoint }, findings);
   // While a replica moves between log directories, the checkpoints of this directory refer to the future log of the partition.
   const key = `${topic} ${partition}`;
@@ -120,7 +120,7 @@ function verifyCheckpoint(
   const stat = files.stat(path);
   if (stat === undefined) return findings.note(path, 'missing: the next start creates it');
   // Apache Kafka creates this file empty, and writes to it after the first compaction.
-  if (stat.size === 0 && path.endsWith(`/${CLEANER_FILE}`)) return;
+  if (stat.size === 0 && path.endsWith(`/${CLEANER_CHECKPOINT_FILE}`)) return;
   const lines = readCheckpoint(files, path);
   if (lines === undefined) return findings.wrong(path, 'its version is not 0, or the number of lines does not match');
   for (const [index, [topic = '', number = '', text]] of lines.entries()) {

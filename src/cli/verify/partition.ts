@@ -8,7 +8,7 @@ import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partit
 import type { ProducerEntry } from '../../log/producer-entry.ts';
 import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
 import { ProducerState } from '../../log/producer-state.ts';
-import { offsetOfName, paddedOffset, SNAPSHOT_SUFFIX } from '../../log/segment-names.ts';
+import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from '../../log/segment-names.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
@@ -52,7 +52,7 @@ export function verifyPartition(files: Files, o: PartitionOptions, findings: Fin
   }
   replay.end(endOffset);
   for (const name of names) {
-    const offset = offsetOfName(name);
+    const offset = parseOffsetFromFileName(name);
     const isOrphan = /\.(index|timeindex|txnindex)$/.test(name) && !segments.some(({ baseOffset }) => baseOffset === offset);
     if (isOrphan) findings.wrong(`${path}/${name}`, 'an index without a log file');
   }
@@ -75,10 +75,10 @@ function namesIn(files: Files, { path, isMetadata }: PartitionOptions, findings:
 
 function segmentsOf({ path, isClean, recoveryPoint = 0 }: PartitionOptions, names: readonly string[]): SegmentFile[] {
   const logs = names.filter((name) => name.endsWith('.log')).toSorted();
-  const endOf = (i: number): number => offsetOfName(logs[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
+  const endOf = (i: number): number => parseOffsetFromFileName(logs[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
   return logs.map((name, i) => ({
     prefix: `${path}/${name.slice(0, -'.log'.length)}`,
-    baseOffset: offsetOfName(name) ?? 0,
+    baseOffset: parseOffsetFromFileName(name) ?? 0,
     endOffset: endOf(i),
     mayBeTorn: !isClean && i === logs.length - 1,
     willBeRecovered: !isClean && endOf(i) > recoveryPoint,
@@ -103,7 +103,7 @@ class Replay {
     this.#findings = findings;
     this.#nextOffset = segments[0]?.baseOffset ?? 0;
     this.#isComplete = this.#nextOffset === 0;
-    this.#state = new ProducerState({ files, directory: path, where: path, expirationMs: Number.MAX_SAFE_INTEGER });
+    this.#state = new ProducerState({ files, directory: path, partitionName: path, expirationMs: Number.MAX_SAFE_INTEGER });
     this.#epochs = epochsIn(files, path, findings);
     for (const { name } of files.list(path)) if (name.endsWith('.snapshot')) this.#readSnapshot(files, name);
   }
@@ -113,7 +113,7 @@ class Replay {
     const entries = parseProducerSnapshot(files.readFile(path));
     if (entries === undefined)
       this.#findings.wrong(path, 'its version is unknown or its checksum does not match: producers are read from the log');
-    else this.#snapshots.set(offsetOfName(name) ?? 0, entries);
+    else this.#snapshots.set(parseOffsetFromFileName(name) ?? 0, entries);
   }
 
   take(batch: RecordBatch, path: string, position: number): void {
@@ -123,7 +123,7 @@ class Replay {
     if (batch.magic < 2) return;
     this.#compareEpoch(batch, path, position);
     this.#state.replay(batch, (transaction, lastStableOffset) => {
-      if (transaction.aborted) this.#aborted.push({ ...transaction, lastStableOffset });
+      if (transaction.isAborted) this.#aborted.push({ ...transaction, lastStableOffset });
     });
   }
 
@@ -150,7 +150,7 @@ class Replay {
   }
 
   #snapshotPath(offset: number): string {
-    return `${this.#path}/${paddedOffset(offset)}${SNAPSHOT_SUFFIX}`;
+    return `${this.#path}/${formatOffsetPrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
   /** Ignores producers that are missing from a snapshot: they may have expired. */

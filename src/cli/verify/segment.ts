@@ -1,5 +1,5 @@
 /** Verifies one segment: each batch, and whether the indexes match the batches. */
-import { readEntries } from '../../log/index-entries.ts';
+import { readIndexEntries } from '../../log/index-entries.ts';
 import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/offset-index.ts';
 import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
 import { type AbortedTransaction, parseTransactionIndex, TRANSACTION_ENTRY_SIZE } from '../../log/transaction-index.ts';
@@ -88,7 +88,7 @@ function verifyOffsetIndex(files: Files, segment: SegmentFile, batches: Readonly
   const index = new OffsetIndex(segment.baseOffset, entries);
   let previous = -1;
   for (let i = 0; i < index.count; i++) {
-    const { offset, position } = index.entry(i);
+    const { offset, position } = index.getEntry(i);
     const batch = batches.get(position);
     if (batch === undefined)
       findings.wrong(path, `an entry for position ${position}, where no batch starts`, i * OFFSET_ENTRY_SIZE);
@@ -119,7 +119,7 @@ function verifyTimeIndex(
   let at = 0;
   let previous = { timestamp: -1, offset: -1 };
   for (let i = 0; i < index.count; i++) {
-    const entry = index.entry(i);
+    const entry = index.getEntry(i);
     const position = i * TIME_ENTRY_SIZE;
     if (entry.timestamp <= previous.timestamp || entry.offset < previous.offset)
       findings.wrong(
@@ -151,7 +151,7 @@ function indexEntries(files: Files, path: string, entrySize: number, findings: F
     findings.note(path, 'missing: the next start rebuilds it');
     return undefined;
   }
-  const entries = readEntries(files, path, entrySize);
+  const entries = readIndexEntries(files, path, entrySize);
   if (entries === undefined) findings.wrong(path, `its size is not a multiple of ${entrySize}`);
   return entries;
 }

@@ -7,7 +7,7 @@ import { type Finding, Findings } from './findings.ts';
 import { toggle } from '../flags.ts';
 import { command, plainComplaint } from '../command.ts';
 import { verifyDirectory } from './directory.ts';
-import { isInUse } from '../../log/directory-lock.ts';
+import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 
 /** Returns all findings for the directory. Rejects with an Error if it is not a directory, or in use. */
@@ -20,7 +20,8 @@ export async function verifiedDirectory(files: Files, path: string): Promise<Fin
 }
 
 export async function refuseInUse(files: Files, path: string): Promise<void> {
-  if (await isInUse(files, path)) throw new Error(`${path} is in use by a broker (${LOCK_FILE} is locked); stop it first`);
+  if (await isDirectoryLocked(files, path))
+    throw new Error(`${path} is in use by a broker (${LOCK_FILE} is locked); stop it first`);
 }
 
 const textOf = ({ path, position, what, isHarmless }: Finding): string =>

@@ -129,7 +129,7 @@ async function endAtGap(o: LoadingOptions, log: Log, fromOffset: number): Promis
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
     if (next === undefined || next.baseOffset <= fromOffset) continue;
-    const endOffset = segment.nextOffset();
+    const endOffset = segment.readNextOffset();
     if (endOffset >= next.baseOffset) continue;
     const gap = `${log.directory} lacks the offsets from ${endOffset} to ${next.baseOffset - 1}`;
     const isDamaged = o.directory.cleanShutdown || next !== segments.at(-1);
@@ -151,7 +151,7 @@ async function continueSnapshot(o: LoadingOptions, log: Log, { endOffset, epoch 
     );
   }
   const isShort = log.logEndOffset < endOffset;
-  const loggedEpoch = log.leaderEpochs.epochOf(endOffset - 1);
+  const loggedEpoch = log.leaderEpochs.findEpochForOffset(endOffset - 1);
   const isOther = endOffset > log.logStartOffset && loggedEpoch >= 0 && loggedEpoch !== epoch;
   // A follower has stopped between the download of its leader's snapshot and the removal of its own records.
   if ((isShort || isOther) && (namesOthers(o) || hasBootstrapServers(o))) return log.truncateFullyAndStartAt(endOffset);
@@ -165,7 +165,7 @@ async function continueSnapshot(o: LoadingOptions, log: Log, { endOffset, epoch 
 async function loadAll(log: Log, state: MetadataState): Promise<number> {
   const from = state.committed.offset + 1;
   let bytes = 0;
-  for await (const batch of log.batches(from)) {
+  for await (const batch of log.readBatches(from)) {
     try {
       state.load(batch, from);
     } catch (error) {

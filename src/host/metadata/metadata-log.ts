@@ -279,7 +279,7 @@ export class MetadataLog implements Controller, Metadata {
     } finally {
       this.quorum.stop();
       await this.quorum.settled();
-      await this.log.close({ clean: this.failure === undefined });
+      await this.log.close({ isClean: this.failure === undefined });
     }
   }
 

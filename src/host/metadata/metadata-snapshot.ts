@@ -6,7 +6,7 @@
  * The snapshot with endOffset 0 is the bootstrap checkpoint: formatting the directory writes it, and the first leader copies it
  * into the log.
  */
-import { batchSizeAt, SHORTEST_BATCH } from '../../log/batch-header.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from '../../log/batch-header.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -73,14 +73,14 @@ const damaged = (path: string, why: string): string =>
 /** Whether `end` is followed by nothing, or only by an incomplete batch. */
 function isTruncatedAt(bytes: Buffer, end: number): boolean {
   const rest = bytes.length - end;
-  return rest < SHORTEST_BATCH || batchSizeAt(bytes, end) > rest;
+  return rest < MIN_BATCH_BYTES || readBatchSize(bytes, end) > rest;
 }
 
 /** Returns the batches before the first one that is incomplete or fails its checksum. */
 export function soundBatches(bytes: Buffer): RecordBatch[] {
   const found: RecordBatch[] = [];
   for (let at = 0; ; ) {
-    const size = bytes.length - at < SHORTEST_BATCH ? -1 : batchSizeAt(bytes, at);
+    const size = bytes.length - at < MIN_BATCH_BYTES ? -1 : readBatchSize(bytes, at);
     if (size < 0 || size > bytes.length - at) return found;
     const batch = new RecordBatch(bytes, at);
     if (batch.magic !== 2 || !batch.isValid) return found;
@@ -161,7 +161,7 @@ export function snapshotTimestamp(files: Files, directory: string, id: SnapshotI
   } finally {
     file.close();
   }
-  const size = batchSizeAt(bytes, 0);
+  const size = readBatchSize(bytes, 0);
   const first = size < 0 || size > HEADER_BYTES ? undefined : new RecordBatch(bytes, 0);
   const header = first?.isValid === true && first.isControl ? controlEntries(first)[0]?.record : undefined;
   return header?.kind === 'SnapshotHeader' ? Number(header.value.lastContainedLogTimestamp) : undefined;

@@ -8,7 +8,7 @@
  *
  * Source: Apache Kafka's SnapshotGenerator, KafkaMetadataLog.maybeClean and RaftMetadataLogCleanerManager.
  */
-import { Jobs } from '../../log/jobs.ts';
+import { JobScheduler } from '../../log/jobs.ts';
 import type { Log } from '../../log/log.ts';
 import { imageRecords } from '../../machine/metadata/image-records.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -56,7 +56,7 @@ export interface MetadataSnapshotsOptions {
 
 export class MetadataSnapshots {
   readonly #o: MetadataSnapshotsOptions;
-  readonly #jobs: Jobs;
+  readonly #jobs: JobScheduler;
   #bytesSince: number;
   /** Time of the last snapshot; before the first snapshot, time of startup. */
   #lastMs: number;
@@ -67,7 +67,7 @@ export class MetadataSnapshots {
     this.#o = o;
     this.#bytesSince = bytesSince;
     this.#lastMs = o.clock.monotonic();
-    this.#jobs = new Jobs({
+    this.#jobs = new JobScheduler({
       clock: o.clock,
       isStopped: () => o.log.failure !== undefined,
       onFailure: (error) => o.onFailure(error),
@@ -76,9 +76,9 @@ export class MetadataSnapshots {
 
   start(): void {
     const { rules, onDue } = this.#o;
-    this.#jobs.repeat(CLEANING_INTERVAL_MS, async () => this.clean());
+    this.#jobs.schedulePeriodic(CLEANING_INTERVAL_MS, async () => this.clean());
     if (rules.maxIntervalMs <= 0) return;
-    this.#jobs.repeat(Math.min(rules.maxIntervalMs, CLEANING_INTERVAL_MS), async () => {
+    this.#jobs.schedulePeriodic(Math.min(rules.maxIntervalMs, CLEANING_INTERVAL_MS), async () => {
       if (this.isDue) onDue();
     });
   }
@@ -155,7 +155,7 @@ export class MetadataSnapshots {
       const path = `${log.directory}/${snapshotName(each)}`;
       if (files.stat(path) === undefined) continue;
       files.rename(path, path + DELETED_SUFFIX);
-      log.removeFileLater(snapshotName(each) + DELETED_SUFFIX);
+      log.scheduleFileRemoval(snapshotName(each) + DELETED_SUFFIX);
     }
   }
 

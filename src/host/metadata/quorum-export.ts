@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { formatMetaProperties, META_PROPERTIES_FILE, type MetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { LOG_SUFFIX, offsetOfName, paddedOffset } from '../../log/segment-names.ts';
+import { LOG_SUFFIX, parseOffsetFromFileName, formatOffsetPrefix } from '../../log/segment-names.ts';
 import { imageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -22,7 +22,9 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
   const newest = snapshotsIn(files, directory).at(-1);
   if (newest !== undefined) loadSnapshot(state, readSnapshot(files, directory, newest), newest);
   let end = newest?.endOffset ?? 0;
-  const segments = files.list(directory).filter(({ name }) => name.endsWith(LOG_SUFFIX) && offsetOfName(name) !== undefined);
+  const segments = files
+    .list(directory)
+    .filter(({ name }) => name.endsWith(LOG_SUFFIX) && parseOffsetFromFileName(name) !== undefined);
   for (const { name } of segments.sort((a, b) => (a.name < b.name ? -1 : 1))) {
     for (const batch of soundBatches(files.readFile(`${directory}/${name}`))) {
       if (batch.lastOffset < end) continue;
@@ -67,7 +69,7 @@ export async function replaceMetadata(
   files.makeDirectory(directory);
   const before = files.list(directory).filter((entry) => !entry.directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
-  const kept = new Set([snapshotName(copy.id), `${paddedOffset(copy.id.endOffset)}${LOG_SUFFIX}`, 'partition.metadata']);
+  const kept = new Set([snapshotName(copy.id), `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`, 'partition.metadata']);
   for (const { name } of before) if (!kept.has(name)) files.remove(`${directory}/${name}`);
   await files.syncDirectory(directory);
 }
@@ -83,7 +85,7 @@ async function writeMetadata(
   const contents = { id, lastTimestampMs: state.committedTimestampMs, kraftVersion: 1, voters, records };
   await writeSnapshot(files, directory, contents, nowMs);
   // Creates an empty log that starts at the end of the snapshot.
-  files.open(`${directory}/${paddedOffset(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
+  files.open(`${directory}/${formatOffsetPrefix(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
 }
 
 /** Omits the registrations of controllers, because new controllers register themselves. */

@@ -158,7 +158,8 @@ async function samplesOf(driver: QuorumDriver, maxEpoch: number): Promise<readon
   const batchAt = async (offset: number): Promise<RecordBatch | undefined> =>
     driver.isStopped ? undefined : batchesOf(Buffer.concat([await log.read(offset, 1, 'logEnd')].flat()))[0];
   for (const { epoch, startOffset } of leaderEpochs.entries().toReversed()) {
-    const before = startOffset === 0 ? LOG_START : { epoch: leaderEpochs.epochOf(startOffset - 1), endOffset: startOffset };
+    const before =
+      startOffset === 0 ? LOG_START : { epoch: leaderEpochs.findEpochForOffset(startOffset - 1), endOffset: startOffset };
     // The log may begin in the middle of its first epoch.
     if (epoch > maxEpoch || before.epoch < 0) continue;
     const first = await batchAt(startOffset);

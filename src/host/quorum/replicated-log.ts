@@ -4,7 +4,7 @@
  * Invariants: no read overlaps with a truncation. The voters are those of the last Voters record, committed or not. Source:
  * Apache Kafka's KafkaRaftLog and KRaftControlRecordStateMachine.
  */
-import type { LogRead, ReadBound } from '../../log/log-contract.ts';
+import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 import type { LoggedVoters, QuorumLog } from '../../machine/quorum/contract.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
@@ -47,7 +47,7 @@ export class ReplicatedLog implements QuorumLog {
     if (snapshot !== undefined) opened.#beginWith(snapshot);
     const from = snapshot?.id.endOffset ?? 0;
     if (from >= log.logEndOffset) return opened;
-    for await (const batch of log.batches(from)) {
+    for await (const batch of log.readBatches(from)) {
       try {
         opened.#note(batch);
       } catch (error) {
@@ -133,10 +133,10 @@ export class ReplicatedLog implements QuorumLog {
   }
 
   /** Returns whole batches in lent memory, and none if the offset is outside the log. */
-  async read(offset: number, maxBytes: number, upTo: ReadBound): Promise<LogRead['records']> {
+  async read(offset: number, maxBytes: number, upTo: ReadBound): Promise<LogReadResult['records']> {
     while (this.#truncating !== undefined) await this.#truncating;
     if (offset < this.startOffset || offset >= this.endOffset) return [];
-    const reading = this.log.read(offset, { maxBytes, minOneBatch: true, upTo });
+    const reading = this.log.read(offset, { maxBytes, minOneBatch: true, readBound: upTo });
     if (!(reading instanceof Promise)) return reading.records;
     this.#reads.add(reading);
     return (await reading.finally(() => this.#reads.delete(reading))).records;

@@ -197,7 +197,7 @@ interface Originals {
 async function originalsFrom(partition: Partition, offset: number, lastOffset: number, maxBytes: number): Promise<Originals> {
   const records = new Map<number, KafkaRecord>();
   try {
-    const read = await partition.log.read(offset, { maxBytes, minOneBatch: true, upTo: 'highWatermark' });
+    const read = await partition.log.read(offset, { maxBytes, minOneBatch: true, readBound: 'highWatermark' });
     const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
     for (const batch of chunks.flatMap(batchesOf)) {
       for (const record of await partition.log.recordsOf(batch)) {

@@ -6,7 +6,7 @@
  * If the transaction is already open in all partitions, the result is synchronous. Otherwise the requests of one producer are
  * verified one at a time, to keep their batches in order. Source: AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
  */
-import type { FirstBatch, VerificationGuard } from '../../log/verification.ts';
+import type { TransactionFirstBatch, VerificationGuard } from '../../log/verification.ts';
 import { EPOCH_BUMP_VERSION, topicPartitionsOf } from '../../machine/transaction/transaction.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -156,7 +156,7 @@ export class TransactionVerifier {
 function startAll(claim: TransactionClaim, support: VerificationSupport, wanted: readonly ToVerify[]): readonly Verified[] {
   const { producerId, producerEpoch } = claim;
   return wanted.map(({ partition, baseSequence }): Verified => {
-    const batch: FirstBatch = { producerId, producerEpoch, baseSequence, bumpsEpochs: support === 'adds' };
+    const batch: TransactionFirstBatch = { producerId, producerEpoch, baseSequence, supportsEpochBump: support === 'adds' };
     const started = partition.startVerification(batch);
     return 'error' in started ? { error: started.error, guard: undefined } : { error: ErrorCode.NONE, guard: started.guard };
   });

@@ -28,7 +28,7 @@ export interface ReadablePartition {
     readonly logEndOffset: number;
     readonly highWatermark: number;
     readonly lastStableOffset: number;
-    batches(from: number): AsyncIterable<RecordBatch>;
+    readBatches(from: number): AsyncIterable<RecordBatch>;
     /** As `eachRecordOf`, without blocking the event loop for a large batch. */
     recordsOf?(batch: RecordBatch): Iterable<KafkaRecord> | Promise<Iterable<KafkaRecord>>;
     offsetForTimestamp(timestamp: number): Promise<{ readonly offset: number } | undefined>;
@@ -55,7 +55,7 @@ export async function* recordsIn(
   const to = Math.min(range.to, endOf(partition, isolation));
   if (from >= to) return;
   const transactionOf = partition.transactionsIn(from, to);
-  for await (const batch of log.batches(from)) {
+  for await (const batch of log.readBatches(from)) {
     if (batch.baseOffset >= to) return;
     const transaction = transactionOf(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;

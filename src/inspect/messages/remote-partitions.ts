@@ -97,7 +97,7 @@ class PartitionOfLeader implements ReadablePartition {
     return {
       ...this.#led,
       logEndOffset: this.#led.highWatermark,
-      batches: (from) => this.#batches(from),
+      readBatches: (from) => this.#batches(from),
       offsetForTimestamp: async (timestamp) => {
         const offset = await this.#offsetAt(timestamp);
         return offset < 0 ? undefined : { offset };

@@ -57,7 +57,7 @@ async function unreadOf(progress: Progress, partition: ReadablePartition): Promi
   let lag = progress.lag ?? 0;
   let records = 0;
   let firstUnread: number | undefined;
-  for await (const batch of partition.log.batches(from)) {
+  for await (const batch of partition.log.readBatches(from)) {
     if (batch.baseOffset >= to) break;
     const first = Math.max(from, batch.baseOffset);
     const count = Math.min(to, batch.lastOffset + 1) - first;

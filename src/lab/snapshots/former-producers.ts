@@ -82,7 +82,7 @@ export async function resumeProducers(services: BrokerServices, former: readonly
   const continuing = former.filter(({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION);
   const epochs = new Map(continuing.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]));
   for (const partition of partitions.listAll())
-    if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowGap(epochs);
+    if (partition.failure === ErrorCode.NONE) partition.log.producerState.allowSequenceGap(epochs);
   await Promise.all(
     former.map(({ transactionalId, isInterrupted, ...state }) =>
       until(`loaded transactional id ${transactionalId}`, async () => {

@@ -7,7 +7,7 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Stepwise } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { directoryName } from '../../log/partition-directory-name.ts';
+import { formatDirectoryName } from '../../log/partition-directory-name.ts';
 import { recordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -151,7 +151,7 @@ const flushed = async (partition: Partition): Promise<void> => {
 
 /** Returns the first offset of the batch that contains `offset`. */
 async function startOfBatch({ log }: Partition, offset: number): Promise<number> {
-  for await (const { baseOffset } of log.batches(offset)) return Math.min(offset, baseOffset);
+  for await (const { baseOffset } of log.readBatches(offset)) return Math.min(offset, baseOffset);
   return offset;
 }
 
@@ -297,7 +297,7 @@ export class NodeSnapshots implements SnapshotNode {
       const topic = then.topicsByName.get(copied.topic);
       const partition = topic?.partitions.get(copied.index);
       if (topic === undefined || partition === undefined || !this.#replicasOf(partition).includes(this.id)) return;
-      places[`${this.id}/${directoryName(copied.topic, copied.index)}`] = await receiveLog(
+      places[`${this.id}/${formatDirectoryName(copied.topic, copied.index)}`] = await receiveLog(
         this.#broker.files,
         this.#services,
         folders,

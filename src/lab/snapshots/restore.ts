@@ -6,8 +6,8 @@ import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEach, type Stepwise } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { copyAgain } from '../../log/log-copy.ts';
-import { directoryName, retiredName } from '../../log/partition-directory-name.ts';
+import { cloneLogCopy } from '../../log/log-copy.ts';
+import { formatDirectoryName, generateDeletedOrStrayName } from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import type { Surroundings } from '../../machine/metadata/decision.ts';
 import { differenceBetween } from '../../machine/metadata/image-difference.ts';
@@ -38,15 +38,15 @@ export async function receiveLog(
   { topic, index, place, ...offsets }: CopiedPartition,
   topicId: string,
 ): Promise<string> {
-  const source = `${folders[place]}/${directoryName(topic, index)}`;
+  const source = `${folders[place]}/${formatDirectoryName(topic, index)}`;
   const storedId = readPartitionMetadata(files, source) ?? topicId;
   if (storedId !== topicId)
     throw new Refusal('conflict', `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`);
   const home = logDirectories[Math.min(place, logDirectories.length - 1)] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
-  const folder = `${home.path}/${retiredName(topic, index, 'delete', random)}`;
+  const folder = `${home.path}/${generateDeletedOrStrayName(topic, index, 'delete', random)}`;
   getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, { ...offsets, folder, logDirectory: home });
-  await copyAgain(files, source, folder);
+  await cloneLogCopy(files, source, folder);
   return home.directoryId;
 }
 
@@ -91,7 +91,7 @@ function* topicsOf(
       if (partition === undefined)
         throw new Error(`all replicas of ${partitionName(name, index)} are fenced: ${replicas.join(', ')}`);
       const directories = replicas.map(
-        (broker) => places[`${broker}/${directoryName(name, index)}`] ?? directoryFor(broker, around),
+        (broker) => places[`${broker}/${formatDirectoryName(name, index)}`] ?? directoryFor(broker, around),
       );
       yield partitionRecord(id, { ...partition, directories, partitionEpoch: partitionEpoch + 1 }, version);
     }

@@ -4,7 +4,7 @@
  */
 import { mapped, type Stepwise } from '../../basics/stepwise.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
-import type { LogOffsets } from '../../log/log-copy.ts';
+import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
 import {
   type MetadataRecord,
   type MetadataRecordDraft,
@@ -15,7 +15,7 @@ import type { Files } from '../../world/files.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
 /** A partition whose log is in the snapshot. Empty partitions have no log there. */
-export interface CopiedPartition extends LogOffsets {
+export interface CopiedPartition extends CheckpointedLogOffsets {
   readonly topic: string;
   readonly index: number;
   /** Index of the snapshot folder that contains the log. */

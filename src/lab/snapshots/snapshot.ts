@@ -3,7 +3,7 @@ import { imageRecords } from '../../machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Log } from '../../log/log.ts';
 import type { Partition } from '../../partition/partition.ts';
-import { directoryName } from '../../log/partition-directory-name.ts';
+import { formatDirectoryName } from '../../log/partition-directory-name.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
@@ -47,7 +47,7 @@ export interface Copying {
 }
 
 const folderOf = ({ topic, index, place }: PlacedLog, { folders }: Copying): string =>
-  `${folders[place]}/${directoryName(topic, index)}`;
+  `${folders[place]}/${formatDirectoryName(topic, index)}`;
 
 /** A truncation raises the leader epoch, so equal states mean equal records. */
 const stateOf = (log: Log): string => `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
@@ -106,7 +106,7 @@ function eachFlushed({ logsNow, files, clock, folders }: Copying, run: (placed: 
 async function copyOne({ topic, index, place, log }: PlacedLog, folder: string): Promise<Copy> {
   if (log.isClosed)
     throw new Refusal('conflict', `${partitionName(topic, index)} was deleted or moved during the snapshot; try again`);
-  const { shared, ...offsets } = log.copyTo(folder);
+  const { completion: shared, ...offsets } = log.copyTo(folder);
   const state = stateOf(log);
   await shared;
   return { log, state, copied: { topic, index, place, ...offsets } };
@@ -121,10 +121,10 @@ async function whileUncompacted<T>(logs: readonly Log[], run: () => Promise<T>):
   try {
     for (const log of logs) {
       paused.push(log);
-      await log.compaction.pause();
+      await log.compactionGate.pause();
     }
     return await run();
   } finally {
-    for (const log of paused) log.compaction.resume();
+    for (const log of paused) log.compactionGate.resume();
   }
 }

@@ -23,54 +23,58 @@ import { Writer } from '../../wire/writer.ts';
 
 export interface BatchFilter {
   /** What happens to a batch that loses all its records. */
-  readonly whenEmpty: 'dropped' | 'kept';
+  readonly emptyBatchRetention: 'dropped' | 'kept';
   /** True for a transaction marker whose transaction has no batches left. It gets a delete horizon, as tombstones do. */
-  readonly needsHorizon: boolean;
+  readonly needsDeleteHorizon: boolean;
   /** The delete horizon for tombstones and markers that have none yet; undefined if they are kept forever. */
-  readonly horizonMs: number | undefined;
+  readonly deleteHorizonMs: number | undefined;
   /** Largest valid record, in bytes. */
   readonly maxRecordBytes: number;
-  /** Whether to keep the record. Its key is `bytes[keyFrom, keyTo)`, or null if `keyTo` is less than `keyFrom`. */
-  retains(offset: number, bytes: Buffer, keyFrom: number, keyTo: number, hasValue: boolean): boolean;
+  /** Whether to keep the record. Its key is `bytes[keyFrom, keyTo)`, or null if `keyEnd` is less than `keyStart`. */
+  shouldRetainRecord(offset: number, bytes: Buffer, keyStart: number, keyEnd: number, hasValue: boolean): boolean;
 }
 
 /** Largest decompressed size of a batch, because a buffer cannot be larger. */
-export const MAX_UNPACKED_BYTES = 0x7fff_ffff;
+export const MAX_DECOMPRESSED_BATCH_BYTES = 0x7fff_ffff;
 
 /** Returns the batch with the retained records, or undefined if it is dropped. Throws DecodeError. */
 export function filterBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
-  if (batch.magic < 2) return convert(batch, filter);
-  const section = batch.count === 0 ? Buffer.alloc(0) : recordBytesOf(batch, MAX_UNPACKED_BYTES);
-  const { facts, hasTombstone } = retainedOf(batch, section, filter);
-  const count = facts.length / 2;
-  if (count === 0) return filter.whenEmpty === 'kept' ? emptied(batch) : undefined;
-  const setsHorizon = (hasTombstone || filter.needsHorizon) && batch.deleteHorizonMs === undefined;
-  const horizonMs = setsHorizon ? filter.horizonMs : batch.deleteHorizonMs;
-  if (count === batch.count && horizonMs === batch.deleteHorizonMs) return batch.bytes;
-  return rebuilt(batch, section, facts, horizonMs);
+  if (batch.magic < 2) return convertLegacyBatch(batch, filter);
+  const recordBytes = batch.count === 0 ? Buffer.alloc(0) : recordBytesOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const { positionDeltaPairs, hasTombstone } = findRetainedRecords(batch, recordBytes, filter);
+  const count = positionDeltaPairs.length / 2;
+  if (count === 0) return filter.emptyBatchRetention === 'kept' ? buildEmptyBatch(batch) : undefined;
+  const shouldSetDeleteHorizon = (hasTombstone || filter.needsDeleteHorizon) && batch.deleteHorizonMs === undefined;
+  const deleteHorizonMs = shouldSetDeleteHorizon ? filter.deleteHorizonMs : batch.deleteHorizonMs;
+  if (count === batch.count && deleteHorizonMs === batch.deleteHorizonMs) return batch.bytes;
+  return rebuildBatch(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
 }
 
-/** `facts`: position and timestamp delta of each retained record, alternating. */
-function retainedOf(batch: RecordBatch, section: Buffer, filter: BatchFilter): { facts: number[]; hasTombstone: boolean } {
+/** `positionDeltaPairs`: position and timestamp delta of each retained record, alternating. */
+function findRetainedRecords(
+  batch: RecordBatch,
+  recordBytes: Buffer,
+  filter: BatchFilter,
+): { positionDeltaPairs: number[]; hasTombstone: boolean } {
   const { count, baseOffset } = batch;
   const cursor = new RecordCursor();
-  cursor.open(section, 0, section.length, 'whole', filter.maxRecordBytes);
-  const facts: number[] = [];
+  cursor.open(recordBytes, 0, recordBytes.length, 'whole', filter.maxRecordBytes);
+  const positionDeltaPairs: number[] = [];
   let hasTombstone = false;
   for (let i = 0; i < count; i++) {
     cursor.next();
     const hasValue = cursor.valueLength >= 0;
     const { keyPosition } = cursor;
     const offset = baseOffset + cursor.offsetDelta;
-    if (!filter.retains(offset, section, keyPosition, keyPosition + cursor.keyLength, hasValue)) continue;
-    facts.push(cursor.position, cursor.timestampDelta);
+    if (!filter.shouldRetainRecord(offset, recordBytes, keyPosition, keyPosition + cursor.keyLength, hasValue)) continue;
+    positionDeltaPairs.push(cursor.position, cursor.timestampDelta);
     if (!hasValue) hasTombstone = true;
   }
-  return { facts, hasTombstone };
+  return { positionDeltaPairs, hasTombstone };
 }
 
 /** The header fields that do not change. */
-const keptOf = (batch: RecordBatch): Omit<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'> => ({
+const copyUnchangedHeaderFields = (batch: RecordBatch): Omit<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'> => ({
   baseOffset: batch.baseOffset,
   lastOffsetDelta: batch.lastOffsetDelta,
   partitionLeaderEpoch: batch.partitionLeaderEpoch,
@@ -82,57 +86,77 @@ const keptOf = (batch: RecordBatch): Omit<BatchHeader, 'count' | 'baseTimestamp'
   timestampType: batch.timestampType,
 });
 
-const emptied = (batch: RecordBatch): Buffer =>
+const buildEmptyBatch = (batch: RecordBatch): Buffer =>
   assembleBatch(Buffer.alloc(0), {
-    ...keptOf(batch),
+    ...copyUnchangedHeaderFields(batch),
     count: 0,
     baseTimestamp: NO_TIMESTAMP,
-    maxTimestamp: isHeld(batch.maxTimestamp) ? batch.maxTimestamp : exactMaxTimestampOf(batch),
+    maxTimestamp: isSafeTimestamp(batch.maxTimestamp) ? batch.maxTimestamp : exactMaxTimestampOf(batch),
   });
 
-const isHeld = (timestamp: number): boolean => Number.isSafeInteger(timestamp);
+const isSafeTimestamp = (timestamp: number): boolean => Number.isSafeInteger(timestamp);
 
-const assembled = (
+const assembleFilteredBatch = (
   batch: RecordBatch,
   records: Writer,
-  horizonMs: number | undefined,
+  deleteHorizonMs: number | undefined,
   header: Pick<BatchHeader, 'count' | 'baseTimestamp' | 'maxTimestamp'>,
 ): Buffer => {
   const codec = batch.codec as CompressionCodec;
-  const packed = compress(codec, records.concat());
-  return assembleBatch(packed, { ...keptOf(batch), ...header, codec, deleteHorizon: horizonMs !== undefined });
+  const compressedRecords = compress(codec, records.concat());
+  return assembleBatch(compressedRecords, {
+    ...copyUnchangedHeaderFields(batch),
+    ...header,
+    codec,
+    deleteHorizon: deleteHorizonMs !== undefined,
+  });
 };
 
-function rebuilt(batch: RecordBatch, section: Buffer, facts: readonly number[], horizonMs: number | undefined): Buffer {
+function rebuildBatch(
+  batch: RecordBatch,
+  recordBytes: Buffer,
+  positionDeltaPairs: readonly number[],
+  deleteHorizonMs: number | undefined,
+): Buffer {
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
-  const oldBase = batch.baseTimestamp;
-  const baseTimestamp = horizonMs ?? appendTime ?? oldBase + (facts[1] ?? 0);
+  const oldBaseTimestamp = batch.baseTimestamp;
+  const baseTimestamp = deleteHorizonMs ?? appendTime ?? oldBaseTimestamp + (positionDeltaPairs[1] ?? 0);
   let maxTimestamp = NO_TIMESTAMP;
-  const w = new Writer(section.length + 64);
-  for (let i = 0; i < facts.length; i += 2) {
-    const delta = facts[i + 1] as number;
-    const timestamp = appendTime ?? oldBase + delta;
-    if (!isHeld(delta) || !isHeld(timestamp) || !isHeld(oldBase)) return rebuiltExactly(batch, section, facts, horizonMs);
+  const writer = new Writer(recordBytes.length + 64);
+  for (let i = 0; i < positionDeltaPairs.length; i += 2) {
+    const timestampDelta = positionDeltaPairs[i + 1] as number;
+    const timestamp = appendTime ?? oldBaseTimestamp + timestampDelta;
+    if (!isSafeTimestamp(timestampDelta) || !isSafeTimestamp(timestamp) || !isSafeTimestamp(oldBaseTimestamp))
+      return rebuildBatchWithBigIntTimestamps(batch, recordBytes, positionDeltaPairs, deleteHorizonMs);
     checkTimestamp(batch, timestamp);
     if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    repackRecord(w, section, facts[i] as number, timestamp - baseTimestamp);
+    repackRecord(writer, recordBytes, positionDeltaPairs[i] as number, timestamp - baseTimestamp);
   }
-  return assembled(batch, w, horizonMs, { count: facts.length / 2, baseTimestamp, maxTimestamp: appendTime ?? maxTimestamp });
+  return assembleFilteredBatch(batch, writer, deleteHorizonMs, {
+    count: positionDeltaPairs.length / 2,
+    baseTimestamp,
+    maxTimestamp: appendTime ?? maxTimestamp,
+  });
 }
 
-/** Like `rebuilt`, but for timestamps that a number cannot represent exactly. */
-function rebuiltExactly(batch: RecordBatch, section: Buffer, facts: readonly number[], horizonMs: number | undefined): Buffer {
-  const positions = facts.filter((_fact, index) => index % 2 === 0);
-  const timestamps = exactTimestampsAt(batch, section, positions);
+/** Like `rebuildBatch`, but for timestamps that a number cannot represent exactly. */
+function rebuildBatchWithBigIntTimestamps(
+  batch: RecordBatch,
+  recordBytes: Buffer,
+  positionDeltaPairs: readonly number[],
+  deleteHorizonMs: number | undefined,
+): Buffer {
+  const positions = positionDeltaPairs.filter((_value, index) => index % 2 === 0);
+  const timestamps = exactTimestampsAt(batch, recordBytes, positions);
   for (const timestamp of timestamps) checkTimestamp(batch, timestamp);
-  const horizon = batch.deleteHorizonMs === undefined ? horizonMs : exactBaseTimestampOf(batch);
-  const baseTimestamp = BigInt(horizon ?? timestamps[0] ?? -1n);
-  const w = new Writer(section.length + 64);
+  const exactDeleteHorizon = batch.deleteHorizonMs === undefined ? deleteHorizonMs : exactBaseTimestampOf(batch);
+  const baseTimestamp = BigInt(exactDeleteHorizon ?? timestamps[0] ?? -1n);
+  const writer = new Writer(recordBytes.length + 64);
   for (const [index, position] of positions.entries()) {
-    repackRecord(w, section, position, exactDelta(timestamps[index] ?? -1n, baseTimestamp));
+    repackRecord(writer, recordBytes, position, exactDelta(timestamps[index] ?? -1n, baseTimestamp));
   }
   const maxTimestamp = batch.timestampType === 'LogAppendTime' ? exactMaxTimestampOf(batch) : newestOf(timestamps);
-  return assembled(batch, w, horizonMs, { count: positions.length, baseTimestamp, maxTimestamp });
+  return assembleFilteredBatch(batch, writer, deleteHorizonMs, { count: positions.length, baseTimestamp, maxTimestamp });
 }
 
 /** Throws an Error for a negative timestamp other than -1 (none). Apache Kafka refuses to rewrite such records, too. */
@@ -142,35 +166,38 @@ function checkTimestamp(batch: RecordBatch, timestamp: number | bigint): void {
 }
 
 /** Converts a message set of magic 0 or 1 to a batch of magic 2; records keep their offsets and timestamps. */
-function convert(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
-  const all = recordsOf(batch, MAX_UNPACKED_BYTES);
-  const isExact = all.every(({ timestamp }) => isHeld(timestamp));
-  const timestamps = isExact ? all.map(({ timestamp }) => BigInt(timestamp)) : exactLegacyTimestampsOf(batch, MAX_UNPACKED_BYTES);
-  const records = all.flatMap((record, index) => {
+function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | undefined {
+  const allRecords = recordsOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const hasSafeTimestamps = allRecords.every(({ timestamp }) => isSafeTimestamp(timestamp));
+  const timestamps = hasSafeTimestamps
+    ? allRecords.map(({ timestamp }) => BigInt(timestamp))
+    : exactLegacyTimestampsOf(batch, MAX_DECOMPRESSED_BATCH_BYTES);
+  const records = allRecords.flatMap((record, index) => {
     const { offset, key, value } = record;
-    const isRetained = filter.retains(offset, key ?? batch.buffer, 0, key?.length ?? -1, value !== null);
+    const isRetained = filter.shouldRetainRecord(offset, key ?? batch.buffer, 0, key?.length ?? -1, value !== null);
     return isRetained ? [{ ...record, exact: timestamps[index] ?? -1n }] : [];
   });
-  const first = records[0];
-  const last = records.at(-1);
-  if (first === undefined || last === undefined) return undefined;
-  for (const { exact } of records) checkTimestamp(batch, exact);
+  const firstRecord = records[0];
+  const lastRecord = records.at(-1);
+  if (firstRecord === undefined || lastRecord === undefined) return undefined;
+  for (const { exact: exactTimestamp } of records) checkTimestamp(batch, exactTimestamp);
   const codec = batch.codec as CompressionCodec;
   const isAppendTime = batch.magic === 1 && batch.timestampType === 'LogAppendTime';
-  const horizonMs = records.some(({ value }) => value === null) ? filter.horizonMs : undefined;
-  const baseTimestamp = horizonMs === undefined ? first.exact : BigInt(horizonMs);
-  const w = new Writer();
-  for (const record of records) packRecord(w, record, record.offset - first.offset, exactDelta(record.exact, baseTimestamp));
-  return assembleBatch(compress(codec, w.concat()), {
-    baseOffset: first.offset,
-    lastOffsetDelta: last.offset - first.offset,
+  const deleteHorizonMs = records.some(({ value }) => value === null) ? filter.deleteHorizonMs : undefined;
+  const baseTimestamp = deleteHorizonMs === undefined ? firstRecord.exact : BigInt(deleteHorizonMs);
+  const writer = new Writer();
+  for (const record of records)
+    packRecord(writer, record, record.offset - firstRecord.offset, exactDelta(record.exact, baseTimestamp));
+  return assembleBatch(compress(codec, writer.concat()), {
+    baseOffset: firstRecord.offset,
+    lastOffsetDelta: lastRecord.offset - firstRecord.offset,
     partitionLeaderEpoch: batch.partitionLeaderEpoch,
     timestampType: isAppendTime ? 'LogAppendTime' : 'CreateTime',
     codec,
     count: records.length,
     baseTimestamp,
     // With LogAppendTime, all records have the timestamp of the set.
-    maxTimestamp: newestOf(records.map(({ exact }) => exact)),
-    deleteHorizon: horizonMs !== undefined,
+    maxTimestamp: newestOf(records.map(({ exact: exactTimestamp }) => exactTimestamp)),
+    deleteHorizon: deleteHorizonMs !== undefined,
   });
 }

@@ -5,58 +5,59 @@
 import type { Log } from '../log.ts';
 import type { Segment } from '../segment.ts';
 
-export type CleanableRange = ReturnType<typeof cleanableRange>;
+export type CleanableRange = ReturnType<typeof computeCleanableRange>;
 
-/** As in Apache Kafka: from the segment that contains `from`, or the first one, to the last one that begins below `to`. */
-export function segmentsBetween(segments: readonly Segment[], from: number, to: number): readonly Segment[] {
-  if (from === to) return [];
-  let first = 0;
-  for (let i = 0; i < segments.length && (segments[i] as Segment).baseOffset <= from; i++) first = i;
-  return segments.slice(first).filter((segment) => segment.baseOffset < to);
+/** As in Apache Kafka: from the segment that contains `startOffset`, or the first one, to the last one that begins below `endOffset`. */
+export function selectSegmentsInRange(segments: readonly Segment[], startOffset: number, endOffset: number): readonly Segment[] {
+  if (startOffset === endOffset) return [];
+  let firstIndex = 0;
+  for (let i = 0; i < segments.length && (segments[i] as Segment).baseOffset <= startOffset; i++) firstIndex = i;
+  return segments.slice(firstIndex).filter((segment) => segment.baseOffset < endOffset);
 }
 
-/** `noted`: the cleaner offset; undefined if the log was never cleaned. */
-export function cleanableRange(log: Log, noted: number | undefined, nowMs: number) {
+/** `cleanerOffset`: the cleaner offset; undefined if the log was never cleaned. */
+export function computeCleanableRange(log: Log, cleanerOffset: number | undefined, nowMs: number) {
   const segments = log.segmentList();
-  const active = segments.at(-1) as Segment;
-  const isReset = noted !== undefined && (noted < log.logStartOffset || noted > log.logEndOffset);
-  const firstDirtyOffset = noted === undefined || isReset ? log.logStartOffset : noted;
-  const inactive = (from: number): readonly Segment[] =>
-    from > active.baseOffset ? [] : segmentsBetween(segments, from, active.baseOffset);
-  const dirty = inactive(firstDirtyOffset);
-  const uncleanable = Math.max(firstDirtyOffset, firstUncleanable(log, active, dirty, nowMs));
-  const firstUncleanableOffset = (inactive(uncleanable)[0] ?? active).baseOffset;
-  const bytesIn = (from: number, to: number): number =>
-    segmentsBetween(segments, from, to).reduce((sum, segment) => sum + segment.size, 0);
-  const cleanBytes = bytesIn(-1, firstDirtyOffset);
-  const cleanableBytes = bytesIn(Math.min(firstDirtyOffset, firstUncleanableOffset), firstUncleanableOffset);
+  const activeSegment = segments.at(-1) as Segment;
+  const needsOffsetReset =
+    cleanerOffset !== undefined && (cleanerOffset < log.logStartOffset || cleanerOffset > log.logEndOffset);
+  const firstDirtyOffset = cleanerOffset === undefined || needsOffsetReset ? log.logStartOffset : cleanerOffset;
+  const listInactiveSegments = (startOffset: number): readonly Segment[] =>
+    startOffset > activeSegment.baseOffset ? [] : selectSegmentsInRange(segments, startOffset, activeSegment.baseOffset);
+  const dirtySegments = listInactiveSegments(firstDirtyOffset);
+  const uncleanableOffset = Math.max(firstDirtyOffset, findFirstUncleanableOffset(log, activeSegment, dirtySegments, nowMs));
+  const firstUncleanableOffset = (listInactiveSegments(uncleanableOffset)[0] ?? activeSegment).baseOffset;
+  const sumSegmentBytes = (startOffset: number, endOffset: number): number =>
+    selectSegmentsInRange(segments, startOffset, endOffset).reduce((sum, segment) => sum + segment.size, 0);
+  const cleanBytes = sumSegmentBytes(-1, firstDirtyOffset);
+  const cleanableBytes = sumSegmentBytes(Math.min(firstDirtyOffset, firstUncleanableOffset), firstUncleanableOffset);
   const totalBytes = cleanBytes + cleanableBytes;
   return {
     firstDirtyOffset,
     firstUncleanableOffset,
     /** The cleaner offset is outside the log and has to be reset. */
-    isReset,
+    isReset: needsOffsetReset,
     cleanableBytes,
     dirtyRatio: totalBytes === 0 ? 0 : cleanableBytes / totalBytes,
     /** A record has not been compacted for longer than max.compaction.lag.ms. */
-    isOverdue: isOverdue(log, dirty, nowMs),
+    isOverdue: isOverdue(log, dirtySegments, nowMs),
   };
 }
 
-function firstUncleanable(log: Log, active: Segment, dirty: readonly Segment[], nowMs: number): number {
+function findFirstUncleanableOffset(log: Log, activeSegment: Segment, dirtySegments: readonly Segment[], nowMs: number): number {
   const { minCompactionLagMs } = log.config;
-  const bound = Math.min(log.lastStableOffset, active.baseOffset);
-  if (minCompactionLagMs <= 0) return bound;
-  const young = dirty.find((segment) => segment.largestTimestamp() > nowMs - minCompactionLagMs);
-  return young === undefined ? bound : Math.min(bound, young.baseOffset);
+  const upperBoundOffset = Math.min(log.lastStableOffset, activeSegment.baseOffset);
+  if (minCompactionLagMs <= 0) return upperBoundOffset;
+  const segmentWithinMinLag = dirtySegments.find((segment) => segment.getLargestTimestamp() > nowMs - minCompactionLagMs);
+  return segmentWithinMinLag === undefined ? upperBoundOffset : Math.min(upperBoundOffset, segmentWithinMinLag.baseOffset);
 }
 
-function isOverdue(log: Log, dirty: readonly Segment[], nowMs: number): boolean {
-  const latestMs = nowMs - Math.max(0, log.config.maxCompactionLagMs);
-  if (latestMs <= 0) return false;
-  return dirty.some((segment) => {
-    const timestamp = segment.firstBatchTimestamp();
-    return timestamp > 0 && timestamp < latestMs;
+function isOverdue(log: Log, dirtySegments: readonly Segment[], nowMs: number): boolean {
+  const cutoffMs = nowMs - Math.max(0, log.config.maxCompactionLagMs);
+  if (cutoffMs <= 0) return false;
+  return dirtySegments.some((segment) => {
+    const timestamp = segment.getFirstBatchTimestamp();
+    return timestamp > 0 && timestamp < cutoffMs;
   });
 }
 
@@ -70,29 +71,29 @@ export function groupSegments(
   firstUncleanableOffset: number,
 ): Segment[][] {
   const groups: Segment[][] = [];
-  let bytes = 0;
-  let offsetBytes = 0;
-  let timeBytes = 0;
+  let groupBytes = 0;
+  let offsetIndexBytes = 0;
+  let timeIndexBytes = 0;
   for (const [index, segment] of segments.entries()) {
-    const indexes = segment.indexSizes();
+    const indexSizes = segment.getIndexSizes();
     const group = groups.at(-1);
     const lastOffset = (segments[index + 1]?.baseOffset ?? firstUncleanableOffset) - 1;
-    const fits =
+    const fitsInGroup =
       group !== undefined &&
-      bytes + segment.size <= segmentBytes &&
-      offsetBytes + indexes.offsets <= segmentIndexBytes &&
-      timeBytes + indexes.times <= segmentIndexBytes &&
+      groupBytes + segment.size <= segmentBytes &&
+      offsetIndexBytes + indexSizes.offsetIndexBytes <= segmentIndexBytes &&
+      timeIndexBytes + indexSizes.timeIndexBytes <= segmentIndexBytes &&
       (segment.size === 0 || lastOffset - (group[0] as Segment).baseOffset <= 0x7fff_ffff);
-    if (fits) {
+    if (fitsInGroup) {
       group.push(segment);
-      bytes += segment.size;
-      offsetBytes += indexes.offsets;
-      timeBytes += indexes.times;
+      groupBytes += segment.size;
+      offsetIndexBytes += indexSizes.offsetIndexBytes;
+      timeIndexBytes += indexSizes.timeIndexBytes;
     } else {
       groups.push([segment]);
-      bytes = segment.size;
-      offsetBytes = indexes.offsets;
-      timeBytes = indexes.times;
+      groupBytes = segment.size;
+      offsetIndexBytes = indexSizes.offsetIndexBytes;
+      timeIndexBytes = indexSizes.timeIndexBytes;
     }
   }
   return groups;

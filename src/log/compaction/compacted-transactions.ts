@@ -9,58 +9,65 @@ import type { RecordBatch } from '../../wire/record-batch.ts';
 import { recordsOf } from '../../wire/record.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 
-const ABORT = 0;
-const COMMIT = 1;
+const ABORT_MARKER_TYPE = 0;
+const COMMIT_MARKER_TYPE = 1;
 
-interface OpenAbort {
+interface OngoingAbortedTransaction {
   readonly transaction: AbortedTransaction;
-  seen: boolean;
+  hasBatches: boolean;
 }
 
 export class CompactedTransactions {
-  private readonly committing = new Set<number>();
-  private readonly aborting = new Map<number, OpenAbort>();
+  private readonly ongoingCommittedProducerIds = new Set<number>();
+  private readonly ongoingAbortedByProducerId = new Map<number, OngoingAbortedTransaction>();
   /** Aborted transactions that begin later in the log, by first offset in descending order. */
-  private waiting: AbortedTransaction[] = [];
+  private upcomingAbortedTransactions: AbortedTransaction[] = [];
   /** Called for each aborted transaction that stays in the index. */
   onRetained: (transaction: AbortedTransaction) => void = () => undefined;
 
   /** Call it before reading the batches of these transactions. */
-  addAborted(transactions: readonly AbortedTransaction[]): void {
+  addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
     if (transactions.length > 0)
-      this.waiting = [...this.waiting, ...transactions].toSorted((a, b) => b.firstOffset - a.firstOffset);
+      this.upcomingAbortedTransactions = [...this.upcomingAbortedTransactions, ...transactions].toSorted(
+        (a, b) => b.firstOffset - a.firstOffset,
+      );
   }
 
-  private beginUpTo(offset: number): void {
-    for (let next = this.waiting.at(-1); next !== undefined && next.firstOffset <= offset; next = this.waiting.at(-1)) {
-      this.waiting.pop();
-      if (!this.aborting.has(next.producerId)) this.aborting.set(next.producerId, { transaction: next, seen: false });
+  private consumeAbortedTransactionsUpTo(offset: number): void {
+    for (
+      let transaction = this.upcomingAbortedTransactions.at(-1);
+      transaction !== undefined && transaction.firstOffset <= offset;
+      transaction = this.upcomingAbortedTransactions.at(-1)
+    ) {
+      this.upcomingAbortedTransactions.pop();
+      if (!this.ongoingAbortedByProducerId.has(transaction.producerId))
+        this.ongoingAbortedByProducerId.set(transaction.producerId, { transaction, hasBatches: false });
     }
   }
 
   /** Whether the batch belongs to an aborted transaction and can be removed. */
-  readData(batch: RecordBatch): boolean {
-    this.beginUpTo(batch.lastOffset);
+  onBatchRead(batch: RecordBatch): boolean {
+    this.consumeAbortedTransactionsUpTo(batch.lastOffset);
     if (!batch.isTransactional) return false;
-    const aborted = this.aborting.get(batch.producerId);
-    if (aborted === undefined) this.committing.add(batch.producerId);
-    else aborted.seen = true;
-    return aborted !== undefined;
+    const abortedTransaction = this.ongoingAbortedByProducerId.get(batch.producerId);
+    if (abortedTransaction === undefined) this.ongoingCommittedProducerIds.add(batch.producerId);
+    else abortedTransaction.hasBatches = true;
+    return abortedTransaction !== undefined;
   }
 
   /** Whether the marker can be removed after its delete horizon: its transaction has no batches left. */
-  readControl(batch: RecordBatch): boolean {
-    this.beginUpTo(batch.lastOffset);
+  onControlBatchRead(batch: RecordBatch): boolean {
+    this.consumeAbortedTransactionsUpTo(batch.lastOffset);
     const [record] = recordsOf(batch);
     // An earlier compaction has removed the marker from the batch.
     if (record === undefined) return true;
-    const type = record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
-    if (type === COMMIT) return !this.committing.delete(batch.producerId);
-    if (type !== ABORT) return false;
-    const aborted = this.aborting.get(batch.producerId);
-    this.aborting.delete(batch.producerId);
-    if (aborted?.seen !== true) return true;
-    this.onRetained(aborted.transaction);
+    const markerType = record.key !== null && record.key.length >= 4 ? record.key.readInt16BE(2) : -1;
+    if (markerType === COMMIT_MARKER_TYPE) return !this.ongoingCommittedProducerIds.delete(batch.producerId);
+    if (markerType !== ABORT_MARKER_TYPE) return false;
+    const abortedTransaction = this.ongoingAbortedByProducerId.get(batch.producerId);
+    this.ongoingAbortedByProducerId.delete(batch.producerId);
+    if (abortedTransaction?.hasBatches !== true) return true;
+    this.onRetained(abortedTransaction.transaction);
     return false;
   }
 }

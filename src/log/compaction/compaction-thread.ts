@@ -5,15 +5,22 @@
 import type { Clock, Timer } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
 import type { Thread, Threads } from '../../world/threads.ts';
-import type { Compacted, CompactionReport, CompactionRequest, CompactionJob, Mapped, MappingJob } from './thread-messages.ts';
+import type {
+  CompactionJobResult,
+  CompactionReport,
+  CompactionRequest,
+  CompactionJob,
+  OffsetMapResult,
+  OffsetMapJob,
+} from './thread-messages.ts';
 import type { Throttle } from './throttle.ts';
 
 export class CompactionAborted extends Error {
   override readonly name = 'CompactionAborted';
 }
 
-interface Pending {
-  resolve(result: Mapped | Compacted): void;
+interface PendingJob {
+  resolve(result: OffsetMapResult | CompactionJobResult): void;
   reject(reason: Error): void;
 }
 
@@ -25,110 +32,110 @@ export interface CleanerThreadOptions {
 }
 
 export class CompactionThread {
-  private readonly o: CleanerThreadOptions;
+  private readonly options: CleanerThreadOptions;
   private thread: Thread | undefined;
-  private pending: Pending | undefined;
-  private aborting = false;
+  private pendingJob: PendingJob | undefined;
+  private isAborting = false;
   /** The time at which the throttle allows the thread to continue. */
   private waitUntilMs = 0;
   /** Timers of `goOn` messages that the throttle delays. */
-  private readonly delayed = new Set<Timer>();
+  private readonly throttleTimers = new Set<Timer>();
 
-  constructor(o: CleanerThreadOptions) {
-    this.o = o;
+  constructor(options: CleanerThreadOptions) {
+    this.options = options;
   }
 
-  mapDirtyPart(job: MappingJob): Promise<Mapped> {
-    return this.run({ kind: 'map', job }) as Promise<Mapped>;
+  buildOffsetMap(job: OffsetMapJob): Promise<OffsetMapResult> {
+    return this.run({ kind: 'map', job }) as Promise<OffsetMapResult>;
   }
 
-  clean(job: CompactionJob): Promise<Compacted> {
-    return this.run({ kind: 'clean', job }) as Promise<Compacted>;
+  clean(job: CompactionJob): Promise<CompactionJobResult> {
+    return this.run({ kind: 'clean', job }) as Promise<CompactionJobResult>;
   }
 
-  private run(request: CompactionRequest): Promise<Mapped | Compacted> {
+  private run(request: CompactionRequest): Promise<OffsetMapResult | CompactionJobResult> {
     this.thread ??= this.start();
     const { thread } = this;
-    this.aborting = false;
+    this.isAborting = false;
     return new Promise((resolve, reject) => {
-      this.pending = { resolve, reject };
+      this.pendingJob = { resolve, reject };
       thread.post(request);
     });
   }
 
   private start(): Thread {
-    const thread = this.o.threads.start();
+    const thread = this.options.threads.start();
     thread.onMessage((message) => {
-      if (thread === this.thread) this.take(thread, message as CompactionReport);
+      if (thread === this.thread) this.handleReport(thread, message as CompactionReport);
     });
     thread.onEnd((reason) => {
       if (thread !== this.thread) return;
       this.thread = undefined;
-      this.settle((pending) => pending.reject(reason));
+      this.settlePendingJob((pendingJob) => pendingJob.reject(reason));
     });
     return thread;
   }
 
-  private settle(how: (pending: Pending) => void): void {
-    const { pending } = this;
-    this.pending = undefined;
-    if (pending !== undefined) how(pending);
+  private settlePendingJob(settle: (pendingJob: PendingJob) => void): void {
+    const { pendingJob } = this;
+    this.pendingJob = undefined;
+    if (pendingJob !== undefined) settle(pendingJob);
   }
 
-  private take(thread: Thread, report: CompactionReport): void {
+  private handleReport(thread: Thread, report: CompactionReport): void {
     switch (report.kind) {
       case 'worked':
-        return this.answer(thread, report.bytes);
+        return this.resumeAfterThrottle(thread, report.bytes);
       case 'mapped':
       case 'cleaned':
-        return this.settle((pending) => pending.resolve(report.result));
+        return this.settlePendingJob((pendingJob) => pendingJob.resolve(report.result));
       case 'aborted':
-        return this.settle((pending) => pending.reject(new CompactionAborted('the compaction was aborted')));
+        return this.settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the compaction was aborted')));
       case 'failed': {
         const { message, storage } = report;
         const reason = storage === undefined ? new Error(message) : new StorageFailure('compaction', storage.path, storage.code);
-        return this.settle((pending) => pending.reject(reason));
+        return this.settlePendingJob((pendingJob) => pendingJob.reject(reason));
       }
     }
   }
 
-  private answer(thread: Thread, bytes: number): void {
-    const { clock, throttle } = this.o;
+  private resumeAfterThrottle(thread: Thread, processedBytes: number): void {
+    const { clock, throttle } = this.options;
     const now = clock.monotonic();
-    this.waitUntilMs = Math.max(this.waitUntilMs, now) + throttle.delayAfter(bytes);
+    this.waitUntilMs = Math.max(this.waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
     const delayMs = this.waitUntilMs - now;
-    if (delayMs <= 0 || this.aborting) return thread.post({ kind: 'goOn' });
+    if (delayMs <= 0 || this.isAborting) return thread.post({ kind: 'goOn' });
     const timer = clock.after(delayMs, () => {
-      this.delayed.delete(timer);
+      this.throttleTimers.delete(timer);
       thread.post({ kind: 'goOn' });
     });
-    this.delayed.add(timer);
+    this.throttleTimers.add(timer);
   }
 
-  private release(then: () => void): void {
-    for (const timer of this.delayed) {
+  private cancelThrottleTimers(onCancelled: () => void): void {
+    for (const timer of this.throttleTimers) {
       timer.cancel();
-      then();
+      onCancelled();
     }
-    this.delayed.clear();
+    this.throttleTimers.clear();
     this.waitUntilMs = 0;
   }
 
   /** Aborts the running job. Its promise rejects with CompactionAborted, unless the job finishes first. */
   abort(): void {
-    if (this.pending === undefined) return;
-    this.aborting = true;
+    if (this.pendingJob === undefined) return;
+    this.isAborting = true;
     const { thread } = this;
     thread?.post({ kind: 'abort' });
-    this.release(() => thread?.post({ kind: 'goOn' }));
+    this.cancelThrottleTimers(() => thread?.post({ kind: 'goOn' }));
   }
 
   /** Ends the thread, even during a job. */
   async end(): Promise<void> {
     const { thread } = this;
     this.thread = undefined;
-    this.release(() => undefined);
-    this.settle((pending) => pending.reject(new CompactionAborted('the cleaner has stopped')));
+    this.cancelThrottleTimers(() => undefined);
+    this.settlePendingJob((pendingJob) => pendingJob.reject(new CompactionAborted('the cleaner has stopped')));
     await thread?.end();
   }
 }

@@ -10,12 +10,12 @@
 import type { Clock, Timer } from '../../world/clock.ts';
 import { StorageFailure } from '../../world/files.ts';
 import type { Threads } from '../../world/threads.ts';
-import { type CleanableRange, cleanableRange } from './cleanable-range.ts';
+import { type CleanableRange, computeCleanableRange } from './cleanable-range.ts';
 import { CompactionAborted, CompactionThread } from './compaction-thread.ts';
-import { type CompactedLog, compactLog } from './log-compaction.ts';
+import { type LogCompactionResult, compactLog } from './log-compaction.ts';
 import type { LogDirectory } from '../log-directory.ts';
 import type { Log } from '../log.ts';
-import { SLOT_BYTES } from './offset-map.ts';
+import { OFFSET_MAP_SLOT_BYTES } from './offset-map.ts';
 import { Throttle } from './throttle.ts';
 import { asError } from '../../basics/thrown.ts';
 
@@ -39,197 +39,198 @@ export interface LogCleanerOptions {
   readonly threads: Threads;
   readonly directories: readonly LogDirectory[];
   readonly settings: CleanerSettings;
-  onCompacted?(cleaned: CompactedLog): void;
+  onCompacted?(result: LogCompactionResult): void;
   /** Called if a log cannot be compacted, for instance because it is corrupt. The cleaner skips it until the broker restarts. */
   onUncleanable?(log: Log, reason: Error): void;
 }
 
-interface Candidate {
+interface LogToClean {
   readonly log: Log;
   readonly directory: LogDirectory;
   readonly range: CleanableRange;
 }
 
 /** Idle threads are ended after this time. */
-const IDLE_MS = 60_000;
+const THREAD_IDLE_TIMEOUT_MS = 60_000;
 /** Largest array in Java. */
-const LARGEST_MAP_BYTES = 0x7fff_ffff;
+const MAX_OFFSET_MAP_BYTES = 0x7fff_ffff;
 
 export class LogCleaner {
-  private readonly o: LogCleanerOptions;
+  private readonly options: LogCleanerOptions;
   private settings: CleanerSettings;
-  private readonly uncleanable = new WeakSet<Log>();
-  private readonly aborts = new Set<() => Promise<void>>();
-  private readonly rests = new Map<Timer, () => void>();
+  private readonly uncleanableLogs = new WeakSet<Log>();
+  private readonly abortCallbacks = new Set<() => Promise<void>>();
+  private readonly wakeCallbackByTimer = new Map<Timer, () => void>();
   private workers: Promise<void>[] = [];
-  private stopped = false;
+  private areWorkersStopped = false;
   /** True after `stop` was called: later changes of the settings are ignored. */
-  private ended = false;
-  private reconfigured: Promise<void> = Promise.resolve();
+  private isShutDown = false;
+  private reconfigureQueue: Promise<void> = Promise.resolve();
 
-  constructor(o: LogCleanerOptions) {
-    this.o = o;
-    this.settings = o.settings;
+  constructor(options: LogCleanerOptions) {
+    this.options = options;
+    this.settings = options.settings;
   }
 
   start(): void {
-    const { threads, clock } = this.o;
-    this.stopped = false;
+    const { threads, clock } = this.options;
+    this.areWorkersStopped = false;
     const throttle = new Throttle(clock, this.settings.maxBytesPerSecond);
     for (let i = 0; i < this.settings.threads; i++) {
-      this.workers.push(this.work(new CompactionThread({ threads, clock, throttle })));
+      this.workers.push(this.runWorker(new CompactionThread({ threads, clock, throttle })));
     }
   }
 
   /** As in Apache Kafka, running compactions are aborted and start again. Resolves when the new settings apply. */
   reconfigure(settings: CleanerSettings): Promise<void> {
-    this.reconfigured = this.reconfigured.then(async () => {
-      if (this.ended) return;
-      await this.halt();
+    this.reconfigureQueue = this.reconfigureQueue.then(async () => {
+      if (this.isShutDown) return;
+      await this.stopWorkers();
       this.settings = settings;
-      if (!this.ended) this.start();
+      if (!this.isShutDown) this.start();
     });
-    return this.reconfigured;
+    return this.reconfigureQueue;
   }
 
   /** Aborts running compactions. Resolves when the cleaner no longer accesses the disk. */
   async stop(): Promise<void> {
-    this.ended = true;
-    await this.reconfigured;
-    await this.halt();
+    this.isShutDown = true;
+    await this.reconfigureQueue;
+    await this.stopWorkers();
   }
 
-  private async halt(): Promise<void> {
-    this.stopped = true;
-    for (const [timer, wake] of this.rests) {
+  private async stopWorkers(): Promise<void> {
+    this.areWorkersStopped = true;
+    for (const [timer, wake] of this.wakeCallbackByTimer) {
       timer.cancel();
       wake();
     }
-    this.rests.clear();
-    await Promise.all([...this.aborts].map((abort) => abort()));
+    this.wakeCallbackByTimer.clear();
+    await Promise.all([...this.abortCallbacks].map((abort) => abort()));
     await Promise.all(this.workers);
     this.workers = [];
   }
 
-  private async work(thread: CompactionThread): Promise<void> {
+  private async runWorker(thread: CompactionThread): Promise<void> {
     let idleMs = 0;
-    await this.rest(0);
-    while (!this.stopped) {
-      const cleaned = await this.cleanDirtiest(thread);
+    await this.sleep(0);
+    while (!this.areWorkersStopped) {
+      const hasCleaned = await this.cleanDirtiestLog(thread);
       this.deleteOldSegments();
-      idleMs = cleaned ? 0 : idleMs + this.settings.backoffMs;
-      if (idleMs >= IDLE_MS) await thread.end();
-      if (!cleaned) await this.rest(this.settings.backoffMs);
+      idleMs = hasCleaned ? 0 : idleMs + this.settings.backoffMs;
+      if (idleMs >= THREAD_IDLE_TIMEOUT_MS) await thread.end();
+      if (!hasCleaned) await this.sleep(this.settings.backoffMs);
     }
     await thread.end();
   }
 
-  private rest(delayMs: number): Promise<void> | undefined {
-    if (this.stopped) return undefined;
+  private sleep(delayMs: number): Promise<void> | undefined {
+    if (this.areWorkersStopped) return undefined;
     return new Promise((resolve) => {
-      const timer = this.o.clock.after(delayMs, () => {
-        this.rests.delete(timer);
+      const timer = this.options.clock.after(delayMs, () => {
+        this.wakeCallbackByTimer.delete(timer);
         resolve();
       });
-      this.rests.set(timer, resolve);
+      this.wakeCallbackByTimer.set(timer, resolve);
     });
   }
 
-  private *compactedLogs(): Iterable<{ log: Log; directory: LogDirectory }> {
-    for (const directory of this.o.directories) {
+  private *listCleanableLogs(): Iterable<{ log: Log; directory: LogDirectory }> {
+    for (const directory of this.options.directories) {
       if (directory.failure !== undefined) continue;
-      for (const log of directory.compactedLogs()) if (log.isCleanable && !this.uncleanable.has(log)) yield { log, directory };
+      for (const log of directory.listCompactedLogs())
+        if (log.isCleanable && !this.uncleanableLogs.has(log)) yield { log, directory };
     }
   }
 
   /** The log with the highest dirty ratio among those that exceed min.cleanable.dirty.ratio or max.compaction.lag.ms. */
-  private dirtiest(): Candidate | undefined {
-    const nowMs = this.o.clock.now();
-    let dirtiest: Candidate | undefined;
-    for (const { log, directory } of this.compactedLogs()) {
-      this.attempt(log, () => {
-        const range = cleanableRange(log, directory.cleanedOffset(log), nowMs);
+  private findDirtiestLog(): LogToClean | undefined {
+    const nowMs = this.options.clock.now();
+    let dirtiestLog: LogToClean | undefined;
+    for (const { log, directory } of this.listCleanableLogs()) {
+      this.runCatchingErrors(log, () => {
+        const range = computeCleanableRange(log, directory.getCleanedOffset(log), nowMs);
         // The caller need not wait for this write, since a disk failure takes the directory offline anyway.
         if (range.isReset)
-          directory.setCleanedOffset(log, range.firstDirtyOffset).catch((error: unknown) => this.failed(log, error));
+          directory.setCleanedOffset(log, range.firstDirtyOffset).catch((error: unknown) => this.handleError(log, error));
         const isDue = (range.isOverdue && range.cleanableBytes > 0) || range.dirtyRatio > log.config.minCleanableDirtyRatio;
-        if (isDue && range.dirtyRatio >= (dirtiest?.range.dirtyRatio ?? 0)) dirtiest = { log, directory, range };
+        if (isDue && range.dirtyRatio >= (dirtiestLog?.range.dirtyRatio ?? 0)) dirtiestLog = { log, directory, range };
       });
     }
-    return dirtiest;
+    return dirtiestLog;
   }
 
   /** A disk failure takes the directory offline; any other error makes the log uncleanable. */
-  private attempt(log: Log, run: () => void): void {
+  private runCatchingErrors(log: Log, run: () => void): void {
     try {
       run();
     } catch (error) {
-      this.failed(log, error);
+      this.handleError(log, error);
     }
   }
 
-  private failed(log: Log, error: unknown): void {
+  private handleError(log: Log, error: unknown): void {
     if (error instanceof CompactionAborted) return;
     if (error instanceof StorageFailure) {
       if (log.failure === undefined) log.fail(error);
       return;
     }
-    this.uncleanable.add(log);
-    this.o.onUncleanable?.(log, asError(error));
+    this.uncleanableLogs.add(log);
+    this.options.onUncleanable?.(log, asError(error));
   }
 
   /** Returns false if there was nothing to clean, or if the compaction made no progress, so that a retry would be useless. */
-  private async cleanDirtiest(thread: CompactionThread): Promise<boolean> {
-    const chosen = this.dirtiest();
-    if (chosen === undefined || this.stopped) return false;
-    const { log, directory } = chosen;
-    let isFurther = true;
-    let aborted = false;
-    let end = (): void => undefined;
-    const ended = new Promise<void>((resolve) => (end = resolve));
+  private async cleanDirtiestLog(thread: CompactionThread): Promise<boolean> {
+    const logToClean = this.findDirtiestLog();
+    if (logToClean === undefined || this.areWorkersStopped) return false;
+    const { log, directory } = logToClean;
+    let hasProgressed = true;
+    let isAborted = false;
+    let resolveCompletion = (): void => undefined;
+    const completion = new Promise<void>((resolve) => (resolveCompletion = resolve));
     const abort = (): Promise<void> => {
-      aborted = true;
+      isAborted = true;
       thread.abort();
-      return ended;
+      return completion;
     };
-    log.compaction.begin({ abort });
-    this.aborts.add(abort);
+    log.compactionGate.begin({ abort });
+    this.abortCallbacks.add(abort);
     try {
-      const cleaned = await compactLog(log, chosen.range, {
+      const result = await compactLog(log, logToClean.range, {
         thread,
-        ...this.memory(),
-        nowMs: this.o.clock.now(),
-        isAborted: () => aborted,
+        ...this.computeMemoryLimits(),
+        nowMs: this.options.clock.now(),
+        isAborted: () => isAborted,
       });
-      isFurther = cleaned.endOffset > cleaned.firstDirtyOffset;
-      if (!aborted && isFurther) await directory.setCleanedOffset(log, cleaned.endOffset);
-      this.o.onCompacted?.(cleaned);
+      hasProgressed = result.endOffset > result.firstDirtyOffset;
+      if (!isAborted && hasProgressed) await directory.setCleanedOffset(log, result.endOffset);
+      this.options.onCompacted?.(result);
     } catch (error) {
-      this.failed(log, error);
+      this.handleError(log, error);
     } finally {
-      this.aborts.delete(abort);
-      log.compaction.end();
-      end();
+      this.abortCallbacks.delete(abort);
+      log.compactionGate.end();
+      resolveCompletion();
     }
-    return isFurther;
+    return hasProgressed;
   }
 
-  private memory(): { readonly maxKeys: number; readonly loadFactor: number; readonly readBytes: number } {
+  private computeMemoryLimits(): { readonly maxKeys: number; readonly loadFactor: number; readonly readBufferBytes: number } {
     const { threads, dedupeBufferBytes, loadFactor, ioBufferBytes } = this.settings;
-    const slots = Math.floor(Math.min(LARGEST_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) / SLOT_BYTES);
+    const slotCount = Math.floor(Math.min(MAX_OFFSET_MAP_BYTES, Math.floor(dedupeBufferBytes / threads)) / OFFSET_MAP_SLOT_BYTES);
     return {
       // As in Apache Kafka, any number is a valid load factor, even if no key fits into the map with it.
-      maxKeys: Math.max(0, Math.floor(slots * loadFactor) || 0),
+      maxKeys: Math.max(0, Math.floor(slotCount * loadFactor) || 0),
       loadFactor,
-      readBytes: Math.max(1, Math.floor(ioBufferBytes / threads / 2)),
+      readBufferBytes: Math.max(1, Math.floor(ioBufferBytes / threads / 2)),
     };
   }
 
   /** Applies retention: by log start offset, and also by size and time if cleanup.policy includes delete. */
   private deleteOldSegments(): void {
-    for (const { log } of [...this.compactedLogs()]) {
-      if (this.stopped) return;
-      if (log.isCleanable) this.attempt(log, () => void log.deleteOldSegments());
+    for (const { log } of [...this.listCleanableLogs()]) {
+      if (this.areWorkersStopped) return;
+      if (log.isCleanable) this.runCatchingErrors(log, () => void log.deleteOldSegments());
     }
   }
 }

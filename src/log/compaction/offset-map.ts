@@ -6,52 +6,52 @@
  */
 import { md5 } from './md5.ts';
 
-export const SLOT_BYTES = 24;
+export const OFFSET_MAP_SLOT_BYTES = 24;
 const DIGEST_WORDS = 4;
 
 export class OffsetMap {
-  readonly slots: number;
+  readonly slotCount: number;
   size = 0;
   /** The last mapped offset; -1 if there is none. */
   latestOffset = -1;
   private readonly digests: Int32Array;
   /** The offset plus one; 0 for an empty slot. */
   private readonly offsets: Float64Array;
-  private digest: Int32Array = new Int32Array(DIGEST_WORDS);
+  private lastDigest: Int32Array = new Int32Array(DIGEST_WORDS);
 
-  constructor(slots: number) {
-    this.slots = slots;
-    this.digests = new Int32Array(slots * DIGEST_WORDS);
-    this.offsets = new Float64Array(slots);
+  constructor(slotCount: number) {
+    this.slotCount = slotCount;
+    this.digests = new Int32Array(slotCount * DIGEST_WORDS);
+    this.offsets = new Float64Array(slotCount);
   }
 
   /** The slot that contains the key, or the empty slot where the key has to be put. */
-  private slotOf(bytes: Buffer, from: number, to: number): number {
-    const digest = md5(bytes, from, to);
-    this.digest = digest;
-    const { slots, digests, offsets } = this;
-    let slot = ((digest[0] as number) >>> 0) % slots;
+  private findSlot(bytes: Buffer, keyStart: number, keyEnd: number): number {
+    const digest = md5(bytes, keyStart, keyEnd);
+    this.lastDigest = digest;
+    const { slotCount, digests, offsets } = this;
+    let slot = ((digest[0] as number) >>> 0) % slotCount;
     for (let attempt = 1; offsets[slot] !== 0; attempt++) {
-      const at = slot * DIGEST_WORDS;
+      const wordIndex = slot * DIGEST_WORDS;
       if (
-        digests[at] === digest[0] &&
-        digests[at + 1] === digest[1] &&
-        digests[at + 2] === digest[2] &&
-        digests[at + 3] === digest[3]
+        digests[wordIndex] === digest[0] &&
+        digests[wordIndex + 1] === digest[1] &&
+        digests[wordIndex + 2] === digest[2] &&
+        digests[wordIndex + 3] === digest[3]
       ) {
         break;
       }
-      slot = attempt < DIGEST_WORDS ? ((digest[attempt] as number) >>> 0) % slots : (slot + 1) % slots;
+      slot = attempt < DIGEST_WORDS ? ((digest[attempt] as number) >>> 0) % slotCount : (slot + 1) % slotCount;
     }
     return slot;
   }
 
   /** The key is `bytes[from, to)`. Throws an Error if the map is full. */
-  put(bytes: Buffer, from: number, to: number, offset: number): void {
-    const slot = this.slotOf(bytes, from, to);
+  put(bytes: Buffer, keyStart: number, keyEnd: number, offset: number): void {
+    const slot = this.findSlot(bytes, keyStart, keyEnd);
     if (this.offsets[slot] === 0) {
-      if (this.size + 1 >= this.slots) throw new Error(`an offset map of ${this.slots} slots is full`);
-      this.digests.set(this.digest, slot * DIGEST_WORDS);
+      if (this.size + 1 >= this.slotCount) throw new Error(`an offset map of ${this.slotCount} slots is full`);
+      this.digests.set(this.lastDigest, slot * DIGEST_WORDS);
       this.size++;
     }
     this.offsets[slot] = offset + 1;
@@ -59,7 +59,7 @@ export class OffsetMap {
   }
 
   /** The latest offset of the key; -1 if the key is not in the map. */
-  get(bytes: Buffer, from: number, to: number): number {
-    return (this.offsets[this.slotOf(bytes, from, to)] as number) - 1;
+  get(bytes: Buffer, keyStart: number, keyEnd: number): number {
+    return (this.offsets[this.findSlot(bytes, keyStart, keyEnd)] as number) - 1;
   }
 }

@@ -1,7 +1,7 @@
 /** Messages between the cleaner and its threads. They contain only values that can be cloned. */
 import type { AbortedTransaction } from '../transaction-index.ts';
 
-export interface MappingJob {
+export interface OffsetMapJob {
   readonly directory: string;
   readonly segments: readonly {
     readonly baseOffset: number;
@@ -22,7 +22,7 @@ export interface MappingJob {
   readonly maxRecordBytes: number;
 }
 
-export interface Mapped {
+export interface OffsetMapResult {
   readonly latestOffset: number;
   readonly bytesRead: number;
 }
@@ -50,7 +50,7 @@ export interface CompactionJob {
   readonly maxRecordBytes: number;
 }
 
-export interface Compacted {
+export interface CompactionJobResult {
   readonly baseOffset: number;
   readonly size: number;
   readonly bytesRead: number;
@@ -61,19 +61,19 @@ export interface Compacted {
 }
 
 export type CompactionRequest =
-  | { readonly kind: 'map'; readonly job: MappingJob }
+  | { readonly kind: 'map'; readonly job: OffsetMapJob }
   | { readonly kind: 'clean'; readonly job: CompactionJob }
   /** Acknowledges one `worked` report. */
   | { readonly kind: 'goOn' }
   | { readonly kind: 'abort' };
 
 export type CompactionReport =
-  | { readonly kind: 'mapped'; readonly result: Mapped }
-  | { readonly kind: 'cleaned'; readonly result: Compacted }
+  | { readonly kind: 'mapped'; readonly result: OffsetMapResult }
+  | { readonly kind: 'cleaned'; readonly result: CompactionJobResult }
   /** Bytes read or written since the last report. */
   | { readonly kind: 'worked'; readonly bytes: number }
   | { readonly kind: 'aborted' }
   | { readonly kind: 'failed'; readonly message: string; readonly storage?: { readonly path: string; readonly code: string } };
 
 /** The thread waits if this many reports are unacknowledged. */
-export const UNANSWERED_REPORTS = 4;
+export const MAX_UNACKNOWLEDGED_REPORTS = 4;

@@ -2,7 +2,7 @@
 import type { Clock } from '../../world/clock.ts';
 
 /** Longest delay. It is used if the rate is 0, which Apache Kafka allows, and ends only when the setting is changed. */
-const LONGEST_MS = 1e12;
+const MAX_DELAY_MS = 1e12;
 /** Work within this interval is not throttled. */
 const CHECK_INTERVAL_MS = 300;
 
@@ -10,7 +10,7 @@ export class Throttle {
   private readonly clock: Clock;
   private readonly unitsPerSecond: number;
   private periodStartMs: number;
-  private observed = 0;
+  private unitsInPeriod = 0;
 
   constructor(clock: Clock, unitsPerSecond: number) {
     this.clock = clock;
@@ -19,14 +19,14 @@ export class Throttle {
   }
 
   /** Notes `units` of finished work, and returns how many milliseconds to wait. */
-  delayAfter(units: number): number {
-    this.observed += units;
+  recordAndGetDelayMs(units: number): number {
+    this.unitsInPeriod += units;
     const elapsedMs = this.clock.monotonic() - this.periodStartMs;
-    if (elapsedMs <= CHECK_INTERVAL_MS || this.observed <= 0) return 0;
-    const behindMs = (this.observed * 1000) / this.unitsPerSecond - elapsedMs;
-    const delayMs = behindMs > 0 ? Math.min(LONGEST_MS, Math.round(behindMs)) : 0;
+    if (elapsedMs <= CHECK_INTERVAL_MS || this.unitsInPeriod <= 0) return 0;
+    const requiredDelayMs = (this.unitsInPeriod * 1000) / this.unitsPerSecond - elapsedMs;
+    const delayMs = requiredDelayMs > 0 ? Math.min(MAX_DELAY_MS, Math.round(requiredDelayMs)) : 0;
     this.periodStartMs += elapsedMs + delayMs;
-    this.observed = 0;
+    this.unitsInPeriod = 0;
     return delayMs;
   }
 }

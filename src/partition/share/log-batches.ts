@@ -1,6 +1,6 @@
 /** Finds the batches in the records read from a log, and selects the batches to deliver to a member. */
-import type { LogRead } from '../../log/log-contract.ts';
-import { lastOffsetAt } from '../../log/batch-header.ts';
+import type { LogReadResult } from '../../log/log-contract.ts';
+import { readLastOffset } from '../../log/batch-header.ts';
 import { controlRecordKind } from '../../wire/control-record.ts';
 import { lend, release } from '../../wire/recycled-memory.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';
@@ -14,12 +14,12 @@ interface ReadBatch extends LogBatch {
   readonly sizeInBytes: number;
 }
 
-export function parseLogBatches({ records }: LogRead): readonly ReadBatch[] {
+export function parseLogBatches({ records }: LogReadResult): readonly ReadBatch[] {
   const batches: ReadBatch[] = [];
   for (const chunk of Buffer.isBuffer(records) ? [records] : records) {
     for (let position = 0; position < chunk.length; ) {
       const { baseOffset, sizeInBytes } = new RecordBatch(chunk, position);
-      batches.push({ baseOffset, lastOffset: lastOffsetAt(chunk, position), chunk, position, sizeInBytes });
+      batches.push({ baseOffset, lastOffset: readLastOffset(chunk, position), chunk, position, sizeInBytes });
       position += sizeInBytes;
     }
   }
@@ -56,7 +56,10 @@ export function sliceAcquiredBatches(
 }
 
 /** Returns the batches of aborted transactions. Does not include their markers, which are delivered because members skip them. */
-export function findAbortedBatches(batches: readonly ReadBatch[], { abortedTransactions = [] }: LogRead): readonly LogBatch[] {
+export function findAbortedBatches(
+  batches: readonly ReadBatch[],
+  { abortedTransactions = [] }: LogReadResult,
+): readonly LogBatch[] {
   if (abortedTransactions.length === 0) return [];
   const pendingAborts = [...abortedTransactions].sort((a, b) => a.firstOffset - b.firstOffset);
   const abortedProducerIds = new Set<number>();

@@ -1,17 +1,17 @@
 /** Reads a number of records from a log, which is read by size: continues until there are enough records. */
-import type { LogRead, ReadOptions } from '../../log/log-contract.ts';
+import type { LogReadResult, LogReadOptions } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
 
 /** Smaller reads would not be cheaper, because logs return whole batches. */
 const MIN_READ_BYTES = 64 * 1024;
 
-export interface ReadRecordsOptions extends ReadOptions {
+export interface ReadRecordsOptions extends LogReadOptions {
   readonly fetchOffset: number;
   /** Given that the log was read up to `nextOffset`, the number of further records that the member could acquire. */
   countMissingRecords(nextOffset: number): number;
 }
 
-export function readRecords(log: Pick<Log, 'read'>, options: ReadRecordsOptions): LogRead | Promise<LogRead> {
+export function readRecords(log: Pick<Log, 'read'>, options: ReadRecordsOptions): LogReadResult | Promise<LogReadResult> {
   const emptyRead = { records: [], sizeInBytes: 0, nextOffset: options.fetchOffset };
   return continueReading(log, options, emptyRead, MIN_READ_BYTES);
 }
@@ -19,13 +19,13 @@ export function readRecords(log: Pick<Log, 'read'>, options: ReadRecordsOptions)
 function continueReading(
   log: Pick<Log, 'read'>,
   options: ReadRecordsOptions,
-  previousRead: LogRead,
+  previousRead: LogReadResult,
   targetReadBytes: number,
-): LogRead | Promise<LogRead> {
-  const { fetchOffset, upTo: readBound } = options;
+): LogReadResult | Promise<LogReadResult> {
+  const { fetchOffset, readBound } = options;
   const remainingBytes = options.maxBytes - previousRead.sizeInBytes;
   const isFirstRead = previousRead.sizeInBytes === 0;
-  const handleRead = (logRead: LogRead): LogRead | Promise<LogRead> => {
+  const handleRead = (logRead: LogReadResult): LogReadResult | Promise<LogReadResult> => {
     const combinedRead = isFirstRead ? logRead : concatReads(previousRead, logRead);
     const missingRecordCount = options.countMissingRecords(combinedRead.nextOffset);
     if (missingRecordCount <= 0 || targetReadBytes >= remainingBytes || combinedRead.sizeInBytes >= options.maxBytes)
@@ -37,24 +37,20 @@ function continueReading(
     return continueReading(log, options, combinedRead, nextReadBytes);
   };
   /** Delivers what was read before. The next fetch then starts at the failed offset and returns the error. */
-  const handleFailure = (reason: unknown): LogRead => {
+  const handleFailure = (reason: unknown): LogReadResult => {
     if (isFirstRead) throw reason;
     return previousRead;
   };
   try {
     const maxBytes = Math.min(remainingBytes, targetReadBytes);
-    const logRead = log.read(previousRead.nextOffset, {
-      maxBytes,
-      minOneBatch: options.minOneBatch && isFirstRead,
-      upTo: readBound,
-    });
+    const logRead = log.read(previousRead.nextOffset, { maxBytes, minOneBatch: options.minOneBatch && isFirstRead, readBound });
     return logRead instanceof Promise ? logRead.then(handleRead, handleFailure) : handleRead(logRead);
   } catch (reason) {
     return handleFailure(reason);
   }
 }
 
-function concatReads(firstRead: LogRead, secondRead: LogRead): LogRead {
+function concatReads(firstRead: LogReadResult, secondRead: LogReadResult): LogReadResult {
   return {
     records: [firstRead.records, secondRead.records].flat(),
     sizeInBytes: firstRead.sizeInBytes + secondRead.sizeInBytes,

@@ -139,8 +139,8 @@ class ShareFetch implements WaitingFetch {
       const logRead = partition.log.read(offset, {
         maxBytes: minBytes,
         minOneBatch: true,
-        cutsLast: true,
-        upTo: this.#readBound,
+        allowsPartialLastBatch: true,
+        readBound: this.#readBound,
       });
       if (!(logRead instanceof Promise)) return logRead.sizeInBytes;
       // The records are no longer in memory, which happens only to old records. So there are enough bytes.
@@ -210,7 +210,7 @@ class ShareFetch implements WaitingFetch {
         fetchOffset,
         maxBytes: Math.min(remainingBudget.bytes, this.#maxBytesPerPartition),
         minOneBatch: remainingBudget.bytes === this.#options.maxBytes,
-        upTo: this.#readBound,
+        readBound: this.#readBound,
         countMissingRecords: (nextOffset) =>
           nextOffset >= this.#getReadableEndOffset(sharePartition)
             ? 0

@@ -22,7 +22,11 @@ const partitionsAt = (broker: Broker | undefined): PartitionImage[] =>
 async function logsOf(broker: Broker | undefined): Promise<Record<string, string>> {
   const logs: Record<string, string> = {};
   for (const { name, log } of broker?.services.partitions.listAll() ?? []) {
-    const { records } = await log.read(log.logStartOffset, { maxBytes: 1_000_000, minOneBatch: true, upTo: 'highWatermark' });
+    const { records } = await log.read(log.logStartOffset, {
+      maxBytes: 1_000_000,
+      minOneBatch: true,
+      readBound: 'highWatermark',
+    });
     logs[name] = `${log.highWatermark} ${records.toString('hex')}`;
   }
   return logs;

@@ -338,7 +338,7 @@ describe('a change with more records than fit in a batch', () => {
     await node.stop();
     const again = await node.start();
     const kinds: string[] = [];
-    for await (const batch of again.log.batches(before)) {
+    for await (const batch of again.log.readBatches(before)) {
       if (batch.isControl) continue;
       const entries = metadataEntries(batch);
       expect(entries.length).to.be.at.most(10_000);

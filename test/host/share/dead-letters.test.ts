@@ -34,7 +34,7 @@ describe('dead-letter queues', () => {
     for (let step = 0; step < 10; step++) await broker.turn();
     const read = await broker
       .partition('dlq-orders', index)
-      .log.read(0, { maxBytes: 1e6, minOneBatch: true, upTo: 'highWatermark' });
+      .log.read(0, { maxBytes: 1e6, minOneBatch: true, readBound: 'highWatermark' });
     const chunks = Buffer.isBuffer(read.records) ? [read.records] : read.records;
     return chunks.flatMap(batchesOf);
   }

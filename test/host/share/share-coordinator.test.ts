@@ -142,7 +142,7 @@ describe('The share coordinator', () => {
     await ask('deleteTopics', 6, { topics: [{ name: 'orders' }], timeoutMs: 1000 });
     const last = async () => {
       let found: unknown;
-      for await (const batch of used.log.batches())
+      for await (const batch of used.log.readBatches())
         for (const { key, value } of recordsOf(batch)) found = key && readRecord(key, value);
       return found;
     };

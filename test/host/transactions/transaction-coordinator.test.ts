@@ -23,7 +23,7 @@ async function ready(
 async function stored(one: TransactionalBroker) {
   const found: { version: number | undefined; transactionalId: string; status: number | undefined }[] = [];
   for (const index of [0, 1]) {
-    for await (const batch of one.small.partition('__transaction_state', index).log.batches()) {
+    for await (const batch of one.small.partition('__transaction_state', index).log.readBatches()) {
       expect(batch.codec).to.equal(0);
       for (const { key, value } of recordsOf(batch)) {
         const record = key === null ? undefined : readTransactionRecord(key, value);
@@ -38,7 +38,7 @@ async function stored(one: TransactionalBroker) {
 
 async function controlBatches(one: TransactionalBroker, index: number) {
   const found: unknown[] = [];
-  for await (const batch of one.small.partition('t', index).log.batches()) {
+  for await (const batch of one.small.partition('t', index).log.readBatches()) {
     if (batch.isControl) found.push([batch.producerEpoch, recordsOf(batch)[0]?.key?.readInt16BE(2) === 1 ? 'commit' : 'abort']);
   }
   return found;

@@ -35,16 +35,16 @@ const built = (draft: Partial<BatchDraft> = {}): RecordBatch =>
   );
 
 const filter = (o: Partial<BatchFilter>): BatchFilter => ({
-  whenEmpty: 'dropped',
-  needsHorizon: false,
-  horizonMs: HORIZON,
+  emptyBatchRetention: 'dropped',
+  needsDeleteHorizon: false,
+  deleteHorizonMs: HORIZON,
   maxRecordBytes: 1_000_000,
-  retains: () => true,
+  shouldRetainRecord: () => true,
   ...o,
 });
 
 const keyed =
-  (wanted: string): BatchFilter['retains'] =>
+  (wanted: string): BatchFilter['shouldRetainRecord'] =>
   (_offset, bytes, from, to) =>
     bytes.toString('utf8', from, to) === wanted;
 
@@ -65,7 +65,7 @@ describe('The batch filter', () => {
 
   for (const codec of [0, 1, 2, 3, 4] as const) {
     it(`keeps the offsets, producer, sequences and codec ${codec} of the batch when records are removed`, () => {
-      const left = filtered(built({ codec, transactional: true }), { retains: keyed('a') });
+      const left = filtered(built({ codec, transactional: true }), { shouldRetainRecord: keyed('a') });
       expect({
         base: left.baseOffset,
         last: left.lastOffset,
@@ -94,8 +94,8 @@ describe('The batch filter', () => {
     expect(once.deleteHorizonMs).to.equal(HORIZON);
     expect(once.maxTimestamp).to.equal(9000);
     expect(recordsOf(once)).to.deep.equal(recordsOf(built()));
-    expect(filtered(once, { horizonMs: HORIZON + 5 }).bytes).to.deep.equal(once.bytes);
-    const less = filtered(once, { horizonMs: HORIZON + 5, retains: keyed('b') });
+    expect(filtered(once, { deleteHorizonMs: HORIZON + 5 }).bytes).to.deep.equal(once.bytes);
+    const less = filtered(once, { deleteHorizonMs: HORIZON + 5, shouldRetainRecord: keyed('b') });
     expect(less.deleteHorizonMs).to.equal(HORIZON);
     expect(recordsOf(less)).to.deep.equal(recordsOf(built()).slice(1, 2));
   });
@@ -103,7 +103,7 @@ describe('The batch filter', () => {
   it('does not compress an unchanged batch again, and gives no delete horizon to values', () => {
     const stored = built({ codec: 1, level: 0, records: [{ key: null, value: Buffer.alloc(100), timestamp: 1 }] });
     expect(filtered(stored, {}).bytes).to.deep.equal(stored.bytes);
-    expect(filtered(built(), { retains: keyed('a') }).deleteHorizonMs).to.equal(undefined);
+    expect(filtered(built(), { shouldRetainRecord: keyed('a') }).deleteHorizonMs).to.equal(undefined);
   });
 
   it('keeps the timestamp type of a message of magic 1', () => {
@@ -113,7 +113,7 @@ describe('The batch filter', () => {
   });
 
   it('sets no delete horizon beyond 2^53', () => {
-    expect(filtered(built(), { horizonMs: undefined }).bytes).to.deep.equal(built().bytes);
+    expect(filtered(built(), { deleteHorizonMs: undefined }).bytes).to.deep.equal(built().bytes);
   });
 
   it('sets a delete horizon on a marker whose transaction has no batches left', () => {
@@ -122,21 +122,21 @@ describe('The batch filter', () => {
       transactional: true,
       records: [{ key: Buffer.alloc(4), value: Buffer.alloc(6), timestamp: 1 }],
     });
-    const left = filtered(marker, { needsHorizon: true });
+    const left = filtered(marker, { needsDeleteHorizon: true });
     expect([left.isControl, left.deleteHorizonMs]).to.deep.equal([true, HORIZON]);
     expect(recordsOf(left)).to.deep.equal(recordsOf(marker));
   });
 
   it('keeps the append time of a batch with LogAppendTime', () => {
-    const left = filtered(built({ timestampType: 'LogAppendTime', maxTimestamp: 12_345 }), { retains: keyed('b') });
+    const left = filtered(built({ timestampType: 'LogAppendTime', maxTimestamp: 12_345 }), { shouldRetainRecord: keyed('b') });
     expect([left.timestampType, left.maxTimestamp, left.deleteHorizonMs]).to.deep.equal(['LogAppendTime', 12_345, HORIZON]);
     expect(recordsOf(left).map(({ timestamp }) => timestamp)).to.deep.equal([12_345]);
   });
 
   it('drops a batch that becomes empty, or keeps only its header', () => {
-    const none = { retains: () => false };
+    const none = { shouldRetainRecord: () => false };
     expect(filterBatch(built(), filter(none))).to.equal(undefined);
-    const left = filtered(built({ codec: 1 }), { ...none, whenEmpty: 'kept' });
+    const left = filtered(built({ codec: 1 }), { ...none, emptyBatchRetention: 'kept' });
     expect({ size: left.sizeInBytes, count: left.count, last: left.lastOffset, codec: left.codec }).to.deep.equal({
       size: 61,
       count: 0,
@@ -144,7 +144,7 @@ describe('The batch filter', () => {
       codec: 0,
     });
     expect([left.baseTimestamp, left.maxTimestamp, left.lastSequence]).to.deep.equal([-1, 9000, 42]);
-    expect(filtered(left, { whenEmpty: 'kept' }).bytes).to.deep.equal(left.bytes);
+    expect(filtered(left, { emptyBatchRetention: 'kept' }).bytes).to.deep.equal(left.bytes);
   });
 
   it('throws an error for negative timestamps, as Apache Kafka does', () => {
@@ -208,11 +208,11 @@ describe('The batch filter', () => {
     for (const codec of [0, 1] as const) {
       it(`keeps the timestamps exactly (codec ${codec})`, () => {
         const left = filtered(distant([FAR, 5n, FAR + 7n, LAST], { codec }), {
-          retains: (offset) => offset === 1000 || offset === 1002,
+          shouldRetainRecord: (offset) => offset === 1000 || offset === 1002,
         });
         expect(timesOf(left)).to.deep.equal({ base: FAR, greatest: FAR + 7n, records: [FAR, FAR + 7n] });
         expect([left.baseOffset, left.lastOffset, left.count, left.codec]).to.deep.equal([1000, 1003, 2, codec]);
-        const late = filtered(distant([3n, 5n, FAR, LAST], { codec }), { retains: (offset) => offset !== 1001 });
+        const late = filtered(distant([3n, 5n, FAR, LAST], { codec }), { shouldRetainRecord: (offset) => offset !== 1001 });
         expect(timesOf(late)).to.deep.equal({ base: 3n, greatest: LAST, records: [3n, FAR, LAST] });
       });
     }
@@ -220,7 +220,7 @@ describe('The batch filter', () => {
     it('keeps a small timestamp exactly if its base or its delta is beyond 2^53', () => {
       const timestamp = 2n ** 52n + 1n;
       for (const base of [2n ** 53n + 1n, -(2n ** 52n)]) {
-        const left = filtered(distant([base, 0n, timestamp]), { retains: keyed('c') });
+        const left = filtered(distant([base, 0n, timestamp]), { shouldRetainRecord: keyed('c') });
         expect(exactMaxTimestampOf(left)).to.equal(timestamp);
       }
     });
@@ -229,27 +229,33 @@ describe('The batch filter', () => {
       const left = filtered(distant([FAR, FAR + 1n, LAST]), {});
       const records = [FAR, FAR + 1n, LAST];
       expect(timesOf(left)).to.deep.equal({ base: BigInt(HORIZON), greatest: LAST, records });
-      expect(timesOf(filtered(left, { horizonMs: 5, retains: keyed('c') }))).to.deep.equal({
+      expect(timesOf(filtered(left, { deleteHorizonMs: 5, shouldRetainRecord: keyed('c') }))).to.deep.equal({
         base: BigInt(HORIZON),
         greatest: LAST,
         records: [LAST],
       });
       const farHorizon = distant([FAR, FAR + 1n, FAR + 2n], { deleteHorizon: true });
-      const less = filtered(farHorizon, { retains: (offset) => offset !== 1000 });
+      const less = filtered(farHorizon, { shouldRetainRecord: (offset) => offset !== 1000 });
       expect(timesOf(less)).to.deep.equal({ base: FAR, greatest: FAR + 2n, records: [FAR + 1n, FAR + 2n] });
     });
 
     it('keeps the max timestamp with LogAppendTime, and in a batch that becomes empty', () => {
       const stamped = distant([1n, 2n, 3n], { timestampType: 'LogAppendTime', maxTimestamp: LAST });
-      expect(timesOf(filtered(stamped, { retains: keyed('a') }))).to.deep.equal({ base: LAST, greatest: LAST, records: [LAST] });
-      const empty = filtered(distant([FAR, LAST]), { retains: () => false, whenEmpty: 'kept' });
+      expect(timesOf(filtered(stamped, { shouldRetainRecord: keyed('a') }))).to.deep.equal({
+        base: LAST,
+        greatest: LAST,
+        records: [LAST],
+      });
+      const empty = filtered(distant([FAR, LAST]), { shouldRetainRecord: () => false, emptyBatchRetention: 'kept' });
       expect(timesOf(empty)).to.deep.equal({ base: -1n, greatest: LAST, records: [] });
     });
 
     it('throws an error for timestamps that overflow to negative values in Apache Kafka', () => {
       const batch = distant([LAST, 1n]);
       batch.buffer.writeBigInt64BE(-(2n ** 62n), 27);
-      expect(() => filterBatch(batch, filter({ retains: (offset) => offset === 1000 }))).to.throw('cannot be rewritten');
+      expect(() => filterBatch(batch, filter({ shouldRetainRecord: (offset) => offset === 1000 }))).to.throw(
+        'cannot be rewritten',
+      );
     });
 
     it('keeps the timestamps when it converts message sets of magic 1', () => {

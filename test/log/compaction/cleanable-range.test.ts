@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { cleanableRange, groupSegments, segmentsBetween } from '../../../src/log/compaction/cleanable-range.ts';
+import { computeCleanableRange, groupSegments, selectSegmentsInRange } from '../../../src/log/compaction/cleanable-range.ts';
 import type { Segment } from '../../../src/log/segment.ts';
 import { type CompactedFixture, NOW, openCompacted, put } from './compacted-log.ts';
 
@@ -20,7 +20,7 @@ async function fourSegments(config = {}): Promise<CompactedFixture> {
 }
 
 const bounds = ({ log }: CompactedFixture, noted?: number, nowMs = NOW + 8000): (number | boolean)[] => {
-  const { firstDirtyOffset, firstUncleanableOffset, isReset } = cleanableRange(log, noted, nowMs);
+  const { firstDirtyOffset, firstUncleanableOffset, isReset } = computeCleanableRange(log, noted, nowMs);
   return [firstDirtyOffset, firstUncleanableOffset, isReset];
 };
 
@@ -54,33 +54,33 @@ describe('The cleanable range', () => {
 
   it('has a dirty ratio, which compares the cleanable bytes with all bytes below its end', async () => {
     const { log } = await fourSegments();
-    expect(cleanableRange(log, undefined, NOW).dirtyRatio).to.equal(1);
-    expect(cleanableRange(log, 2, NOW).dirtyRatio).to.be.closeTo(2 / 3, 1e-9);
-    expect(cleanableRange(log, 6, NOW).dirtyRatio).to.equal(0);
-    expect(cleanableRange(log, 2, NOW).cleanableBytes).to.equal((log.sizeInBytes * 2) / 4);
+    expect(computeCleanableRange(log, undefined, NOW).dirtyRatio).to.equal(1);
+    expect(computeCleanableRange(log, 2, NOW).dirtyRatio).to.be.closeTo(2 / 3, 1e-9);
+    expect(computeCleanableRange(log, 6, NOW).dirtyRatio).to.equal(0);
+    expect(computeCleanableRange(log, 2, NOW).cleanableBytes).to.equal((log.sizeInBytes * 2) / 4);
   });
 
   it('is overdue if its first record is older than max.compaction.lag.ms', async () => {
     const { log } = await fourSegments({ maxCompactionLagMs: 10_000 });
-    expect(cleanableRange(log, undefined, NOW + 11_000).isOverdue).to.equal(false);
-    expect(cleanableRange(log, undefined, NOW + 11_001).isOverdue).to.equal(true);
-    expect(cleanableRange(log, 2, NOW + 11_001).isOverdue).to.equal(false);
+    expect(computeCleanableRange(log, undefined, NOW + 11_000).isOverdue).to.equal(false);
+    expect(computeCleanableRange(log, undefined, NOW + 11_001).isOverdue).to.equal(true);
+    expect(computeCleanableRange(log, 2, NOW + 11_001).isOverdue).to.equal(false);
   });
 
   it('is not dirty in an empty log, and not overdue without a positive timestamp', async () => {
     const { log } = await openCompacted({ maxCompactionLagMs: 1 });
-    expect(cleanableRange(log, undefined, NOW).dirtyRatio).to.equal(0);
+    expect(computeCleanableRange(log, undefined, NOW).dirtyRatio).to.equal(0);
     for (const timestamp of [-1, 0, 1]) {
       await put(log, [{ key: 'a', value: '1', timestamp }]);
       log.roll();
-      expect(cleanableRange(log, undefined, NOW).isOverdue).to.equal(timestamp > 0);
+      expect(computeCleanableRange(log, undefined, NOW).isOverdue).to.equal(timestamp > 0);
     }
   });
 
   it('includes the segment that contains its first offset', async () => {
     const { log } = await fourSegments();
     const between = (from: number, to: number): number[] =>
-      segmentsBetween(log.segmentList(), from, to).map(({ baseOffset }) => baseOffset);
+      selectSegmentsInRange(log.segmentList(), from, to).map(({ baseOffset }) => baseOffset);
     expect(between(3, 6)).to.deep.equal([2, 4]);
     expect(between(-1, 5)).to.deep.equal([0, 2, 4]);
     expect(between(3, 3)).to.deep.equal([]);
@@ -89,7 +89,7 @@ describe('The cleanable range', () => {
 
 describe('Grouping segments for compaction', () => {
   const segment = (baseOffset: number, size: number, offsets = 8, times = 12): Segment =>
-    ({ baseOffset, size, indexSizes: () => ({ offsets, times }) }) as unknown as Segment;
+    ({ baseOffset, size, getIndexSizes: () => ({ offsetIndexBytes: offsets, timeIndexBytes: times }) }) as unknown as Segment;
   const grouped = (segments: readonly Segment[], segmentIndexBytes = 1000, firstUncleanableOffset = 1000): number[][] =>
     groupSegments(segments, { segmentBytes: 100, segmentIndexBytes }, firstUncleanableOffset).map((group) =>
       group.map(({ baseOffset }) => baseOffset),

@@ -4,12 +4,12 @@
  */
 import { serveCompaction } from '../../../src/log/compaction/thread-worker.ts';
 import { CompactionThread } from '../../../src/log/compaction/compaction-thread.ts';
-import { cleanableRange } from '../../../src/log/compaction/cleanable-range.ts';
-import { type CompactedLog, compactLog } from '../../../src/log/compaction/log-compaction.ts';
+import { computeCleanableRange } from '../../../src/log/compaction/cleanable-range.ts';
+import { type LogCompactionResult, compactLog } from '../../../src/log/compaction/log-compaction.ts';
 import { type CleanerSettings, LogCleaner, type LogCleanerOptions } from '../../../src/log/compaction/log-cleaner.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/log/log-config.ts';
 import type { AppendOptions } from '../../../src/log/log-contract.ts';
-import { DEFAULT_LIVE_SETTINGS } from '../../../src/log/log-directory-options.ts';
+import { DEFAULT_DYNAMIC_LOG_SETTINGS } from '../../../src/log/log-directory-options.ts';
 import { LogDirectory } from '../../../src/log/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { Throttle } from '../../../src/log/compaction/throttle.ts';
@@ -74,7 +74,7 @@ export async function openCompacted(
     random: new SeededRandom(1),
     path: DATA,
     identity: IDENTITY,
-    live: { ...DEFAULT_LIVE_SETTINGS, verifiesTransactions: false },
+    dynamicSettings: { ...DEFAULT_DYNAMIC_LOG_SETTINGS, verifiesTransactions: false },
     ...IDLE,
   });
   const all = { ...COMPACTED, ...config };
@@ -126,14 +126,14 @@ export async function clean(
   { clock, threads, log }: CompactedFixture,
   firstDirtyOffset?: number,
   maxKeys = 1000,
-): Promise<CompactedLog> {
+): Promise<LogCompactionResult> {
   const thread = new CompactionThread({ threads, clock, throttle: new Throttle(clock, Number.MAX_VALUE) });
-  const range = cleanableRange(log, firstDirtyOffset, clock.now());
+  const range = computeCleanableRange(log, firstDirtyOffset, clock.now());
   return compactLog(log, range, {
     thread,
     maxKeys,
     loadFactor: 0.9,
-    readBytes: 2048,
+    readBufferBytes: 2048,
     nowMs: clock.now(),
     isAborted: () => false,
   });
@@ -144,8 +144,8 @@ export function startCleaner(
   fixture: CompactedFixture,
   settings: Partial<CleanerSettings> = {},
   o: Partial<LogCleanerOptions> = {},
-): { readonly cleaner: LogCleaner; readonly cleaned: CompactedLog[]; readonly uncleanable: Error[] } {
-  const cleaned: CompactedLog[] = [];
+): { readonly cleaner: LogCleaner; readonly cleaned: LogCompactionResult[]; readonly uncleanable: Error[] } {
+  const cleaned: LogCompactionResult[] = [];
   const uncleanable: Error[] = [];
   const cleaner = new LogCleaner({
     clock: fixture.clock,
@@ -168,7 +168,7 @@ export async function turns(count = 200): Promise<void> {
 /** Returns `offset:key=value` for every record that is not a marker. */
 export async function contents(log: Log): Promise<string[]> {
   const found: string[] = [];
-  for await (const batch of log.batches()) {
+  for await (const batch of log.readBatches()) {
     if (batch.isControl) continue;
     for (const { offset, key, value } of recordsOf(batch))
       found.push(`${offset}:${String(key)}=${value === null ? '' : String(value)}`);

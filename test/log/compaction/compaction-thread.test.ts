@@ -52,7 +52,7 @@ describe('CompactionThread', () => {
   it('starts a thread with the first job, and delays the thread if it exceeds the rate', async () => {
     const { clock, posted, cleaner, say, starts } = scripted(1000);
     expect(starts()).to.equal(0);
-    const mapped = cleaner.mapDirtyPart(JOB);
+    const mapped = cleaner.buildOffsetMap(JOB);
     await clock.advance(1000);
     say({ kind: 'worked', bytes: 900 });
     expect(posted).to.deep.equal(['map', 'goOn']);
@@ -72,7 +72,7 @@ describe('CompactionThread', () => {
 
   it('aborts the job immediately, even while the thread is throttled', async () => {
     const { clock, posted, cleaner, say } = scripted(1);
-    const fate = fateOf(cleaner.mapDirtyPart(JOB));
+    const fate = fateOf(cleaner.buildOffsetMap(JOB));
     await clock.advance(1000);
     say({ kind: 'worked', bytes: 1_000_000 });
     expect(posted).to.deep.equal(['map']);
@@ -87,18 +87,18 @@ describe('CompactionThread', () => {
 
   it('rejects with different errors after a disk failure, an error in the log and a failure of the thread', async () => {
     const { cleaner, say, die, starts } = scripted();
-    const disk = fateOf(cleaner.mapDirtyPart(JOB));
+    const disk = fateOf(cleaner.buildOffsetMap(JOB));
     say({ kind: 'failed', message: 'read failed', storage: { path: '/data/x', code: 'EIO' } });
     const failure = await disk;
     expect(failure).to.be.instanceOf(StorageFailure);
     expect(failure).to.include({ path: '/data/x', code: 'EIO' });
-    const log = fateOf(cleaner.mapDirtyPart(JOB));
+    const log = fateOf(cleaner.buildOffsetMap(JOB));
     say({ kind: 'failed', message: 'no batch' });
     expect(String(await log)).to.equal('Error: no batch');
-    const broken = fateOf(cleaner.mapDirtyPart(JOB));
+    const broken = fateOf(cleaner.buildOffsetMap(JOB));
     die(new Error('out of memory'));
     expect(String(await broken)).to.equal('Error: out of memory');
-    void fateOf(cleaner.mapDirtyPart(JOB));
+    void fateOf(cleaner.buildOffsetMap(JOB));
     expect(starts()).to.equal(2);
     await cleaner.end();
   });
@@ -107,7 +107,7 @@ describe('CompactionThread', () => {
 describe('CompactionThread after an abort or its end', () => {
   it('no longer throttles the job', async () => {
     const { clock, posted, cleaner, say } = scripted(1);
-    void cleaner.mapDirtyPart(JOB);
+    void cleaner.buildOffsetMap(JOB);
     await clock.advance(1000);
     cleaner.abort();
     say({ kind: 'worked', bytes: 1_000_000 });
@@ -122,11 +122,11 @@ describe('CompactionThread after an abort or its end', () => {
     };
     const clock = new VirtualClock();
     const cleaner = new CompactionThread({ threads, clock, throttle: new Throttle(clock, 1) });
-    void fateOf(cleaner.mapDirtyPart(JOB));
+    void fateOf(cleaner.buildOffsetMap(JOB));
     await cleaner.end();
     const oldListeners = listeners.splice(0);
 
-    const fate = fateOf(cleaner.mapDirtyPart(JOB));
+    const fate = fateOf(cleaner.buildOffsetMap(JOB));
     for (const listener of oldListeners) listener(Object.assign(new Error('late'), { kind: 'failed' }));
     await cleaner.end();
     expect(await fate).to.be.instanceOf(CompactionAborted);

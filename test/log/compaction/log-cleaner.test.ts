@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { checkInvariants } from '../../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { MAGIC_AT } from '../../../src/wire/record-batch.ts';
 import { TOPIC_ID } from '../log-fixture.ts';
@@ -46,7 +46,7 @@ describe('LogCleaner', () => {
     await turns();
     expect(cleaned).to.have.length(2);
     expect(await contents(fixture.log)).to.deep.equal(['2:c=1', '4:b=2', '6:a=4', '7:a=5']);
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
     await cleaner.stop();
   });
 
@@ -226,7 +226,7 @@ describe('LogCleaner', () => {
     await fixture.clock.advance(1);
     await turns();
     expect(cleaned).to.have.length(2);
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
     const last = cleaner.reconfigure(SETTINGS);
     await cleaner.stop();
     await last;
@@ -273,7 +273,7 @@ describe('The choice of the next log to compact', () => {
 
   const obstacles: readonly (readonly [string, number, (log: Log) => unknown])[] = [
     ['without threads', 0, () => undefined],
-    ['that is paused', 1, (log) => log.compaction.pause()],
+    ['that is paused', 1, (log) => log.compactionGate.pause()],
     ['without committed segments', 1, (log) => log.setHighWatermark(2)],
   ];
   for (const [what, threads, prepare] of obstacles) {
@@ -284,7 +284,7 @@ describe('The choice of the next log to compact', () => {
       const { cleaner, cleaned } = startCleaner(fixture, { threads });
       await fixture.clock.advance(15_000);
       await turns();
-      expect([cleaned, fixture.directory.cleanedOffset(fixture.log)]).to.deep.equal([[], undefined]);
+      expect([cleaned, fixture.directory.getCleanedOffset(fixture.log)]).to.deep.equal([[], undefined]);
       await cleaner.stop();
     });
   }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { checkInvariants } from '../../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { exactMaxTimestampOf } from '../../../src/wire/exact-timestamps.ts';
 import { BASE_TIMESTAMP_AT, batchesOf, CRC_AT, MAX_TIMESTAMP_AT, RecordBatch } from '../../../src/wire/record-batch.ts';
@@ -24,7 +24,7 @@ const DAY_MS = 86_400_000;
 /** Kind, last offset and number of records of every batch. */
 async function batches(log: Log): Promise<string[]> {
   const found: string[] = [];
-  for await (const batch of log.batches()) {
+  for await (const batch of log.readBatches()) {
     const horizon = batch.deleteHorizonMs === undefined ? '' : ' with a horizon';
     found.push(`${batch.isControl ? 'marker' : 'data'} to ${batch.lastOffset} of ${batch.count}${horizon}`);
   }
@@ -61,7 +61,7 @@ describe('A compaction', () => {
     await fixture.clock.advance(1);
     await clean(fixture);
     expect(await contents(fixture.log)).to.deep.equal(['1:b=1', '3:c=1']);
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
   });
 
   it('removes aborted records and their index entries, and keeps markers until their delete horizon', async () => {
@@ -94,7 +94,7 @@ describe('A compaction', () => {
     await later(fixture);
     await clean(fixture);
     expect((await batches(log))[0]).to.equal('data to 3 of 1');
-    checkInvariants(log);
+    checkLogInvariants(log);
   });
 
   it('keeps the last batch of each producer, even if it becomes empty, to preserve the last sequence', async () => {
@@ -126,7 +126,7 @@ describe('A compaction', () => {
     leader.log.roll();
     const replicate = async (): Promise<CompactedFixture> => {
       const follower = await openCompacted();
-      for await (const { bytes } of leader.log.batches()) await append(follower.log, Buffer.from(bytes), 'replication');
+      for await (const { bytes } of leader.log.readBatches()) await append(follower.log, Buffer.from(bytes), 'replication');
       follower.log.roll();
       return follower;
     };
@@ -165,7 +165,7 @@ describe('A compaction', () => {
     expect(await contents(fixture.log)).to.deep.equal(
       [10, 11, 12, 13, 14, 15, 16, 17, 18, 19].map((i) => `${i * 2}:k${i % 10}=${i}`).concat('39:x=19'),
     );
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
   });
 
   it('removes records without a key from a log that was not compacted before', async () => {
@@ -181,10 +181,10 @@ describe('A compaction', () => {
   it('keeps the modification times of segments, and the producer snapshots of the remaining segments', async () => {
     const fixture = await openCompacted({ segmentBytes: 200, fileDeleteDelayMs: 100 });
     for (let i = 0; i < 6; i++) await put(fixture.log, entries(`a=${'x'.repeat(60)}`));
-    const before = fixture.log.segmentList().map((segment) => segment.modifiedMs());
+    const before = fixture.log.segmentList().map((segment) => segment.getLastModifiedMs());
     await fixture.clock.advance(5000);
     await clean(fixture);
-    expect(fixture.log.segmentList()[0]?.modifiedMs()).to.equal(before[0]);
+    expect(fixture.log.segmentList()[0]?.getLastModifiedMs()).to.equal(before[0]);
     await clean(fixture);
     await fixture.clock.advance(100);
     await turns();
@@ -204,14 +204,14 @@ describe('A compaction', () => {
     await clean(fixture);
     expect(fixture.log.logStartOffset).to.equal(1);
     expect(await contents(fixture.log)).to.deep.equal(['2:b=2']);
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
   });
 
   it('does not make a reader that started earlier see batches twice or out of order', async () => {
     const fixture = await openCompacted({ segmentBytes: 300 });
     for (let i = 0; i < 12; i++) await put(fixture.log, entries(`a=${i}${'x'.repeat(80)} k${i}=1`));
     const seen: number[] = [];
-    for await (const batch of fixture.log.batches()) {
+    for await (const batch of fixture.log.readBatches()) {
       seen.push(batch.baseOffset);
       if (batch.baseOffset === 2) await clean(fixture);
     }
@@ -235,7 +235,7 @@ describe('A compaction', () => {
     const again = await openCompacted({}, fixture);
     again.log.setHighWatermark(again.log.logEndOffset);
     holds = 1;
-    const reading = again.log.read(0, { maxBytes: 10_000, minOneBatch: true, upTo: 'lastStable' });
+    const reading = again.log.read(0, { maxBytes: 10_000, minOneBatch: true, readBound: 'lastStable' });
     await clean(again);
     await clean(again);
     expect(again.log.abortedTransactions(0, 100)).to.deep.equal([]);
@@ -280,7 +280,7 @@ describe('A compaction', () => {
     expect(await contents(fixture.log)).to.deep.equal(['1:b=1', '2:a=2', '3:c=1', '4:d=1']);
     const left = batchesOf(files.readFile(path)).map((batch) => exactMaxTimestampOf(batch));
     expect(left).to.deep.equal([2n ** 61n + 1n, 2n ** 63n - 1n]);
-    checkInvariants(fixture.log);
+    checkLogInvariants(fixture.log);
   });
 });
 
@@ -315,7 +315,7 @@ describe('A reader of segments that a compaction merges', () => {
     }
 
     const offsets: number[] = [];
-    for await (const { baseOffset } of fixture.log.batches()) {
+    for await (const { baseOffset } of fixture.log.readBatches()) {
       offsets.push(baseOffset);
       if (baseOffset === 0) await clean(fixture);
     }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { checkInvariants } from '../../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { randomOf, SEED, THOROUGH } from '../../support/property.ts';
@@ -90,7 +90,7 @@ async function cutAt(seed: number, at: number, cut: (files: FakeFiles) => FakeFi
   expect(fileNames(left).filter((name) => /\.(?:cleaned|swap|deleted)$/.test(name))).to.deep.equal([]);
   await clean(again);
   await checkAgainst(history, again.log);
-  checkInvariants(again.log);
+  checkLogInvariants(again.log);
   await again.directory.stop({ clean: true, brokerEpoch: 1 });
   expect(left.stat(`${DATA}/.kafka_cleanshutdown`)).to.not.equal(undefined);
   return true;

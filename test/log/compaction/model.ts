@@ -1,5 +1,5 @@
 /** A consumer of committed records, and a model of what it has to read from a log, both before and after a compaction. */
-import { checkInvariants } from '../../../src/log/invariants.ts';
+import { checkLogInvariants } from '../../../src/log/invariants.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
@@ -114,7 +114,7 @@ export async function committedView(log: Log, pause: () => Promise<void> = () =>
   const view: View = new Map();
   let last = -1;
   for (let offset = log.logStartOffset; ; ) {
-    const read = await log.read(offset, { maxBytes: 400, minOneBatch: true, upTo: 'lastStable' });
+    const read = await log.read(offset, { maxBytes: 400, minOneBatch: true, readBound: 'lastStable' });
     if (read.sizeInBytes === 0) return view;
     const waiting = [...(read.abortedTransactions ?? [])].toSorted((a, b) => a.firstOffset - b.firstOffset);
     const aborted = new Set<number>();
@@ -142,7 +142,7 @@ export async function committedView(log: Log, pause: () => Promise<void> = () =>
 
 /** Throws if the log differs from the history. */
 export async function checkAgainst(history: RandomHistory, log: Log): Promise<void> {
-  checkInvariants(log);
+  checkLogInvariants(log);
   const expected = history.viewBelow(log.lastStableOffset);
   const seen = await committedView(log);
   const differing = [...new Set([...expected.keys(), ...seen.keys()])].filter((key) => expected.get(key) !== seen.get(key));

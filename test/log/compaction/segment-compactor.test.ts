@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SegmentCompactor } from '../../../src/log/compaction/segment-compactor.ts';
-import type { CompactionJob, MappingJob } from '../../../src/log/compaction/thread-messages.ts';
+import type { CompactionJob, OffsetMapJob } from '../../../src/log/compaction/thread-messages.ts';
 import type { BatchDraft } from '../../../src/wire/record-batch-builder.ts';
 import { batchesOf } from '../../../src/wire/record-batch.ts';
 import { DIRECTORY, marker, segmentPath, segmentWith, shortestAt, storedAt } from '../log-fixture.ts';
@@ -23,7 +23,7 @@ function legacy(offset: number, key: string | null, value: string | null = 'valu
 /** Compacts one segment with the offsets 0 to 9. `left` lists the remaining batches, in brackets if they are empty. */
 async function compact(
   batches: readonly Buffer[],
-  job: Partial<MappingJob & CompactionJob> = {},
+  job: Partial<OffsetMapJob & CompactionJob> = {},
   retainsLegacyTombstones = true,
 ) {
   const { files, size } = segmentWith(Buffer.concat(batches));
@@ -31,7 +31,7 @@ async function compact(
   const { aborted = [] } = job;
   const segments = [{ baseOffset: 0, size, position: 0, endOffset: 10, aborted, retainsLegacyTombstones }];
   const common = { directory: DIRECTORY, segments, readBytes: 1000, maxRecordBytes: 1000, ...job };
-  const { latestOffset } = await compactor.mapDirtyPart({
+  const { latestOffset } = await compactor.buildOffsetMap({
     firstDirtyOffset: 0,
     endOffset: 10,
     aborted,

@@ -6,15 +6,15 @@ describe('Throttle', () => {
   it('allows a burst, and then delays work above the rate', async () => {
     const clock = new VirtualClock();
     const throttle = new Throttle(clock, 1000);
-    expect(throttle.delayAfter(5000)).to.equal(0);
+    expect(throttle.recordAndGetDelayMs(5000)).to.equal(0);
     await clock.advance(301);
-    expect(throttle.delayAfter(1000)).to.equal(5699);
+    expect(throttle.recordAndGetDelayMs(1000)).to.equal(5699);
     await clock.advance(5699);
-    expect(throttle.delayAfter(100)).to.equal(0);
+    expect(throttle.recordAndGetDelayMs(100)).to.equal(0);
     await clock.advance(301);
-    expect(throttle.delayAfter(200)).to.equal(0);
+    expect(throttle.recordAndGetDelayMs(200)).to.equal(0);
     await clock.advance(400);
-    expect(throttle.delayAfter(400)).to.equal(0);
+    expect(throttle.recordAndGetDelayMs(400)).to.equal(0);
   });
 
   it('ends an interval only after more than 300 ms with some work', () => {
@@ -22,9 +22,9 @@ describe('Throttle', () => {
     const busy = new Throttle(clock, 1000);
     const idle = new Throttle(clock, 1000);
     clock.advanceNow(300);
-    expect(busy.delayAfter(1000)).to.equal(0);
+    expect(busy.recordAndGetDelayMs(1000)).to.equal(0);
     clock.advanceNow(1);
-    expect([idle.delayAfter(0), idle.delayAfter(1000)]).to.deep.equal([0, 699]);
+    expect([idle.recordAndGetDelayMs(0), idle.recordAndGetDelayMs(1000)]).to.deep.equal([0, 699]);
   });
 
   it('keeps the average rate for pieces of work of any size', async () => {
@@ -34,7 +34,7 @@ describe('Throttle', () => {
     while (clock.monotonic() < 60_000) {
       const piece = 1 + ((done * 7919) % 3000);
       done += piece;
-      await clock.advance(10 + throttle.delayAfter(piece));
+      await clock.advance(10 + throttle.recordAndGetDelayMs(piece));
     }
     expect(done / (clock.monotonic() / 1000)).to.be.within(3800, 4200);
   });
@@ -49,7 +49,7 @@ describe('Throttle', () => {
       const clock = new VirtualClock();
       const throttle = new Throttle(clock, rate);
       await clock.advance(301);
-      expect([rate, throttle.delayAfter(1)]).to.deep.equal([rate, delayMs]);
+      expect([rate, throttle.recordAndGetDelayMs(1)]).to.deep.equal([rate, delayMs]);
     }
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { LogRead, ReadOptions } from '../../../src/log/log-contract.ts';
+import type { LogReadResult, LogReadOptions } from '../../../src/log/log-contract.ts';
 import { readRecords } from '../../../src/partition/share/read-records.ts';
 
 const KIB = 1024;
@@ -7,18 +7,18 @@ const KIB = 1024;
 /** Reads from an endless log with one record in each batch. Returns the number of records, and the limit of each read. */
 async function readFromLog({ batchKib = 16, wanted = 10, maxKib = 1000, minOneBatch = true, failsAt = -1, isOnDisk = false }) {
   const limitsKib: number[] = [];
-  const readNow = (offset: number, options: ReadOptions): LogRead => {
+  const readNow = (offset: number, options: LogReadOptions): LogReadResult => {
     if (offset === failsAt) throw new Error('unreadable');
     limitsKib.push(options.maxBytes / KIB);
     const count = Math.max(Math.floor(options.maxBytes / KIB / batchKib), options.minOneBatch ? 1 : 0);
     return { records: [], sizeInBytes: count * batchKib * KIB, nextOffset: offset + count };
   };
-  const read = isOnDisk ? async (offset: number, options: ReadOptions) => readNow(offset, options) : readNow;
+  const read = isOnDisk ? async (offset: number, options: LogReadOptions) => readNow(offset, options) : readNow;
 
   const missingAt = (nextOffset: number): number => wanted - nextOffset;
   const result = await readRecords(
     { read },
-    { fetchOffset: 0, maxBytes: maxKib * KIB, minOneBatch, upTo: 'highWatermark', countMissingRecords: missingAt },
+    { fetchOffset: 0, maxBytes: maxKib * KIB, minOneBatch, readBound: 'highWatermark', countMissingRecords: missingAt },
   );
   return [result.sizeInBytes / KIB / batchKib, limitsKib];
 }
